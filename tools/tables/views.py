@@ -2,9 +2,11 @@
 
   python3 tools/tables/views.py OUTPUT_DIRECTORY
 
-policies/api/view.hpp and policies/api/editor.hpp have their base classes.
+policies/api/view.hpp and policies/api/editor.hpp have their base classes. Field views, which carry their path for
+validation, are based on policies/apiserver/validation/field_view.hpp.
 """
 
+import functools
 import graphlib
 import json
 import re
@@ -39,6 +41,9 @@ SCALARS = {
 }
 ANY = ("const api::json::value*", "api::json::value", "std::move(value)")
 READERS = {STRING: "string_field", INT: "int_field", "bool": "bool_field"}
+VALIDATION = "policies::validation"
+# The capacity of a field_path.
+DEPTH_MAX = 19
 
 
 def snake_case(name: str) -> str:
@@ -130,8 +135,52 @@ def editor_class(name: str, table: Table) -> Iterator[str]:
     yield "};"
 
 
+def field_type(type_name: str) -> str:
+    if type_name.startswith("[]"):
+        return f"{VALIDATION}::list_field<{field_type(type_name[2:])}>"
+    if type_name.startswith("map "):
+        return f"{VALIDATION}::object_field"
+    if is_struct(type_name):
+        return class_of(type_name, "_field")
+    # Validation reads quantities and times as text, because they may be malformed.
+    result = STRING if type_name in ("quantity", "time", "microtime") else conversions(type_name)[0]
+    return f"{VALIDATION}::{READERS.get(result, 'any_field')}"
+
+
+def field_class(ids: dict[str, int], name: str, table: Table) -> Iterator[str]:
+    yield f"struct {class_of(name, '_field').partition('::')[2]} : {VALIDATION}::object_field {{"
+    yield "  using object_field::object_field;"
+    for key, field in table["fields"].items():
+        body = f'return {{*this, "{key}", {ids.setdefault(key, len(ids))}}};'
+        yield f"  [[nodiscard]] {field_type(field['type'])} {accessor(key, name)}() const noexcept {{ {body} }}"
+    yield "};"
+
+
+def depth_of(type_name: str, groups: dict[str, Table]) -> int:
+    if type_name.startswith("[]"):
+        return 1 + depth_of(type_name[2:], groups)
+    fields = groups[group_of(type_name)][type_name]["fields"] if is_struct(type_name) else {}
+    return max((1 + depth_of(field["type"], groups) for field in fields.values()), default=0)
+
+
+def write_field_views(output: Path, groups: dict[str, Table]) -> None:
+    ids: dict[str, int] = {}
+    for group, types in groups.items():
+        if any(depth_of(name, groups) > DEPTH_MAX for name in types):
+            sys.exit(f"A type of {group} is nested too deeply; increase DEPTH_MAX and field_path::depth_max.")
+        includes = ["policies/apiserver/validation/field_view.hpp", *(header_of("fields", g) for g in imports(group, types))]
+        text = generate(group, types, includes, functools.partial(field_class, ids))
+        write_if_changed(output / header_of("fields", group), text)
+    table = f"inline constexpr const char* field_names_by_id[] = {{{', '.join(map(json.dumps, ids))}}};"
+    write_if_changed(output / header_of("fields", "names"), f"#pragma once\nnamespace troupe::{VALIDATION} {{\n{table}\n}}\n")
+
+
+def imports(group: str, types: Table) -> list[str]:
+    return sorted({group_of(name) for table in types.values() for name in used_by(table)} - {group})
+
+
 def header_of(kind: str, group: str) -> str:
-    return f"policies/api/{kind}/{group.replace('.', '_')}.hpp"
+    return f"policies/{'apiserver' if kind == 'fields' else 'api'}/{kind}/{group.replace('.', '_')}.hpp"
 
 
 def write_if_changed(path: Path, text: str) -> None:
@@ -163,11 +212,12 @@ def main() -> None:
                 if "fields" in table and table["fields"].get("metadata", {}).get("type") != "meta.v1.ListMeta":
                     groups[group_of(name)][name] = table
     for group, types in groups.items():
-        others = sorted({group_of(name) for table in types.values() for name in used_by(table)} - {group})
+        others = imports(group, types)
         views = ["policies/api/view.hpp", *(header_of("views", other) for other in others)]
         editors = ["policies/api/editor.hpp", header_of("views", group), *(header_of("editors", g) for g in others)]
         write_if_changed(output / header_of("views", group), generate(group, types, views, view_class))
         write_if_changed(output / header_of("editors", group), generate(group, types, editors, editor_class))
+    write_field_views(output, groups)
 
 
 if __name__ == "__main__":

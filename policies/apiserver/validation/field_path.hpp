@@ -1,5 +1,7 @@
 #pragma once
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -24,9 +26,16 @@ public:
 
   [[nodiscard]] std::string text() const;
   /// The position of a list item.
-  [[nodiscard]] constexpr std::size_t index() const noexcept { return index_; }
+  [[nodiscard]] constexpr std::size_t index() const noexcept {
+    return depth_ ? steps_[depth_ - 1] & ~item_bit : index_;
+  }
 
 private:
+  friend class any_field;
+
+  /// tools/tables/views.py checks that no API type is nested deeper.
+  static constexpr std::size_t depth_max = 19;
+  static constexpr std::uint32_t item_bit = 1U << 31;
   static constexpr std::size_t none = static_cast<std::size_t>(-1), map_key = static_cast<std::size_t>(-2);
   constexpr field_path(const field_path& parent, std::string_view names, std::size_t index) noexcept
       : parent_(&parent), names_(names), index_(index) {}
@@ -34,6 +43,9 @@ private:
   const field_path* parent_ = nullptr;
   std::string_view names_;
   std::size_t index_ = none;
+  /// Field views append their steps by value: the ID of a name, or a list index with `item_bit`.
+  std::array<std::uint32_t, depth_max> steps_{};
+  std::uint32_t depth_ = 0;
 };
 
 inline constexpr field_path spec_at("spec"), status_at("status");

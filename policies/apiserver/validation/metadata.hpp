@@ -26,4 +26,12 @@ void check_label_selector(report& out, const field_path& at, const json::object*
 /// A list of meta/v1 Conditions.
 void check_conditions(report& out, const field_path& at, const json::array* conditions);
 
+inline void check_labels(report& out, const object_field& field) { check_labels(out, field, field.if_object()); }
+inline void check_annotations(report& out, const object_field& field) {
+  check_annotations(out, field, field.if_object());
+}
+inline void check_label_selector(report& out, const object_field& field) {
+  check_label_selector(out, field, field.if_object());
+}
+
 } // namespace troupe::policies::validation

@@ -250,4 +250,46 @@ void check_token_lifetime(report& out, const field_path& at, std::int64_t second
   if (seconds > std::int64_t{1} << 32) out.invalid(at, seconds, "may not specify a duration larger than 2^32 seconds");
 }
 
+void check_not_negative(report& out, const int_field& field) {
+  if (*field < 0) out.invalid(field, not_negative);
+}
+
+void check_immutable(report& out, const any_field& field, const any_field& old, std::string_view type) {
+  check_immutable(out, field, field.raw(), old.raw(), type);
+}
+
+void check_required(report& out, const string_field& field, std::string_view detail) {
+  if (field.empty()) out.required(field, detail);
+}
+
+void check_one_of(report& out, const string_field& field, std::initializer_list<std::string_view> supported) {
+  check_one_of(out, field, *field, supported);
+}
+
+void check_supported(report& out, const string_field& field, std::initializer_list<std::string_view> supported) {
+  check_supported(out, field, *field, supported);
+}
+
+void check_optional_one_of(report& out, const string_field& field, std::initializer_list<std::string_view> supported) {
+  if (field.is_set()) check_supported(out, field, supported);
+}
+
+void check_format(report& out, const string_field& field, name_rule rule) { out.invalid(field, rule(*field)); }
+
+void check_required_name(report& out, const string_field& field, name_rule rule, std::string_view detail) {
+  check_required_name(out, field, *field, rule, detail);
+}
+
+void check_name_unless_empty(report& out, const string_field& field, name_rule rule) {
+  if (!field.empty()) check_format(out, field, rule);
+}
+
+void check_name_if_present(report& out, const string_field& field, name_rule rule) {
+  if (field.is_set()) check_format(out, field, rule);
+}
+
+bool fits(report& out, const any_field& list, std::size_t count_max) {
+  return fits(out, list, list.if_array(), count_max);
+}
+
 } // namespace troupe::policies::validation

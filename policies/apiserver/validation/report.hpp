@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/status.hpp"
-#include "policies/apiserver/validation/fields.hpp"
+#include "policies/apiserver/validation/field_view.hpp"
 #include "policies/text/formats.hpp"
 #include <cstdint>
 #include <span>
@@ -57,6 +57,14 @@ public:
   void too_long(const field_path& at, std::size_t bytes_max);
   void too_many(const field_path& at, std::size_t actual, std::size_t count_max);
 
+  // These show the field's own value.
+  void invalid(const string_field& field, std::string_view detail) { invalid(field, *field, detail); }
+  void invalid(const int_field& field, std::string_view detail) { invalid(field, *field, detail); }
+  void invalid(const string_field& field, const messages& details) { invalid(field, *field, details); }
+  void invalid(const int_field& field, const messages& details) { invalid(field, *field, details); }
+  void duplicate(const string_field& field) { duplicate(field, *field); }
+  void not_found(const string_field& field) { not_found(field, *field); }
+
   /// Whether further errors are only counted: the report has 1,000 of them, or 1 MiB of text. Check it before you
   /// serialize a whole list for an error about one of its items.
   [[nodiscard]] bool full() const noexcept;
@@ -107,5 +115,18 @@ void check_name_if_present(report& out, const field_path& at, const json::object
 bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max);
 /// `expirationSeconds` of a ServiceAccount token.
 void check_token_lifetime(report& out, const field_path& at, std::int64_t seconds);
+
+// The same rules for field views.
+void check_not_negative(report& out, const int_field& field);
+void check_immutable(report& out, const any_field& field, const any_field& old, std::string_view type = {});
+void check_required(report& out, const string_field& field, std::string_view detail = {});
+void check_one_of(report& out, const string_field& field, std::initializer_list<std::string_view> supported);
+void check_supported(report& out, const string_field& field, std::initializer_list<std::string_view> supported);
+void check_optional_one_of(report& out, const string_field& field, std::initializer_list<std::string_view> supported);
+void check_format(report& out, const string_field& field, name_rule rule);
+void check_required_name(report& out, const string_field& field, name_rule rule, std::string_view detail = {});
+void check_name_unless_empty(report& out, const string_field& field, name_rule rule);
+void check_name_if_present(report& out, const string_field& field, name_rule rule);
+bool fits(report& out, const any_field& list, std::size_t count_max);
 
 } // namespace troupe::policies::validation

@@ -1,4 +1,5 @@
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -14,7 +15,7 @@ void set_deployment(json::object& body) {
   fill_absent(*spec, "replicas", 1);
   if (auto* strategy = need_object(*spec, "strategy")) {
     fill_blank(*strategy, "type", "RollingUpdate");
-    if (api::string_at(*strategy, {"type"}) == "RollingUpdate")
+    if (appsv1::deployment_strategy(strategy).type() == "RollingUpdate")
       if (auto* rolling = need_object(*strategy, "rollingUpdate")) {
         fill_absent(*rolling, "maxUnavailable", "25%");
         fill_absent(*rolling, "maxSurge", "25%");
@@ -30,41 +31,37 @@ void update_deployment(std::string_view subresource, json::object& body, const j
   if (auto* before = api::object_at(old, {"metadata"})) take(body["metadata"].get_object(), *before, "labels");
 }
 
-void check_strategy(report& out, const json::object& spec) {
-  auto at = spec_at / "strategy";
-  auto type = api::string_at(spec, {"strategy", "type"});
-  auto* rolling = api::object_at(spec, {"strategy", "rollingUpdate"});
-  auto rolling_at = at / "rollingUpdate";
-  if (type == "Recreate") {
-    if (rolling) out.forbidden(rolling_at, "may not be specified when strategy `type` is 'Recreate'");
-  } else if (type != "RollingUpdate") {
-    out.add_shown(api::field_error_type::not_supported, at,
-                  shown_as("apps.v1.DeploymentStrategy", spec.if_contains("strategy")),
+void check_strategy(report& out, const appsv1::deployment_strategy_field& strategy) {
+  const auto rolling = strategy.rolling_update();
+  if (strategy.type() == "Recreate") {
+    if (rolling) out.forbidden(rolling, "may not be specified when strategy `type` is 'Recreate'");
+  } else if (strategy.type() != "RollingUpdate") {
+    out.add_shown(api::field_error_type::not_supported, strategy,
+                  shown_as("apps.v1.DeploymentStrategy", strategy.raw()),
                   "supported values: \"Recreate\", \"RollingUpdate\"");
   } else if (!rolling) {
-    out.required(rolling_at, "this should be defaulted and never be nil");
+    out.required(rolling, "this should be defaulted and never be nil");
   } else {
-    auto *unavailable = rolling->if_contains("maxUnavailable"), *surge = rolling->if_contains("maxSurge");
-    check_count_or_percent(out, rolling_at / "maxUnavailable", unavailable);
-    check_count_or_percent(out, rolling_at / "maxSurge", surge);
-    if (number_of(unavailable) == 0 && number_of(surge) == 0)
-      out.invalid(rolling_at / "maxUnavailable", unavailable, "may not be 0 when `maxSurge` is 0");
-    check_at_most_all(out, rolling_at / "maxUnavailable", unavailable);
+    const auto unavailable = rolling.max_unavailable(), surge = rolling.max_surge();
+    check_count_or_percent(out, unavailable);
+    check_count_or_percent(out, surge);
+    if (number_of(unavailable.raw()) == 0 && number_of(surge.raw()) == 0)
+      out.invalid(unavailable, unavailable.raw(), "may not be 0 when `maxSurge` is 0");
+    check_at_most_all(out, unavailable);
   }
 }
 
 void check_deployment(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  check_not_negative(out, spec_at, spec, "replicas");
-  check_controller_selector(out, spec, "deployment");
-  check_controlled_template(out, spec_at, spec);
-  check_strategy(out, spec);
-  for (auto name : {"minReadySeconds", "revisionHistoryLimit", "progressDeadlineSeconds"})
-    check_not_negative(out, spec_at, spec, name);
-  if (absent(spec, "progressDeadlineSeconds")) return;
-  if (auto deadline = api::int_at(spec, {"progressDeadlineSeconds"});
-      deadline <= api::int_at(spec, {"minReadySeconds"}))
-    out.invalid(spec_at / "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds");
+  const auto spec = appsv1::deployment_field(body).spec();
+  check_not_negative(out, spec.replicas());
+  check_controller_selector(out, spec.document(), "deployment");
+  check_controlled_template(out, spec, spec.document());
+  check_strategy(out, spec.strategy());
+  const auto deadline = spec.progress_deadline_seconds();
+  for (const auto& field : {spec.min_ready_seconds(), spec.revision_history_limit(), deadline})
+    check_not_negative(out, field);
+  if (deadline.is_set() && *deadline <= *spec.min_ready_seconds())
+    out.invalid(deadline, "must be greater than minReadySeconds");
 }
 
 void check_deployment_status(report& out, const json::object& body, const json::object& old) {
@@ -76,7 +73,7 @@ void check_deployment_status(report& out, const json::object& body, const json::
 }
 
 json::value deployment_selector(const row& r) {
-  auto selector = api::label_selector::from_document(object_at(r.body, {"spec", "selector"}));
+  auto selector = api::label_selector::from_document(appsv1::deployment_field(r.body).spec().selector().if_object());
   return json::value(selector ? selector->text() : "<invalid>");
 }
 

@@ -1,5 +1,6 @@
 #include "policies/apiserver/registry/common/network_limits.hpp"
 #include "policies/api/services/rule_limits.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -9,14 +10,9 @@ namespace {
 
 using services::network_product_max;
 
-std::size_t spec_list_length(const json::object& body, std::string_view name) {
-  return api::list_at(body, {"spec", name}).size();
-}
-
-std::size_t source_range_count(const json::object& service) {
-  if (auto listed = spec_list_length(service, "loadBalancerSourceRanges")) return listed;
-  auto text =
-      api::string_at(service, {"metadata", "annotations", "service.beta.kubernetes.io/load-balancer-source-ranges"});
+std::size_t source_range_count(corev1::service service) {
+  if (auto listed = service.spec().load_balancer_source_ranges().size()) return listed;
+  auto text = service.annotations()["service.beta.kubernetes.io/load-balancer-source-ranges"];
   return text.empty() ? 0 : static_cast<std::size_t>(std::ranges::count(text, ',')) + 1;
 }
 
@@ -32,10 +28,10 @@ void check_product(report& out, const json::object& body, std::string_view field
 
 void check_service_size(report& out, const json::object& body) {
   check_product(out, body, "spec.externalIPs", "the number of ports times external IPs", [](const json::object& s) {
-    return spec_list_length(s, "ports") * spec_list_length(s, "externalIPs");
+    return corev1::service(s).spec().ports().size() * corev1::service(s).spec().external_ips().size();
   });
   check_product(out, body, "spec.loadBalancerSourceRanges", "the number of ports times source ranges",
-                [](const json::object& s) { return spec_list_length(s, "ports") * source_range_count(s); });
+                [](const json::object& s) { return corev1::service(s).spec().ports().size() * source_range_count(s); });
 }
 
 void check_network_policy_size(report& out, const json::object& body) {

@@ -1,43 +1,39 @@
 #include "policies/apiserver/registry/common/replica_rules.hpp"
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::validation {
 
 void check_selector_update(report& out, const json::object& body, const json::object& old) {
-  auto *now = api::find(body, {"spec", "selector"}), *before = api::find(old, {"spec", "selector"});
-  if (!same_value(now, before)) out.invalid_shown(field_path("spec.selector"), shown_selector(now), immutable);
+  const auto now = appsv1::deployment_field(body).spec().selector();
+  if (!same_value(now.raw(), appsv1::deployment_field(old).spec().selector().raw()))
+    out.invalid_shown(now, shown_selector(now.raw()), immutable);
 }
 
 void check_controller_selector(report& out, const json::object& spec, std::string_view kind) {
-  constexpr field_path at("spec.selector");
-  auto* selector = api::object_at(spec, {"selector"});
-  if (!selector) return out.required(at);
-  check_label_selector(out, at, selector);
-  if (api::object_or_empty(*selector, {"matchLabels"}).empty() && !has_items(*selector, {"matchExpressions"}))
-    out.invalid_shown(at, shown_selector(spec.if_contains("selector")),
-                      fmt::format("empty selector is invalid for {}", kind));
+  const auto selector = appsv1::deployment_spec_field(spec_at, spec).selector();
+  if (!selector) return out.required(selector);
+  check_label_selector(out, selector);
+  if (selector.match_labels().document().empty() && selector.match_expressions().empty())
+    out.invalid_shown(selector, shown_selector(selector.raw()), fmt::format("empty selector is invalid for {}", kind));
 }
 
 void check_replica_counts(report& out, const json::object& body, std::initializer_list<std::string_view> counters,
                           std::initializer_list<std::string_view> bounded, std::string_view ready_name) {
-  auto* status = api::object_at(body, {"status"});
-  if (!status) return;
+  const auto status = appsv1::deployment_field(body).status();
   for (auto name : counters)
-    check_not_negative(out, status_at, *status, name);
-  auto total = api::int_at(*status, {"replicas"});
+    check_not_negative(out, status_at, status.document(), name);
   for (auto name : bounded)
-    if (auto count = api::int_at(*status, {name}); count > total)
+    if (auto count = api::int_at(status.document(), {name}); count > *status.replicas())
       out.invalid(status_at / name, count, "cannot be greater than status.replicas");
-  auto available = api::int_at(*status, {"availableReplicas"});
-  if (available > api::int_at(*status, {"readyReplicas"}))
-    out.invalid(status_at / "availableReplicas", available, fmt::format("cannot be greater than {}", ready_name));
+  if (const auto available = status.available_replicas(); *available > *status.ready_replicas())
+    out.invalid(available, fmt::format("cannot be greater than {}", ready_name));
 }
 
 void check_collisions(report& out, const json::object& body, const json::object& old) {
-  auto now = api::int_at(body, {"status", "collisionCount"});
-  if (now < api::int_at(old, {"status", "collisionCount"}))
-    out.invalid(status_at / "collisionCount", now, "cannot be decremented");
+  const auto now = appsv1::deployment_field(body).status().collision_count();
+  if (*now < *appsv1::deployment_field(old).status().collision_count()) out.invalid(now, "cannot be decremented");
 }
 
 void check_replica_set_status(report& out, const json::object& body, const json::object&) {

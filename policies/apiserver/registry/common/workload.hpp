@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include <fmt/format.h>
@@ -25,16 +26,19 @@ inline void warn_replicated(texts& out, const change& c) {
   warn_template(out, c);
 }
 
+/// The columns read only fields that have the same path in every workload kind.
+inline appsv1::replica_set_field workload_in(const row& r) { return appsv1::replica_set_field(r.body); }
+
 inline json::value template_containers(const row& r) {
-  return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "name"));
+  return json::value(container_list(workload_in(r).spec().template_().spec().if_object(), "name"));
 }
 
 inline json::value template_images(const row& r) {
-  return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "image"));
+  return json::value(container_list(workload_in(r).spec().template_().spec().if_object(), "image"));
 }
 
 inline json::value pod_selector(const row& r) {
-  return json::value(selector_text(object_at(r.body, {"spec", "selector"})));
+  return json::value(selector_text(workload_in(r).spec().selector().if_object()));
 }
 
 constexpr column containers_column{"Containers",       "string", "", 1, "Names of the containers in the template.",
@@ -46,21 +50,21 @@ constexpr column selector_column{"Selector", "string", "", 1, "Label selector fo
 
 inline json::value ready_of_wanted(const row& r) {
   return json::value(
-      fmt::format("{}/{}", int_at(r.body, {"status", "readyReplicas"}), int_at(r.body, {"spec", "replicas"})));
+      fmt::format("{}/{}", *workload_in(r).status().ready_replicas(), *workload_in(r).spec().replicas()));
 }
 
 constexpr column desired_column{
     "Desired", "integer", "", 0, "Desired number of replicas.", [](const row& r) -> json::value {
-      return int_at(r.body, {"spec", "replicas"});
+      return *workload_in(r).spec().replicas();
     }};
 
 constexpr column current_column{
     "Current", "integer", "", 0, "Current number of replicas.", [](const row& r) -> json::value {
-      return int_at(r.body, {"status", "replicas"});
+      return *workload_in(r).status().replicas();
     }};
 
 constexpr column ready_column{"Ready", "integer", "", 0, "Number of ready replicas.", [](const row& r) -> json::value {
-                                return int_at(r.body, {"status", "readyReplicas"});
+                                return *workload_in(r).status().ready_replicas();
                               }};
 
 } // namespace troupe::policies::kinds

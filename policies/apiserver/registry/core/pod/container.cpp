@@ -12,163 +12,158 @@ namespace {
 
 using names = std::set<std::string_view>;
 
-void check_ports(report& out, const field_path& container, const json::object& spec) {
+void check_ports(report& out, const corev1::container_field& container) {
   names seen;
-  for (const auto& [at, port] : objects_in(container, spec, "ports")) {
-    if (auto name = api::string_at(port, {"name"}); !name.empty()) {
-      auto reasons = is_port_name(name);
-      out.invalid(at / "name", name, reasons);
-      if (reasons.empty() && !seen.insert(name).second) out.duplicate(at / "name", name);
+  for (const auto& port : container.ports()) {
+    if (const auto name = port.name(); !name.empty()) {
+      auto reasons = is_port_name(*name);
+      out.invalid(name, reasons);
+      if (reasons.empty() && !seen.insert(*name).second) out.duplicate(name);
     }
-    auto number = api::int_at(port, {"containerPort"});
-    if (number == 0)
-      out.required(at / "containerPort");
+    const auto number = port.container_port_();
+    if (*number == 0)
+      out.required(number);
     else
-      out.invalid(at / "containerPort", number, is_port_number(number));
-    if (auto host = api::int_at(port, {"hostPort"}); host != 0)
-      out.invalid(at / "hostPort", host, is_port_number(host));
-    check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
+      out.invalid(number, is_port_number(*number));
+    if (const auto host = port.host_port(); *host != 0) out.invalid(host, is_port_number(*host));
+    check_one_of(out, port.protocol(), {"SCTP", "TCP", "UDP"});
   }
 }
 
 /// Adds the host ports of a container to `taken` and complains about those that are there.
-void check_host_ports(report& out, const field_path& at, const json::object& spec, std::set<std::string>& taken) {
-  for (const auto& [entry, port] : objects_in(at, spec, "ports")) {
-    auto host = api::int_at(port, {"hostPort"});
-    if (host == 0) continue;
-    auto text = fmt::format("{}/{}/{}", api::string_at(port, {"protocol"}), api::string_at(port, {"hostIP"}), host);
-    if (!taken.insert(text).second) out.duplicate(entry / "hostPort", text);
+void check_host_ports(report& out, const corev1::container_field& spec, std::set<std::string>& taken) {
+  for (const auto& port : spec.ports()) {
+    const auto host = port.host_port();
+    if (*host == 0) continue;
+    auto text = fmt::format("{}/{}/{}", *port.protocol(), *port.host_ip(), *host);
+    if (!taken.insert(text).second) out.duplicate(host, text);
   }
 }
 
-void check_resize_policy(report& out, const field_path& container, const json::object& spec, std::string_view restart) {
-  auto list = container / "resizePolicy";
+void check_resize_policy(report& out, const corev1::container_field& container, std::string_view restart) {
   names seen;
-  for (const auto& policy : objects_in(api::array_at(spec, {"resizePolicy"}))) {
-    auto resource = api::string_at(policy, {"resourceName"}), action = api::string_at(policy, {"restartPolicy"});
-    if (!seen.insert(resource).second) out.duplicate(list, resource);
-    check_one_of(out, list, resource, {"cpu", "memory"});
-    check_one_of(out, list, action, {"NotRequired", "RestartContainer"});
+  for (const auto& policy : container.resize_policy()) {
+    auto resource = *policy.resource_name(), action = *policy.restart_policy();
+    if (!seen.insert(resource).second) out.duplicate(container.resize_policy(), resource);
+    check_one_of(out, container.resize_policy(), resource, {"cpu", "memory"});
+    check_one_of(out, container.resize_policy(), action, {"NotRequired", "RestartContainer"});
     if (restart == "Never" && action != "NotRequired")
-      out.invalid(list, action, "must be 'NotRequired' when pod `restartPolicy` is 'Never'");
+      out.invalid(container.resize_policy(), action, "must be 'NotRequired' when pod `restartPolicy` is 'Never'");
   }
 }
 
-void check_common(report& out, const field_path& at, const json::object& container, const pod_view& pod) {
-  check_required_name(out, at / "name", api::string_at(container, {"name"}), is_dns_label);
-  check_required(out, at, container, "image");
-  check_one_of(out, at / "terminationMessagePolicy", api::string_at(container, {"terminationMessagePolicy"}),
-               {"File", "FallbackToLogsOnError"});
-  check_ports(out, at, container);
-  check_environment(out, at, container);
-  check_mounts(out, at, container, pod);
-  check_one_of(out, at / "imagePullPolicy", api::string_at(container, {"imagePullPolicy"}),
-               {"Always", "IfNotPresent", "Never"});
-  if (auto* resources = api::object_at(container, {"resources"}))
-    check_container_resources(out, at / "resources", *resources);
-  check_resize_policy(out, at, container, api::string_at(pod.spec, {"restartPolicy"}));
-  if (auto* context = api::object_at(container, {"securityContext"}))
-    check_container_security(out, at / "securityContext", *context, api::bool_at(pod.spec, {"hostUsers"}, true));
+void check_common(report& out, const corev1::container_field& container, const pod_view& pod) {
+  check_required_name(out, container.name(), is_dns_label);
+  check_required(out, container.image());
+  check_one_of(out, container.termination_message_policy(), {"File", "FallbackToLogsOnError"});
+  check_ports(out, container);
+  check_environment(out, container);
+  check_mounts(out, container, pod);
+  check_one_of(out, container.image_pull_policy(), {"Always", "IfNotPresent", "Never"});
+  if (const auto resources = container.resources()) check_container_resources(out, resources, resources.document());
+  check_resize_policy(out, container, *pod.spec.restart_policy());
+  if (const auto context = container.security_context())
+    check_container_security(out, context, pod.spec.host_users().value_or(true));
 }
 
-void check_restart_rules(report& out, const field_path& list, const json::object& container) {
+void check_restart_rules(report& out, const corev1::container_field& container) {
   constexpr std::size_t rules_max = 20, codes_max = 255;
-  auto* rules = api::array_at(container, {"restartPolicyRules"});
-  fits(out, list, rules, rules_max);
-  for (const auto& [at, rule] : objects_in(list, rules)) {
-    auto codes_at = at / "exitCodes";
-    check_supported(out, at / "action", api::string_at(rule, {"action"}), {"Restart", "RestartAllContainers"});
-    auto* codes = api::object_at(rule, {"exitCodes"});
+  const auto rules = container.restart_policy_rules();
+  fits(out, rules, rules_max);
+  for (const auto& rule : rules) {
+    check_supported(out, rule.action(), {"Restart", "RestartAllContainers"});
+    const auto codes = rule.exit_codes();
     if (!codes) {
-      out.required(codes_at, "must be specified");
+      out.required(codes, "must be specified");
       continue;
     }
-    check_supported(out, codes_at / "operator", api::string_at(*codes, {"operator"}), {"In", "NotIn"});
-    fits(out, codes_at / "values", api::array_at(*codes, {"values"}), codes_max);
+    check_supported(out, codes.operator_(), {"In", "NotIn"});
+    fits(out, codes.values(), codes_max);
   }
 }
 
 /// A container's own policy, which decides before that of the pod.
-void check_restart(report& out, const field_path& at, const json::object& container) {
-  auto policy = api::string_at(container, {"restartPolicy"});
-  if (absent(container, "restartPolicy")) {
-    if (has_items(container, {"restartPolicyRules"}))
-      out.required(at / "restartPolicy", "must specify restartPolicy when restart rules are used");
+void check_restart(report& out, const corev1::container_field& container) {
+  const auto policy = container.restart_policy();
+  if (!policy.is_set()) {
+    if (!container.restart_policy_rules().empty())
+      out.required(policy, "must specify restartPolicy when restart rules are used");
   } else if (policy != "Always" && policy != "Never" && policy != "OnFailure") {
-    out.not_supported(at / "restartPolicy", policy, {"Always", "Never", "OnFailure"});
+    out.not_supported(policy, *policy, {"Always", "Never", "OnFailure"});
   }
-  check_restart_rules(out, at / "restartPolicyRules", container);
+  check_restart_rules(out, container);
 }
 
 /// An init container that ends is not there to be restarted for its new resources.
-void check_init_resize(report& out, const field_path& list, const json::object& container) {
-  for (const auto& [at, policy] : objects_in(list, api::array_at(container, {"resizePolicy"})))
-    if (api::string_at(policy, {"restartPolicy"}) == "RestartContainer")
-      out.invalid(at / "restartPolicy", "RestartContainer",
-                  "must not be set to 'RestartContainer' for non-sidecar initContainers");
+void check_init_resize(report& out, const corev1::container_field& container) {
+  for (const auto& policy : container.resize_policy())
+    if (policy.restart_policy() == "RestartContainer")
+      out.invalid(policy.restart_policy(), "must not be set to 'RestartContainer' for non-sidecar initContainers");
 }
 
-names names_of(const json::object& spec, std::initializer_list<std::string_view> lists) {
+names names_of(std::initializer_list<container_list_field> lists) {
   names out;
-  for (auto list : lists)
-    for (const auto& c : objects_in(api::array_at(spec, {list})))
-      out.insert(api::string_at(c, {"name"}));
+  for (const auto& list : lists)
+    for (const auto& container : list)
+      out.insert(*container.name());
   return out;
 }
 
 } // namespace
 
-void check_containers(report& out, const field_path& list, const pod_view& pod) {
-  auto* containers = api::array_at(pod.spec, {"containers"});
-  if (!containers || containers->empty()) return out.required(list);
+void check_containers(report& out, const pod_view& pod) {
+  const auto containers = pod.spec.containers();
+  if (containers.empty()) return out.required(containers);
   names seen;
-  for (const auto& [at, container] : objects_in(list, containers)) {
-    check_common(out, at, container, pod);
-    if (auto name = api::string_at(container, {"name"}); !seen.insert(name).second) out.duplicate(at / "name", name);
-    check_probes_and_hooks(out, at, container, pod);
-    check_restart(out, at, container);
+  for (const auto& container : containers) {
+    check_common(out, container, pod);
+    if (const auto name = container.name(); !seen.insert(*name).second) out.duplicate(name);
+    check_probes_and_hooks(out, container, pod);
+    check_restart(out, container);
   }
   std::set<std::string> taken;
-  for (const auto& [at, container] : objects_in(list, containers))
-    check_host_ports(out, at, container, taken);
+  for (const auto& container : containers)
+    check_host_ports(out, container, taken);
 }
 
-void check_init_containers(report& out, const field_path& list, const pod_view& pod) {
-  auto seen = names_of(pod.spec, {"containers"});
-  for (const auto& [at, container] : objects_in(list, api::array_at(pod.spec, {"initContainers"}))) {
-    check_common(out, at, container, pod);
-    auto restart = api::string_at(container, {"restartPolicy"});
-    check_restart(out, at, container);
-    auto name = api::string_at(container, {"name"});
-    if (!name.empty() && !seen.insert(name).second) out.duplicate(at / "name", name);
+void check_init_containers(report& out, const pod_view& pod) {
+  auto seen = names_of({pod.spec.containers()});
+  for (const auto& container : pod.spec.init_containers()) {
+    check_common(out, container, pod);
+    auto restart = *container.restart_policy();
+    check_restart(out, container);
+    const auto name = container.name();
+    if (!name.empty() && !seen.insert(*name).second) out.duplicate(name);
     std::set<std::string> taken;
-    check_host_ports(out, list[0], container, taken);
+    check_host_ports(out, {pod.spec.init_containers()[0], container.document()}, taken);
     if (restart == "Always")
-      check_probes_and_hooks(out, at, container, pod);
+      check_probes_and_hooks(out, container, pod);
     else
-      for (auto member : {"lifecycle", "livenessProbe", "readinessProbe", "startupProbe"})
-        if (!absent(container, member))
-          out.forbidden(at / member, "may not be set for init containers without restartPolicy=Always");
-    if (restart != "Always") check_init_resize(out, at / "resizePolicy", container);
+      for (const auto& member :
+           std::initializer_list<any_field>{container.lifecycle(), container.liveness_probe(),
+                                            container.readiness_probe(), container.startup_probe()})
+        if (member.is_set()) out.forbidden(member, "may not be set for init containers without restartPolicy=Always");
+    if (restart != "Always") check_init_resize(out, container);
   }
 }
 
-void check_ephemeral_container_list(report& out, const field_path& list, const pod_view& pod) {
-  auto others = names_of(pod.spec, {"containers", "initContainers"});
+void check_ephemeral_container_list(report& out, const pod_view& pod) {
+  auto others = names_of({pod.spec.containers(), pod.spec.init_containers()});
   auto seen = others;
-  for (const auto& [at, container] : objects_in(list, api::array_at(pod.spec, {"ephemeralContainers"}))) {
-    check_common(out, at, container, pod);
-    if (auto name = api::string_at(container, {"name"}); !seen.insert(name).second) out.duplicate(at / "name", name);
-    auto target = api::string_at(container, {"targetContainerName"});
-    if (!target.empty() && !others.contains(target)) out.not_found(at / "targetContainerName", target);
+  for (const auto& container : pod.spec.ephemeral_containers()) {
+    check_common(out, field_cast<corev1::container_field>(container), pod);
+    if (const auto name = container.name(); !seen.insert(*name).second) out.duplicate(name);
+    const auto target = container.target_container_name();
+    if (!target.empty() && !others.contains(*target)) out.not_found(target);
     constexpr std::string_view why = "cannot be set for an Ephemeral Container";
     for (auto member : {"ports", "resources", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
                         "restartPolicy", "restartPolicyRules", "resizePolicy"})
-      if (!schema::equal_at(schema::builtin_type("core.v1.EphemeralContainer"), container, no_object, {member}))
-        out.forbidden(at / member, why);
-    for (const auto& [entry, mount] : objects_in(at, container, "volumeMounts"))
-      for (auto member : {"subPath", "subPathExpr"})
-        if (!api::string_at(mount, {member}).empty()) out.forbidden(entry / member, why);
+      if (!schema::equal_at(schema::builtin_type("core.v1.EphemeralContainer"), container.document(), no_object,
+                            {member}))
+        out.forbidden(container / member, why);
+    for (const auto& mount : container.volume_mounts())
+      for (const auto& member : {mount.sub_path(), mount.sub_path_expr()})
+        if (!member.empty()) out.forbidden(member, why);
   }
 }
 

@@ -22,60 +22,60 @@ constexpr std::array<std::string_view, 6> resource_fields{
     "limits.cpu",   "limits.ephemeral-storage",   "limits.memory",
     "requests.cpu", "requests.ephemeral-storage", "requests.memory"};
 
-void check_key_reference(report& out, const field_path& at, const json::object& reference) {
-  auto name = api::string_at(reference, {"name"});
-  out.invalid(at / "name", name, is_dns_subdomain(name));
-  check_required_name(out, at / "key", api::string_at(reference, {"key"}), is_config_key);
+void check_key_reference(report& out, const corev1::config_map_key_selector_field& reference) {
+  check_format(out, reference.name(), is_dns_subdomain);
+  check_required_name(out, reference.key(), is_config_key);
 }
 
-void check_file_reference(report& out, const field_path& at, const json::object& reference) {
-  auto path = api::string_at(reference, {"path"});
-  check_required_name(out, at / "key", api::string_at(reference, {"key"}), is_environment_name);
-  check_required_name(out, at / "volumeName", api::string_at(reference, {"volumeName"}), is_dns_label);
+void check_file_reference(report& out, const corev1::file_key_selector_field& reference) {
+  const auto path = reference.path();
+  check_required_name(out, reference.key(), is_environment_name);
+  check_required_name(out, reference.volume_name(), is_dns_label);
   if (path.empty())
-    out.required(at / "path");
+    out.required(path);
   else
-    check_no_backsteps(out, at / "path", path);
+    check_no_backsteps(out, path, *path);
 }
 
-void check_value_source(report& out, const field_path& at, const json::object& source, bool has_value) {
+void check_value_source(report& out, const corev1::env_var_source_field& source, bool has_value) {
   int sources = 0;
-  if (auto* field = api::object_at(source, {"fieldRef"})) {
+  if (const auto field = source.field_ref()) {
     ++sources;
-    check_field_reference(out, at / "fieldRef", *field, field_reference::environment);
+    check_field_reference(out, field, field_reference::environment);
   }
-  if (auto* resource = api::object_at(source, {"resourceFieldRef"})) {
+  if (const auto resource = source.resource_field_ref()) {
     ++sources;
-    check_resource_reference(out, at / "resourceFieldRef", *resource, field_reference::environment);
+    check_resource_reference(out, resource, field_reference::environment);
   }
-  for (auto name : {"configMapKeyRef", "secretKeyRef"})
-    if (auto* reference = api::object_at(source, {name})) {
+  for (const auto& reference :
+       {source.config_map_key_ref(), field_cast<corev1::config_map_key_selector_field>(source.secret_key_ref())})
+    if (reference) {
       ++sources;
-      check_key_reference(out, at / name, *reference);
+      check_key_reference(out, reference);
     }
-  if (auto* file = api::object_at(source, {"fileKeyRef"})) {
+  if (const auto file = source.file_key_ref()) {
     ++sources;
-    check_file_reference(out, at / "fileKeyRef", *file);
+    check_file_reference(out, file);
   }
   constexpr std::string_view nothing;
   if (sources == 0)
     out.invalid(
-        at, nothing,
+        source, nothing,
         "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`");
   else if (has_value)
-    out.invalid(at, nothing, "may not be specified when `value` is not empty");
+    out.invalid(source, nothing, "may not be specified when `value` is not empty");
   else if (sources > 1)
-    out.invalid(at, nothing, "may not have more than one field specified at a time");
+    out.invalid(source, nothing, "may not have more than one field specified at a time");
 }
 
-void check_import(report& out, const field_path& list, const field_path& at, const json::object& import) {
-  check_name_unless_empty(out, at, import, "prefix", is_environment_name);
+void check_import(report& out, const field_path& list, const corev1::env_from_source_field& import) {
+  check_name_unless_empty(out, import.prefix(), is_environment_name);
   int sources = 0;
-  for (auto name : {"configMapRef", "secretRef"})
-    if (auto* reference = api::object_at(import, {name})) {
+  for (const auto& reference :
+       {import.config_map_ref(), field_cast<corev1::config_map_env_source_field>(import.secret_ref())})
+    if (reference) {
       ++sources;
-      auto source = at / name;
-      check_required_name(out, source / "name", api::string_at(*reference, {"name"}), is_dns_subdomain);
+      check_required_name(out, reference.name(), is_dns_subdomain);
     }
   constexpr std::string_view nothing;
   if (sources == 0)
@@ -84,8 +84,8 @@ void check_import(report& out, const field_path& list, const field_path& at, con
     out.invalid(list, nothing, "may not have more than one field specified at a time");
 }
 
-void check_divisor(report& out, const field_path& at, const json::object& reference, std::string_view resource) {
-  auto divisor = api::quantity::parse(api::string_at(reference, {"divisor"}, "0"));
+void check_divisor(report& out, const corev1::resource_field_selector_field& reference, std::string_view resource) {
+  auto divisor = api::quantity::parse(reference.divisor().value_or("0"));
   if (!divisor || divisor->zero()) return;
   auto text = divisor->text();
   constexpr std::array<std::string_view, 13> sizes{"1",   "1k",  "1M",  "1G",  "1T",  "1P", "1E",
@@ -93,84 +93,80 @@ void check_divisor(report& out, const field_path& at, const json::object& refere
   auto name = resource.substr(std::min(resource.find('.') + 1, resource.size()));
   if (name == "cpu") {
     if (text != "1m" && text != "1")
-      out.invalid(at / "divisor", resource, "only divisor's values 1m and 1 are supported with the cpu resource");
+      out.invalid(reference.divisor(), resource, "only divisor's values 1m and 1 are supported with the cpu resource");
   } else if (!contains(sizes, text)) {
     auto what = name == "memory" ? "memory" : name == "ephemeral-storage" ? "local ephemeral storage" : "hugepages";
     out.invalid(
-        at / "divisor", resource,
+        reference.divisor(), resource,
         fmt::format("only divisor's values {} are supported with the {} resource", fmt::join(sizes, ", "), what));
   }
 }
 
 } // namespace
 
-void check_field_reference(report& out, const field_path& at, const json::object& reference, field_reference where) {
-  if (api::string_at(reference, {"apiVersion"}).empty()) return out.required(at / "apiVersion");
-  auto path = api::string_at(reference, {"fieldPath"});
-  if (path.empty()) return out.required(at / "fieldPath");
-  if (auto version = api::string_at(reference, {"apiVersion"}); version != "v1")
-    return out.invalid(at / "fieldPath", path,
-                       fmt::format("error converting fieldPath: unsupported pod version: {}", version));
-  if (path.ends_with("']")) {
-    auto open = path.find("['");
-    auto map = path.substr(0, open);
+void check_field_reference(report& out, const corev1::object_field_selector_field& reference, field_reference where) {
+  if (reference.api_version().empty()) return out.required(reference.api_version());
+  const auto path = reference.field_path();
+  if (path.empty()) return out.required(path);
+  if (auto version = *reference.api_version(); version != "v1")
+    return out.invalid(path, fmt::format("error converting fieldPath: unsupported pod version: {}", version));
+  if (path->ends_with("']")) {
+    auto open = path->find("['");
+    auto map = path->substr(0, open);
     auto subscript =
-        open == std::string_view::npos ? std::string_view() : path.substr(open + 2, path.size() - open - 4);
+        open == std::string_view::npos ? std::string_view() : path->substr(open + 2, path->size() - open - 4);
     if (contains(whole_maps, map)) {
       const auto key = map == "metadata.annotations" ? text::lower(subscript) : std::string(subscript);
-      return out.invalid(at, key, is_qualified_name(key));
+      return out.invalid(reference, key, is_qualified_name(key));
     }
-    return out.invalid(at / "fieldPath", path,
-                       fmt::format("error converting fieldPath: field label does not support subscript: {}", path));
+    return out.invalid(path,
+                       fmt::format("error converting fieldPath: field label does not support subscript: {}", *path));
   }
-  if (path == "spec.host") path = "spec.nodeName";
-  if (!contains(environment_fields, path) && !contains(whole_maps, path) && !contains(useless_fields, path))
-    return out.invalid(at / "fieldPath", path,
-                       fmt::format("error converting fieldPath: field label not supported: {}", path));
+  const auto label = path == "spec.host" ? "spec.nodeName" : *path;
+  if (!contains(environment_fields, label) && !contains(whole_maps, label) && !contains(useless_fields, label))
+    return out.invalid(path, fmt::format("error converting fieldPath: field label not supported: {}", label));
   bool environment = where == field_reference::environment;
-  if (environment && !contains(environment_fields, path)) out.not_supported(at / "fieldPath", path, environment_fields);
-  if (!environment && !contains(volume_fields, path)) out.not_supported(at / "fieldPath", path, volume_fields);
+  if (environment && !contains(environment_fields, label)) out.not_supported(path, label, environment_fields);
+  if (!environment && !contains(volume_fields, label)) out.not_supported(path, label, volume_fields);
 }
 
-void check_resource_reference(report& out, const field_path& at, const json::object& reference, field_reference where) {
-  auto resource = api::string_at(reference, {"resource"});
-  if (where == field_reference::volume && api::string_at(reference, {"containerName"}).empty())
-    out.required(at / "containerName");
+void check_resource_reference(report& out, const corev1::resource_field_selector_field& reference,
+                              field_reference where) {
+  const auto resource = reference.resource();
+  if (where == field_reference::volume && reference.container_name().empty())
+    out.required(reference.container_name());
   else if (resource.empty())
-    out.required(at / "resource");
-  else if (!contains(resource_fields, resource) && !resource.starts_with("requests.hugepages-") &&
-           !resource.starts_with("limits.hugepages-"))
-    out.not_supported(at / "resource", resource, resource_fields);
+    out.required(resource);
+  else if (!contains(resource_fields, *resource) && !resource->starts_with("requests.hugepages-") &&
+           !resource->starts_with("limits.hugepages-"))
+    out.not_supported(resource, *resource, resource_fields);
   else
-    check_divisor(out, at, reference, resource);
+    check_divisor(out, reference, *resource);
 }
 
-void check_variable_files(report& out, const field_path& at, const json::object& spec) {
-  const api::list_index volumes(api::array_at(spec, {"volumes"}), {"name"});
-  for (auto list : {"initContainers", "containers", "ephemeralContainers"})
-    for (const auto& [container_at, container] : objects_in(at, spec, list))
-      for (const auto& [variable_at, variable] : objects_in(container_at, container, "env")) {
-        auto* reference = api::object_at(variable, {"valueFrom", "fileKeyRef"});
+void check_variable_files(report& out, const corev1::pod_spec_field& spec) {
+  const api::list_index volumes(spec.volumes().if_array(), {"name"});
+  for (const auto& list : container_lists(spec))
+    for (const auto& container : list)
+      for (const auto& variable : container.env()) {
+        const auto reference = variable.value_from().file_key_ref();
         if (!reference) continue;
-        auto name = api::string_at(*reference, {"volumeName"});
-        const auto* volume = volumes.find(name);
-        auto entry = variable_at / "valueFrom.fileKeyRef.volumeName";
+        const auto name = reference.volume_name();
+        const auto* volume = volumes.find(*name);
         if (!volume)
-          out.not_found(entry, name);
+          out.not_found(name);
         else if (absent(*volume, "emptyDir"))
-          out.invalid(entry, name, "referenced volume must be of type emptyDir");
+          out.invalid(name, "referenced volume must be of type emptyDir");
       }
 }
 
-void check_environment(report& out, const field_path& container, const json::object& spec) {
-  for (const auto& [at, variable] : objects_in(container, spec, "env")) {
-    check_required_name(out, at / "name", api::string_at(variable, {"name"}), is_environment_name);
-    if (auto* source = api::object_at(variable, {"valueFrom"}))
-      check_value_source(out, at / "valueFrom", *source, !api::string_at(variable, {"value"}).empty());
+void check_environment(report& out, const corev1::container_field& container) {
+  for (const auto& variable : container.env()) {
+    check_required_name(out, variable.name(), is_environment_name);
+    if (const auto source = variable.value_from()) check_value_source(out, source, !variable.value().empty());
   }
-  auto imports = container / "envFrom";
-  for (const auto& [at, import] : objects_in(imports, api::array_at(spec, {"envFrom"})))
-    check_import(out, imports, at, import);
+  for (const auto& import : container.env_from())
+    check_import(out, container.env_from(), import);
 }
 
 } // namespace troupe::policies::validation

@@ -1,4 +1,5 @@
 #include "policies/api/image_reference.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/defaulting/fill.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 
@@ -40,7 +41,7 @@ void set_environment(json::object& variable) {
 
 void set_container(json::object& container) {
   if (blank(container, "imagePullPolicy"))
-    container["imagePullPolicy"] = is_latest(api::string_at(container, {"image"})) ? "Always" : "IfNotPresent";
+    container["imagePullPolicy"] = is_latest(corev1::container(container).image()) ? "Always" : "IfNotPresent";
   fill_blank(container, "terminationMessagePath", "/dev/termination-log");
   fill_blank(container, "terminationMessagePolicy", "File");
   each(container, "ports", [](json::object& port) { fill_blank(port, "protocol", "TCP"); });
@@ -71,7 +72,7 @@ void copy_limits(json::object& container) {
 void align_address(json::object& status, std::string_view single, std::string_view list) {
   auto address = std::string(api::string_at(status, {single}));
   auto* addresses = array_in(status, list);
-  auto first = addresses && !addresses->empty() ? std::string(api::string_at((*addresses)[0], {"ip"})) : std::string();
+  auto first = addresses && !addresses->empty() ? std::string(corev1::pod_ip((*addresses)[0]).ip()) : std::string();
   if (address.empty() && !first.empty())
     status[single] = first;
   else if (!address.empty() && address != first)
@@ -95,7 +96,8 @@ void set_pod_spec_defaults(json::object& spec) {
   each(spec, "volumes", [](json::object& volume) {
     set_volume(volume);
     if (auto* image = object_in(volume, "image"))
-      fill_blank(*image, "pullPolicy", is_latest(api::string_at(*image, {"reference"})) ? "Always" : "IfNotPresent");
+      fill_blank(*image, "pullPolicy",
+                 is_latest(corev1::image_volume_source(image).reference()) ? "Always" : "IfNotPresent");
   });
   normalize_quantities(spec, "overhead");
 }
@@ -105,8 +107,9 @@ void set_pod(json::object& body) {
   if (!spec) return;
   set_pod_spec_defaults(*spec);
   fill_absent(*spec, "enableServiceLinks", true);
-  if (api::int_at(*spec, {"terminationGracePeriodSeconds"}) < 0) (*spec)["terminationGracePeriodSeconds"] = 1;
-  bool host_network = api::bool_at(*spec, {"hostNetwork"});
+  if (corev1::pod_spec(spec).termination_grace_period_seconds().value_or(0) < 0)
+    (*spec)["terminationGracePeriodSeconds"] = 1;
+  bool host_network = corev1::pod_spec(spec).host_network();
   for (auto list : {"containers", "initContainers"})
     each(*spec, list, [&](json::object& container) {
       copy_limits(container);

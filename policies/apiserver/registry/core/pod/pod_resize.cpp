@@ -1,4 +1,5 @@
 #include "policies/api/schema/equality.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
@@ -20,7 +21,7 @@ bool check_order(report& out, const json::object& spec, const json::object& old,
   }
   bool same = true;
   for (std::size_t i = 0; i < now.size(); ++i)
-    if (api::string_at(now[i], {"name"}) != api::string_at(before[i], {"name"})) {
+    if (corev1::container(now[i]).name() != corev1::container(before[i]).name()) {
       auto entry = at[i];
       out.forbidden(entry / "name", fmt::format("{} may not be renamed or reordered on resize", name));
       same = false;
@@ -68,9 +69,9 @@ void check_container(report& out, const field_path& at, const json::value& conta
 
 /// An init container that is not restarted cannot take new amounts by a restart.
 void check_no_restart(report& out, const field_path& at, const json::value& container, const json::value& old) {
-  if (api::string_at(container, {"restartPolicy"}) == "Always" || same_container(container, old)) return;
-  for (const auto& policy : objects_in(api::array_at(container, {"resizePolicy"})))
-    if (api::string_at(policy, {"restartPolicy"}) == "RestartContainer")
+  if (corev1::container(container).restart_policy() == "Always" || same_container(container, old)) return;
+  for (const auto policy : corev1::container(container).resize_policy())
+    if (policy.restart_policy() == "RestartContainer")
       out.forbidden(at, "non-sidecar init containers with a resize policy of RestartContainer cannot be resized");
 }
 
@@ -88,9 +89,9 @@ void check_whole_pod(report& out, const json::object& spec, const json::object& 
 }
 
 /// Nodes that can resize say what the containers have.
-bool node_resizes(const json::object& pod) {
-  for (auto& status : api::list_at(pod, {"status", "containerStatuses"}))
-    if (api::object_at(status, {"state", "running"})) return api::object_at(status, {"resources"});
+bool node_resizes(corev1::pod pod) {
+  for (const auto status : pod.status().container_statuses())
+    if (status.state().running()) return static_cast<bool>(status.resources());
   return true;
 }
 
@@ -110,11 +111,10 @@ api::field_errors validate_resize(const json::object& pod, const json::object& o
   };
   if (api::find(old, {"metadata", "annotations", "kubernetes.io/config.mirror"}))
     return only("static pods cannot be resized");
-  if (api::string_at(before, {"os", "name"}) == "windows") return only("windows pods cannot be resized");
+  if (corev1::pod_spec(before).os().name() == "windows") return only("windows pods cannot be resized");
   if (auto now = strategy::qos_class(spec);
       now != api::string_at(old, {"status", "qosClass"}, strategy::qos_class(before)))
-    out.invalid(spec_at, api::string_at(pod, {"status", "qosClass"}),
-                "Pod QOS Class may not change as a result of resizing");
+    out.invalid(spec_at, corev1::pod(pod).status().qos_class(), "Pod QOS Class may not change as a result of resizing");
   if (!node_resizes(old)) out.forbidden(spec_at, "Pod running on node without support for resize");
   if (!absent(spec, "resources") || !absent(before, "resources")) check_whole_pod(out, spec, before);
   bool comparable = check_order(out, spec, before, "containers");

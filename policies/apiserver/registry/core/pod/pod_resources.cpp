@@ -34,28 +34,30 @@ void check_container_sum(report& out, const field_path& at, const json::object& 
 }
 
 void check_single_limits(report& out, const field_path& resources_at, const json::object& spec) {
-  auto pod = defaulting::read_amounts(api::object_at(spec, {"resources", "limits"}));
+  auto pod = defaulting::read_amounts(corev1::pod_spec_field(spec).resources().limits().if_object());
   auto complain = [&](const field_path& at, const api::quantity& amount, const api::quantity& whole) {
     out.invalid(at / "limits", amount.text(),
                 fmt::format("must be less than or equal to pod limits of {}", whole.text()));
   };
   for (const auto& [at, container] : objects_in(resources_at, spec, "containers"))
-    for (auto& [name, amount] : defaulting::read_amounts(api::object_at(container, {"resources", "limits"})))
+    for (auto& [name, amount] :
+         defaulting::read_amounts(corev1::container_field(container).resources().limits().if_object()))
       if (auto whole = pod.find(name); whole != pod.end() && whole->second < amount)
         complain(at.key(name), amount, whole->second);
 }
 
-void check_pod_requests(report& out, const field_path& at, const json::object& resources) {
-  auto limits = defaulting::read_amounts(api::object_at(resources, {"limits"}));
-  for (auto& [name, amount] : defaulting::read_amounts(api::object_at(resources, {"requests"}))) {
+void check_pod_requests(report& out, const corev1::resource_requirements_field& resources) {
+  auto limits = defaulting::read_amounts(resources.limits().if_object());
+  for (auto& [name, amount] : defaulting::read_amounts(resources.requests().if_object())) {
     auto limit = limits.find(name);
     if (limit == limits.end()) {
-      if (!allows_overcommit(name)) out.required(at / "limits", "Limit must be set for non overcommitable resources");
+      if (!allows_overcommit(name))
+        out.required(resources.limits(), "Limit must be set for non overcommitable resources");
     } else if (amount != limit->second && !allows_overcommit(name)) {
-      out.invalid(at / "requests", amount.text(),
+      out.invalid(resources.requests(), amount.text(),
                   fmt::format("must be equal to {} limit of {}", name, limit->second.text()));
     } else if (limit->second < amount) {
-      out.invalid(at / "requests", amount.text(),
+      out.invalid(resources.requests(), amount.text(),
                   fmt::format("must be less than or equal to {} limit of {}", name, limit->second.text()));
     }
   }
@@ -63,17 +65,17 @@ void check_pod_requests(report& out, const field_path& at, const json::object& r
 
 } // namespace
 
-void check_pod_resources(report& out, const field_path& pod_at, const json::object& spec) {
-  auto* resources = api::object_at(spec, {"resources"});
+void check_pod_resources(report& out, const corev1::pod_spec_field& spec) {
+  const auto resources = spec.resources();
   if (!resources) return;
-  auto at = pod_at / "resources";
-  if (api::string_at(spec, {"os", "name"}) == "windows") return out.forbidden(at, "may not be set for a windows pod");
-  if (!absent(*resources, "claims")) out.forbidden(at / "claims", "claims may not be set for Resources at pod-level");
-  check_pod_amounts(out, at, *resources);
-  check_pod_requests(out, at, *resources);
-  check_container_sum(out, at, spec, "requests");
-  check_container_sum(out, at, spec, "limits");
-  check_single_limits(out, at, spec);
+  if (spec.os().name() == "windows") return out.forbidden(resources, "may not be set for a windows pod");
+  if (resources.claims().is_set())
+    out.forbidden(resources.claims(), "claims may not be set for Resources at pod-level");
+  check_pod_amounts(out, resources, resources.document());
+  check_pod_requests(out, resources);
+  check_container_sum(out, resources, spec.document(), "requests");
+  check_container_sum(out, resources, spec.document(), "limits");
+  check_single_limits(out, resources, spec.document());
 }
 
 } // namespace troupe::policies::validation

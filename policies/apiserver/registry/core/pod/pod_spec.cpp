@@ -8,170 +8,158 @@ namespace troupe::policies::validation {
 
 namespace {
 
-void check_searches(report& out, const field_path& at, const json::value* value) {
+void check_searches(report& out, const list_field<string_field>& searches) {
   constexpr std::size_t count_max = 32, characters_max = 2048;
-  auto* searches = value ? value->if_array() : nullptr;
-  if (!searches) return;
-  if (searches->size() > count_max)
-    out.invalid_shown(at, shown(value), fmt::format("must not have more than {} search paths", count_max));
-  std::size_t characters = searches->empty() ? 0 : searches->size() - 1;
-  for (const auto search : strings_in(searches))
-    characters += search.size();
+  if (searches.size() > count_max)
+    out.invalid(searches, searches.raw(), fmt::format("must not have more than {} search paths", count_max));
+  std::size_t characters = searches.empty() ? 0 : searches.size() - 1;
+  for (const auto& search : searches)
+    characters += search->size();
   if (characters > characters_max)
-    out.invalid_shown(
-        at, shown(value),
+    out.invalid(
+        searches, searches.raw(),
         fmt::format("must not have more than {} characters (including spaces) in the search list", characters_max));
-  for (auto [search_at, search] : strings_in(at, searches)) {
+  for (auto [search_at, search] : strings_in(searches, searches.if_array())) {
     if (search == ".") continue;
     if (search.ends_with('.')) search.remove_suffix(1);
     out.invalid(search_at, search, is_dns_search(search));
   }
 }
 
-void check_dns(report& out, const field_path& at, const json::object& spec) {
-  auto* config = api::object_at(spec, {"dnsConfig"});
-  auto* servers = config ? api::array_at(*config, {"nameservers"}) : nullptr;
+void check_dns(report& out, const corev1::pod_spec_field& spec) {
+  const auto config = spec.dns_config();
+  const auto servers = config.nameservers();
   constexpr std::size_t servers_max = 3;
-  auto servers_at = at / "nameservers";
-  if (api::string_at(spec, {"dnsPolicy"}) == "None") {
-    if (!config) return out.required(at, "must provide `dnsConfig` when `dnsPolicy` is None");
-    if (!servers || servers->empty())
-      return out.required(servers_at, "must provide at least one DNS nameserver when `dnsPolicy` is None");
+  if (spec.dns_policy() == "None") {
+    if (!config) return out.required(config, "must provide `dnsConfig` when `dnsPolicy` is None");
+    if (servers.empty())
+      return out.required(servers, "must provide at least one DNS nameserver when `dnsPolicy` is None");
   }
   if (!config) return;
-  if (servers && servers->size() > servers_max)
-    out.invalid_shown(servers_at, shown(config->if_contains("nameservers")),
+  if (servers.size() > servers_max)
+    out.invalid_shown(servers, shown(servers.raw()),
                       fmt::format("must not have more than {} nameservers", servers_max));
-  for (const auto& [server_at, server] : strings_in(servers_at, servers))
-    out.invalid_if_new(server_at, server, is_ip(server));
-  check_searches(out, at / "searches", config->if_contains("searches"));
-  for (const auto& [option_at, option] : objects_in(at, *config, "options"))
-    if (api::string_at(option, {"name"}).empty()) out.required(option_at, "must not be empty");
+  for (const auto& server : servers)
+    out.invalid_if_new(server, *server, is_ip(*server));
+  check_searches(out, config.searches());
+  for (const auto& option : config.options())
+    if (option.name().empty()) out.required(option, "must not be empty");
 }
 
-void check_gates(report& out, const field_path& at, const json::object& spec) {
-  for (const auto& [entry, gate] : objects_in(at, spec, "readinessGates")) {
-    auto type = api::string_at(gate, {"conditionType"});
-    out.invalid(entry / "conditionType", type, is_qualified_name(type));
-  }
+void check_gates(report& out, const corev1::pod_spec_field& spec) {
+  for (const auto& gate : spec.readiness_gates())
+    check_format(out, gate.condition_type(), is_qualified_name);
   std::set<std::string_view> seen;
-  for (const auto& [gate_at, gate] : objects_in(at, spec, "schedulingGates")) {
-    auto name = api::string_at(gate, {"name"});
-    out.invalid(gate_at, name, is_qualified_name(name));
-    if (!seen.insert(name).second) out.duplicate(gate_at, name);
+  for (const auto& gate : spec.scheduling_gates()) {
+    auto name = *gate.name();
+    out.invalid(gate, name, is_qualified_name(name));
+    if (!seen.insert(name).second) out.duplicate(gate, name);
   }
 }
 
-void check_host_aliases(report& out, const field_path& list, const json::object& spec) {
-  for (const auto& [at, alias] : objects_in(list, api::array_at(spec, {"hostAliases"}))) {
-    auto ip = api::string_at(alias, {"ip"});
-    out.invalid_if_new(at / "ip", ip, is_ip(ip));
-    for (const auto& [name_at, name] : strings_in(at, alias, "hostnames"))
-      out.invalid(name_at, name, is_dns_subdomain(name));
+void check_host_aliases(report& out, const corev1::pod_spec_field& spec) {
+  for (const auto& alias : spec.host_aliases()) {
+    out.invalid_if_new(alias.ip(), *alias.ip(), is_ip(*alias.ip()));
+    for (const auto& name : alias.hostnames())
+      check_format(out, name, is_dns_subdomain);
   }
 }
 
-void check_names(report& out, const field_path& at, const json::object& spec) {
-  for (auto member : {"serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName"})
-    check_name_unless_empty(out, at, spec, member, is_dns_subdomain);
-  for (auto member : {"hostname", "subdomain"})
-    check_name_unless_empty(out, at, spec, member, is_dns_label);
+void check_names(report& out, const corev1::pod_spec_field& spec) {
+  for (const auto& member :
+       {spec.service_account_name(), spec.node_name(), spec.priority_class_name(), spec.runtime_class_name()})
+    check_name_unless_empty(out, member, is_dns_subdomain);
+  for (const auto& member : {spec.hostname(), spec.subdomain()})
+    check_name_unless_empty(out, member, is_dns_label);
 }
 
-void check_hostname_override(report& out, const field_path& pod, const json::object& spec) {
-  if (absent(spec, "hostnameOverride")) return;
+void check_hostname_override(report& out, const corev1::pod_spec_field& spec) {
   constexpr std::size_t bytes_max = 64;
-  auto at = pod / "hostnameOverride";
-  auto name = api::string_at(spec, {"hostnameOverride"});
-  if (api::bool_at(spec, {"setHostnameAsFQDN"}))
-    out.forbidden(at, "may not be specified when setHostnameAsFQDN is true");
-  if (api::bool_at(spec, {"hostNetwork"})) out.forbidden(at, "may not be specified when hostNetwork is true");
-  if (name.size() > bytes_max) out.too_long(at, bytes_max);
-  out.invalid(at, name, is_dns_subdomain(name));
+  const auto name = spec.hostname_override();
+  if (!name.is_set()) return;
+  if (*spec.set_hostname_as_fqdn()) out.forbidden(name, "may not be specified when setHostnameAsFQDN is true");
+  if (*spec.host_network()) out.forbidden(name, "may not be specified when hostNetwork is true");
+  if (name->size() > bytes_max) out.too_long(name, bytes_max);
+  check_format(out, name, is_dns_subdomain);
 }
 
 /// A container on the host's network listens on the host's ports, so the two numbers are one.
-void check_host_network(report& out, const field_path& at, const json::object& spec, bool is_template) {
-  if (!api::bool_at(spec, {"hostNetwork"})) return;
-  for (auto list : {"containers", "initContainers"})
-    for (const auto& [entry, container] : objects_in(at, spec, list))
-      for (const auto& [port_at, port] : objects_in(entry, container, "ports")) {
-        auto host = api::int_at(port, {"hostPort"});
-        if (host != api::int_at(port, {"containerPort"}) && (host != 0 || !is_template))
-          out.invalid(port_at / "hostPort", host, "must match `containerPort` when `hostNetwork` is true");
+void check_host_network(report& out, const corev1::pod_spec_field& spec, bool is_template) {
+  if (!*spec.host_network()) return;
+  for (const auto& list : {spec.containers(), spec.init_containers()})
+    for (const auto& container : list)
+      for (const auto& port : container.ports()) {
+        const auto host = port.host_port();
+        if (*host != *port.container_port_() && (*host != 0 || !is_template))
+          out.invalid(host, "must match `containerPort` when `hostNetwork` is true");
       }
 }
 
-void check_system(report& out, const field_path& at, const json::object& spec) {
-  auto* os = api::object_at(spec, {"os"});
+void check_system(report& out, const corev1::pod_spec_field& spec) {
+  const auto os = spec.os();
   if (!os) return;
-  auto name = api::string_at(*os, {"name"});
-  if (name.empty()) return out.required(at / "os.name");
-  if (name != "linux" && name != "windows") return out.not_supported(at / "os", name, {"linux", "windows"});
-  std::string_view foreign = name == "linux" ? "windowsOptions" : "seLinuxOptions";
-  auto why = fmt::format("{} options cannot be set for a {} pod", name == "linux" ? "windows" : "linux", name);
-  if (api::find(spec, {"securityContext", foreign})) {
-    auto context = at / "securityContext";
-    out.forbidden(context / foreign, why);
-  }
+  const auto name = os.name();
+  if (name.empty()) return out.required(name);
+  if (name != "linux" && name != "windows") return out.not_supported(os, *name, {"linux", "windows"});
+  const auto context = spec.security_context();
+  if (const auto options = context.windows_options(); name == "linux" && options.raw())
+    out.forbidden(options, "windows options cannot be set for a linux pod");
+  if (const auto options = context.se_linux_options(); name == "windows" && options.raw())
+    out.forbidden(options, "linux options cannot be set for a windows pod");
 }
 
-void check_references(report& out, const field_path& at, const json::object& spec) {
-  for (const auto& [secret_at, secret] : objects_in(at, spec, "imagePullSecrets"))
-    if (secret.size() > (secret.contains("name") ? 1u : 0u))
-      out.invalid_shown(secret_at, json::serialize(secret), "only name may be set");
+void check_references(report& out, const corev1::pod_spec_field& spec) {
+  for (const auto& secret : spec.image_pull_secrets())
+    if (secret.document().size() > (secret.name().raw() ? 1u : 0u))
+      out.invalid_shown(secret, json::serialize(secret.document()), "only name may be set");
   std::set<std::string_view> seen;
-  for (const auto& [entry, claim] : objects_in(at, spec, "resourceClaims")) {
-    auto name = api::string_at(claim, {"name"});
+  for (const auto& claim : spec.resource_claims()) {
+    const auto name = claim.name();
     if (name.empty())
-      out.required(entry / "name");
-    else if (!seen.insert(name).second)
-      out.duplicate(entry / "name", name);
+      out.required(name);
+    else if (!seen.insert(*name).second)
+      out.duplicate(name);
     else
-      out.invalid(entry / "name", name, is_dns_label(name));
-    bool by_claim = !absent(claim, "resourceClaimName"), by_template = !absent(claim, "resourceClaimTemplateName");
+      check_format(out, name, is_dns_label);
+    bool by_claim = claim.resource_claim_name().is_set(), by_template = claim.resource_claim_template_name().is_set();
     if (by_claim && by_template)
-      out.invalid_shown(entry, json::serialize(claim),
+      out.invalid_shown(claim, json::serialize(claim.document()),
                         "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified");
     if (!by_claim && !by_template)
-      out.invalid_shown(entry, json::serialize(claim),
+      out.invalid_shown(claim, json::serialize(claim.document()),
                         "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`");
-    for (auto member : {"resourceClaimName", "resourceClaimTemplateName"})
-      check_name_if_present(out, entry, claim, member, is_dns_subdomain);
+    for (const auto& member : {claim.resource_claim_name(), claim.resource_claim_template_name()})
+      check_name_if_present(out, member, is_dns_subdomain);
   }
 }
 
 } // namespace
 
-void check_pod_spec(report& out, const field_path& at, const json::object& spec, const json::object* pod) {
-  if (absent(spec, "terminationGracePeriodSeconds")) out.required(at / "terminationGracePeriodSeconds");
-  pod_view view{spec, check_volumes(out, at / "volumes", api::array_at(spec, {"volumes"}), pod),
-                api::int_at(spec, {"terminationGracePeriodSeconds"})};
-  check_containers(out, at / "containers", view);
-  check_init_containers(out, at / "initContainers", view);
-  check_ephemeral_container_list(out, at / "ephemeralContainers", view);
-  check_pod_resources(out, at, spec);
-  check_host_network(out, at, spec, !pod);
-  check_one_of(out, at / "restartPolicy", api::string_at(spec, {"restartPolicy"}), {"Always", "OnFailure", "Never"});
-  check_one_of(out, at / "dnsPolicy", api::string_at(spec, {"dnsPolicy"}),
-               {"ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"});
-  check_pod_security(out, at, spec);
-  check_references(out, at, spec);
-  check_dns(out, at / "dnsConfig", spec);
-  check_gates(out, at, spec);
-  check_hostname_override(out, at, spec);
-  check_names(out, at, spec);
-  check_placement(out, at, spec);
+void check_pod_spec(report& out, const corev1::pod_spec_field& spec, const json::object* pod) {
+  if (!spec.termination_grace_period_seconds().is_set()) out.required(spec.termination_grace_period_seconds());
+  pod_view view{spec, check_volumes(out, spec.volumes(), pod), *spec.termination_grace_period_seconds()};
+  check_containers(out, view);
+  check_init_containers(out, view);
+  check_ephemeral_container_list(out, view);
+  check_pod_resources(out, spec);
+  check_host_network(out, spec, !pod);
+  check_one_of(out, spec.restart_policy(), {"Always", "OnFailure", "Never"});
+  check_one_of(out, spec.dns_policy(), {"ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"});
+  check_pod_security(out, spec);
+  check_references(out, spec);
+  check_dns(out, spec);
+  check_gates(out, spec);
+  check_hostname_override(out, spec);
+  check_names(out, spec);
+  check_placement(out, spec);
   constexpr std::int64_t seconds_max = 2147483647;
-  if (!absent(spec, "activeDeadlineSeconds")) {
-    auto seconds = api::int_at(spec, {"activeDeadlineSeconds"});
-    out.invalid(at / "activeDeadlineSeconds", seconds, is_in_range(seconds, 1, seconds_max));
-  }
-  check_host_aliases(out, at / "hostAliases", spec);
-  check_optional_one_of(out, at, spec, "preemptionPolicy", {"PreemptLowerPriority", "Never"});
-  if (auto* overhead = api::object_at(spec, {"overhead"})) check_resource_list(out, at / "overhead", *overhead);
-  check_system(out, at, spec);
-  check_variable_files(out, at, spec);
+  if (const auto seconds = spec.active_deadline_seconds(); seconds.is_set())
+    out.invalid(seconds, is_in_range(*seconds, 1, seconds_max));
+  check_host_aliases(out, spec);
+  check_optional_one_of(out, spec.preemption_policy(), {"PreemptLowerPriority", "Never"});
+  if (const auto overhead = spec.overhead()) check_resource_list(out, overhead, overhead.document());
+  check_system(out, spec);
+  check_variable_files(out, spec);
 }
 
 } // namespace troupe::policies::validation

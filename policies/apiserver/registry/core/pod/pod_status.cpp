@@ -2,6 +2,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
+#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include <map>
 #include <set>
@@ -18,9 +19,9 @@ bool matches_rule(corev1::container container, std::int64_t code) {
 }
 
 /// Whether a container that ended with the code runs again: its own rules and policy decide before the pod's.
-bool restarts(const json::object& container, std::string_view pod_policy, std::int64_t code) {
+bool restarts(corev1::container container, std::string_view pod_policy, std::int64_t code) {
   if (matches_rule(container, code)) return true;
-  auto policy = api::string_at(container, {"restartPolicy"}, pod_policy);
+  auto policy = container.restart_policy().value_or(pod_policy);
   return policy == "Always" || (policy == "OnFailure" && code != 0);
 }
 
@@ -32,101 +33,93 @@ bool may_restart_all(const json::object& spec) {
   return false;
 }
 
-/// A container that has ended for good does not run again. `containers`: the list of the spec; empty for those that are
-/// never restarted.
-void check_transitions(report& out, const json::object& body, const json::object& old, std::string_view statuses,
-                       std::string_view containers) {
-  auto* spec = api::object_at(old, {"spec"});
-  if (!spec || (!containers.empty() && may_restart_all(*spec))) return;
-  const api::list_index declared(containers.empty() ? nullptr : api::array_at(*spec, {containers}), {"name"});
+/// A container that has ended for good does not run again. `containers`: the list of the old spec; null for those that
+/// are never restarted.
+void check_transitions(report& out, const list_field<corev1::container_status_field>& statuses,
+                       const list_field<corev1::container_status_field>& old, const corev1::pod_spec_field& spec,
+                       const json::array* containers) {
+  const api::list_index declared(containers, {"name"});
   std::unordered_set<std::string_view> not_terminated;
-  for (const auto& status : objects_in(api::array_at(body, {"status", statuses})))
-    if (!api::object_at(status, {"state", "terminated"})) not_terminated.insert(api::string_at(status, {"name"}));
-  for (const auto& [entry, before] : objects_in(status_at / statuses, api::array_at(old, {"status", statuses}))) {
-    auto* ended = api::object_at(before, {"state", "terminated"});
+  for (const auto& status : statuses)
+    if (!status.state().terminated()) not_terminated.insert(*status.name());
+  for (const auto& before : old) {
+    const auto ended = before.state().terminated();
     if (!ended) continue;
-    auto name = api::string_at(before, {"name"});
+    auto name = *before.name();
     auto* container = declared.find(name);
-    if (container && restarts(*container, api::string_at(*spec, {"restartPolicy"}), api::int_at(*ended, {"exitCode"})))
-      continue;
-    if (not_terminated.contains(name))
-      out.forbidden(entry / "state", "may not be transitioned to non-terminated state");
+    if (container && restarts(*container, *spec.restart_policy(), *ended.exit_code())) continue;
+    if (not_terminated.contains(name)) out.forbidden(before.state(), "may not be transitioned to non-terminated state");
   }
 }
 
-void check_addresses(report& out, const json::object& body, std::string_view list) {
-  auto at = status_at / list;
-  auto* addresses = api::array_at(body, {"status", list});
+void check_addresses(report& out, const list_field<corev1::pod_ip_field>& addresses) {
   std::size_t v4 = 0, v6 = 0;
-  for (const auto& [entry_at, entry] : objects_in(at, addresses)) {
-    auto text = api::string_at(entry, {"ip"});
-    out.invalid_if_new(entry_at, text, is_ip(text));
+  for (const auto& entry : addresses) {
+    auto text = *entry.ip();
+    out.invalid_if_new(entry, text, is_ip(text));
     auto ip = parse_ip(text);
     if (ip) ++(ip->v6 ? v6 : v4);
   }
   if (v4 > 1 || v6 > 1)
-    out.invalid_shown(at, json::serialize(*addresses), "may specify no more than one IP for each IP family");
+    out.invalid_shown(addresses, json::serialize(*addresses.raw()),
+                      "may specify no more than one IP for each IP family");
 }
 
-void check_condition_types(report& out, const json::object& body, const json::object& old) {
-  const api::list_index stored(api::array_at(old, {"status", "conditions"}), {"type"});
-  for (const auto& [at, condition] : objects_in(status_at, object_or_empty(body, {"status"}), "conditions"))
-    if (const auto type = api::string_at(condition, {"type"}); !stored.find(type))
-      out.invalid(at / "Type", type, is_qualified_name(type));
+void check_condition_types(report& out, const corev1::pod_field& body, const corev1::pod_field& old) {
+  const api::list_index stored(old.status().conditions().if_array(), {"type"});
+  for (const auto& condition : body.status().conditions())
+    if (const auto type = *condition.type(); !stored.find(type))
+      out.invalid(condition / "Type", type, is_qualified_name(type));
 }
 
-void check_resource_health(report& out, const field_path& resource_at, const json::object& resource) {
+void check_resource_health(report& out, const corev1::resource_status_field& resource) {
   constexpr std::size_t message_bytes_max = 1024;
   std::unordered_set<std::string_view> seen;
-  for (const auto& [at, device] : objects_in(resource_at, resource, "resources")) {
-    check_supported(out, at / "health", api::string_at(device, {"health"}), {"Healthy", "Unhealthy", "Unknown"});
-    if (!absent(device, "message")) check_required(out, at, device, "message", "must be non-empty if specified");
-    if (api::string_at(device, {"message"}).size() > message_bytes_max) out.too_long(at / "message", message_bytes_max);
-    if (const auto id = api::string_at(device, {"resourceID"}); !seen.insert(id).second)
-      out.duplicate(at / "resourceID", id);
+  for (const auto& device : resource.resources()) {
+    check_supported(out, device.health(), {"Healthy", "Unhealthy", "Unknown"});
+    if (device.message().is_set()) check_required(out, device.message(), "must be non-empty if specified");
+    if (device.message()->size() > message_bytes_max) out.too_long(device.message(), message_bytes_max);
+    if (const auto id = device.resource_id(); !seen.insert(*id).second) out.duplicate(id);
   }
 }
 
-void check_device_health(report& out, const json::object& body, const json::object& old, std::string_view list) {
-  constexpr std::string_view field = "allocatedResourcesStatus";
-  const api::list_index stored(api::array_at(old, {"status", list}), {"name"});
-  for (const auto& [at, container] : objects_in(status_at, object_or_empty(body, {"status"}), list)) {
-    const auto* before = stored.find(api::string_at(container, {"name"}));
-    if (before && same_at(container, *before, {field})) continue;
-    for (const auto& [resource_at, resource] : objects_in(at, container, field))
-      check_resource_health(out, resource_at, resource);
+void check_device_health(report& out, const list_field<corev1::container_status_field>& statuses,
+                         const list_field<corev1::container_status_field>& old) {
+  const api::list_index stored(old.if_array(), {"name"});
+  for (const auto& container : statuses) {
+    const auto* before = stored.find(*container.name());
+    if (before && same_value(container.allocated_resources_status().raw(),
+                             corev1::container_status_field(*before).allocated_resources_status().raw()))
+      continue;
+    for (const auto& resource : container.allocated_resources_status())
+      check_resource_health(out, resource);
   }
 }
 
-void check_reported_users(report& out, const json::object& body, const json::object& old, std::string_view list) {
-  const api::list_index stored(api::array_at(old, {"status", list}), {"name"});
-  for (const auto& [at, container] : objects_in(status_at, object_or_empty(body, {"status"}), list)) {
-    const auto* user = api::object_at(container, {"user", "linux"});
-    const auto* before = stored.find(api::string_at(container, {"name"}));
-    if (!user || (before && same_at(container, *before, {"user"}))) continue;
-    const auto user_at = at / "user.linux";
-    if (api::string_at(body, {"spec", "os", "name"}) == "windows")
-      out.forbidden(user_at, "a Windows pod has no Linux user");
-    for (const std::string_view name : {"uid", "gid"}) {
-      const auto id = api::int_at(*user, {name});
-      out.invalid(user_at / name, id, is_user_id(id));
-    }
-    const auto groups_at = user_at / "supplementalGroups";
-    const api::list_view<std::int64_t> groups(user->if_contains("supplementalGroups"));
-    for (std::size_t i = 0; i < groups.size(); ++i)
-      out.invalid(groups_at[i], groups[i], is_user_id(groups[i]));
+void check_reported_users(report& out, const list_field<corev1::container_status_field>& statuses,
+                          const list_field<corev1::container_status_field>& old, bool windows) {
+  const api::list_index stored(old.if_array(), {"name"});
+  for (const auto& container : statuses) {
+    const auto user = container.user().linux_();
+    const auto* before = stored.find(*container.name());
+    if (!user || (before && same_value(container.user().raw(), corev1::container_status_field(*before).user().raw())))
+      continue;
+    if (windows) out.forbidden(user, "a Windows pod has no Linux user");
+    for (const auto& id : {user.uid(), user.gid()})
+      out.invalid(id, is_user_id(*id));
+    for (const auto& id : user.supplemental_groups())
+      out.invalid(id, is_user_id(*id));
   }
 }
 
-void check_claim_statuses(report& out, const json::object& body) {
-  const api::list_index declared(api::array_at(body, {"spec", "resourceClaims"}), {"name"});
+void check_claim_statuses(report& out, const corev1::pod_field& body) {
+  const api::list_index declared(body.spec().resource_claims().if_array(), {"name"});
   std::unordered_set<std::string_view> seen;
-  for (const auto& [at, entry] : objects_in(status_at, object_or_empty(body, {"status"}), "resourceClaimStatuses")) {
-    const auto name = api::string_at(entry, {"name"}), claim = api::string_at(entry, {"resourceClaimName"});
-    if (!declared.find(name))
-      out.invalid(at / "name", name, "must match the name of an entry in `spec.resourceClaims`");
-    if (!seen.insert(name).second) out.duplicate(at / "name", name);
-    if (!absent(entry, "resourceClaimName")) out.invalid(at / "resourceClaimName", claim, is_dns_subdomain(claim));
+  for (const auto& entry : body.status().resource_claim_statuses()) {
+    const auto name = entry.name(), claim = entry.resource_claim_name();
+    if (!declared.find(*name)) out.invalid(name, "must match the name of an entry in `spec.resourceClaims`");
+    if (!seen.insert(*name).second) out.duplicate(name);
+    if (claim.is_set()) check_format(out, claim, is_dns_subdomain);
   }
 }
 
@@ -156,38 +149,45 @@ void check_extended_claim_status(report& out, corev1::pod pod) {
 
 } // namespace
 
-void check_pod_status(report& out, const json::object& body, const json::object& old) {
-  check_fixed_pod_annotations(out, body, old);
+void check_pod_status(report& out, const json::object& document, const json::object& old_document) {
+  check_fixed_pod_annotations(out, document, old_document);
+  const corev1::pod_field body(document);
+  const corev1::pod_field old(old_document);
   constexpr std::string_view natural = "must be a non-negative integer";
-  for (const auto& [at, condition] :
-       objects_in(status_at / "conditions", api::array_at(body, {"status", "conditions"})))
-    if (auto seen = api::int_at(condition, {"observedGeneration"}); seen < 0)
-      out.invalid(at / "observedGeneration", seen, natural);
-  if (api::string_at(body, {"spec", "nodeName"}) != api::string_at(old, {"spec", "nodeName"}))
+  for (const auto& condition : body.status().conditions())
+    if (const auto seen = condition.observed_generation(); *seen < 0) out.invalid(seen, natural);
+  if (*body.spec().node_name() != *old.spec().node_name())
     out.forbidden(status_at / "nodeName", "may not be changed directly");
-  auto nominated = api::string_at(body, {"status", "nominatedNodeName"});
-  if (!nominated.empty() && nominated != api::string_at(old, {"status", "nominatedNodeName"}))
-    out.invalid(status_at / "nominatedNodeName", nominated, is_dns_subdomain(nominated));
-  if (!nominated.empty() && nominated != api::string_at(old, {"status", "nominatedNodeName"}) &&
-      !api::string_at(old, {"spec", "nodeName"}).empty())
-    out.forbidden(status_at / "nominatedNodeName", "may not be set on pods that are already bound to a node");
-  if (auto seen = api::int_at(body, {"status", "observedGeneration"}); seen < 0)
-    out.invalid(status_at / "observedGeneration", seen, natural);
-  check_immutable(out, status_at / "qosClass", api::find(body, {"status", "qosClass"}),
-                  api::find(old, {"status", "qosClass"}));
-  check_transitions(out, body, old, "containerStatuses", "containers");
-  check_transitions(out, body, old, "initContainerStatuses", "initContainers");
-  check_transitions(out, body, old, "ephemeralContainerStatuses", {});
+  const auto nominated = body.status().nominated_node_name();
+  if (!nominated.empty() && *nominated != *old.status().nominated_node_name())
+    check_format(out, nominated, is_dns_subdomain);
+  if (!nominated.empty() && *nominated != *old.status().nominated_node_name() && !old.spec().node_name().empty())
+    out.forbidden(nominated, "may not be set on pods that are already bound to a node");
+  if (const auto seen = body.status().observed_generation(); *seen < 0) out.invalid(seen, natural);
+  const auto now = body.status(), before = old.status();
+  check_immutable(out, now.qos_class(), before.qos_class());
+  const auto spec = old.spec();
+  if (spec && !may_restart_all(spec.document())) {
+    check_transitions(out, now.container_statuses(), before.container_statuses(), spec, spec.containers().if_array());
+    check_transitions(out, now.init_container_statuses(), before.init_container_statuses(), spec,
+                      spec.init_containers().if_array());
+  }
+  if (spec)
+    check_transitions(out, now.ephemeral_container_statuses(), before.ephemeral_container_statuses(), spec, nullptr);
   // Earlier releases stored these without validation, so only new values are checked.
   check_condition_types(out, body, old);
-  for (const auto* list : {"containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"}) {
-    check_device_health(out, body, old, list);
-    check_reported_users(out, body, old, list);
+  for (const auto& [statuses, stored] : {std::pair{now.container_statuses(), before.container_statuses()},
+                                         {now.init_container_statuses(), before.init_container_statuses()},
+                                         {now.ephemeral_container_statuses(), before.ephemeral_container_statuses()}}) {
+    check_device_health(out, statuses, stored);
+    check_reported_users(out, statuses, stored, body.spec().os().name() == "windows");
   }
-  if (!same_at(body, old, {"status", "resourceClaimStatuses"})) check_claim_statuses(out, body);
-  if (!same_at(body, old, {"status", "extendedResourceClaimStatus"})) check_extended_claim_status(out, body);
-  check_addresses(out, body, "podIPs");
-  check_addresses(out, body, "hostIPs");
+  if (!same_value(now.resource_claim_statuses().raw(), before.resource_claim_statuses().raw()))
+    check_claim_statuses(out, body);
+  if (!same_value(now.extended_resource_claim_status().raw(), before.extended_resource_claim_status().raw()))
+    check_extended_claim_status(out, document);
+  check_addresses(out, now.pod_ips());
+  check_addresses(out, field_cast<list_field<corev1::pod_ip_field>>(now.host_ips()));
 }
 
 } // namespace troupe::policies::validation

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
@@ -53,11 +54,11 @@ void keep_observed_generations(json::object& status, const json::object& old) {
   if (!conditions || !conditions->is_array() || !before) return;
   std::multimap<std::string_view, const json::value*> by_type;
   for (auto& other : *before)
-    by_type.emplace(api::string_at(other, {"type"}), &other);
+    by_type.emplace(corev1::pod_condition(other).type(), &other);
   for (auto& condition : conditions->get_array()) {
     auto* object = condition.if_object();
     if (!object) continue;
-    auto type = api::string_at(*object, {"type"});
+    auto type = corev1::pod_condition(object).type();
     // Types may repeat: the second one of now follows the second one of before.
     const auto other = by_type.lower_bound(type);
     if (other == by_type.end() || other->first != type) continue;
@@ -86,7 +87,7 @@ void keep_all_but_resources(json::object& body, const json::object& old) {
     for (std::size_t i = 0; now && i < now->size(); ++i) {
       auto* container = (*now)[i].if_object();
       auto* kept = spec[list].get_array()[i].if_object();
-      if (!container || !kept || api::string_at(*container, {"name"}) != api::string_at(*kept, {"name"})) return;
+      if (!container || !kept || corev1::container(container).name() != corev1::container(kept).name()) return;
       for (auto name : {"resources", "resizePolicy"})
         take(*kept, *container, name);
     }
@@ -104,7 +105,7 @@ void create_pod(json::object& body, const context& ctx) {
   auto* spec = object_in(body, "spec");
   if (spec) defaulting::set_pod_resources(*spec);
   json::object status{{"phase", "Pending"}, {"qosClass", qos_class(validation::spec_of(body))}};
-  if (auto* gates = api::array_at(body, {"spec", "schedulingGates"}); gates && !gates->empty())
+  if (!corev1::pod(body).spec().scheduling_gates().empty())
     status["conditions"] =
         json::array{json::object{{"type", "PodScheduled"},
                                  {"status", "False"},

@@ -1,5 +1,6 @@
 #include "policies/api/list_index.hpp"
 #include "policies/api/schema/equality.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include <algorithm>
@@ -12,60 +13,53 @@ namespace {
 constexpr std::int64_t seconds_max = 2147483647;
 
 /// True if nothing more is to be said because the lists have no common ground.
-bool check_same_containers(report& out, const json::object& spec, const json::object& old, std::string_view list) {
-  auto *now = api::array_at(spec, {list}), *before = api::array_at(old, {list});
-  auto at = spec_at / list;
-  if ((now ? now->size() : 0) != (before ? before->size() : 0)) {
-    out.forbidden(at, "pod updates may not add or remove containers");
+bool check_same_containers(report& out, const container_list_field& containers, const container_list_field& old) {
+  if (containers.size() != old.size()) {
+    out.forbidden(containers, "pod updates may not add or remove containers");
     return true;
   }
-  for (const auto& [entry, container] : objects_in(at, now))
-    if (api::string_at(container, {"image"}).empty()) out.required(entry / "image");
+  for (const auto& container : containers)
+    check_required(out, container.image());
   return false;
 }
 
 /// False if the deadline is so wrong that Kubernetes stops looking.
-bool check_deadline(report& out, const json::object& spec, const json::object& old) {
-  constexpr std::string_view name = "activeDeadlineSeconds";
-  auto at = spec_at / name;
-  if (absent(spec, name)) {
-    if (!absent(old, name))
-      out.invalid(at, spec.if_contains(name), "must not update from a positive integer to nil value");
+bool check_deadline(report& out, const int_field& seconds, const int_field& old) {
+  if (!seconds.is_set()) {
+    if (old.is_set()) out.invalid(seconds, seconds.raw(), "must not update from a positive integer to nil value");
     return true;
   }
-  auto seconds = api::int_at(spec, {name});
-  if (seconds < 0 || seconds > seconds_max) {
-    out.invalid(at, seconds, is_in_range(seconds, 0, seconds_max));
+  if (*seconds < 0 || *seconds > seconds_max) {
+    out.invalid(seconds, is_in_range(*seconds, 0, seconds_max));
     return false;
   }
-  if (!absent(old, name) && api::int_at(old, {name}) < seconds) {
-    out.invalid(at, seconds, "must be less than or equal to previous value");
+  if (old.is_set() && *old < *seconds) {
+    out.invalid(seconds, "must be less than or equal to previous value");
     return false;
   }
   return true;
 }
 
-void check_added_tolerations(report& out, const json::object& spec, const json::object& old) {
-  auto at = spec_at / "tolerations";
+void check_added_tolerations(report& out, const corev1::pod_spec_field& spec, const corev1::pod_spec_field& old) {
   const auto identity = [](json::object toleration) {
     toleration.erase("tolerationSeconds");
     return api::semantic_key(std::move(toleration));
   };
   std::unordered_set<std::string> now;
-  for (const auto& each : objects_in(api::array_at(spec, {"tolerations"})))
-    now.insert(identity(each));
+  for (const auto& each : spec.tolerations())
+    now.insert(identity(each.document()));
   bool kept = true;
-  for (const auto& each : objects_in(api::array_at(old, {"tolerations"})))
-    kept &= now.contains(identity(each));
-  if (!kept) out.forbidden(at, "existing toleration can not be modified except its tolerationSeconds");
+  for (const auto& each : old.tolerations())
+    kept &= now.contains(identity(each.document()));
+  if (!kept) out.forbidden(spec.tolerations(), "existing toleration can not be modified except its tolerationSeconds");
 }
 
-void check_removed_gates(report& out, const json::object& spec, const json::object& old) {
-  const api::list_index before(api::array_at(old, {"schedulingGates"}), {"name"});
-  for (const auto& [entry, gate] : objects_in(spec_at, spec, "schedulingGates")) {
-    auto name = api::string_at(gate, {"name"});
-    if (!before.find(name))
-      out.forbidden(entry / "name", fmt::format("only deletion is allowed, but found new scheduling gate '{}'", name));
+void check_removed_gates(report& out, const corev1::pod_spec_field& spec, const corev1::pod_spec_field& old) {
+  const api::list_index before(old.scheduling_gates().if_array(), {"name"});
+  for (const auto& gate : spec.scheduling_gates()) {
+    const auto name = gate.name();
+    if (!before.find(*name))
+      out.forbidden(name, fmt::format("only deletion is allowed, but found new scheduling gate '{}'", *name));
   }
 }
 
@@ -74,29 +68,30 @@ void take_old_images(json::object& spec, const json::object& old, std::string_vi
   auto* before = api::array_at(old, {list});
   if (!now || !before) return;
   for (std::size_t i = 0; i < std::min(now->size(), before->size()); ++i)
-    if (auto* container = (*now)[i].if_object()) (*container)["image"] = api::string_at((*before)[i], {"image"});
+    if (auto* container = (*now)[i].if_object()) (*container)["image"] = corev1::container((*before)[i]).image();
 }
 
 /// An empty term matches no node, so an addition would widen it.
-bool matches_no_node(const json::value& term) {
-  return api::list_at(term, {"matchExpressions"}).empty() && api::list_at(term, {"matchFields"}).empty();
+bool matches_no_node(corev1::node_selector_term term) {
+  return term.match_expressions().empty() && term.match_fields().empty();
 }
 
 /// A pod that is held back by gates may narrow where it can go.
 void check_gated_placement(report& out, json::object& spec, const json::object& old) {
-  auto *now = api::object_at(spec, {"nodeSelector"}), *before = api::object_at(old, {"nodeSelector"});
+  const corev1::pod_spec_field updated(spec_at, spec), stored(spec_at, old);
+  auto *now = updated.node_selector().if_object(), *before = stored.node_selector().if_object();
   bool narrowed = true;
   for (const auto [key, value] : api::string_map(before))
     narrowed &= now && now->contains(key) && api::string_at(*now, {key}) == value;
   if (!narrowed)
-    out.invalid_shown(spec_at / "nodeSelector", shown_map(now),
+    out.invalid_shown(updated.node_selector(), shown_map(now),
                       "only additions to nodeSelector are allowed (no mutations or deletions)");
   strategy::take(spec, old, "nodeSelector");
-  constexpr std::string_view required = "requiredDuringSchedulingIgnoredDuringExecution";
-  auto *terms = api::array_at(spec, {"affinity", "nodeAffinity", required, "nodeSelectorTerms"}),
-       *old_terms = api::array_at(old, {"affinity", "nodeAffinity", required, "nodeSelectorTerms"});
-  constexpr field_path terms_at(
-      "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
+  const auto terms_of = [](const corev1::pod_spec_field& pod) {
+    return pod.affinity().node_affinity().required_during_scheduling_ignored_during_execution().node_selector_terms();
+  };
+  const auto terms_at = terms_of(updated);
+  auto *terms = terms_at.if_array(), *old_terms = terms_of(stored).if_array();
   if (old_terms) {
     if (!terms || terms->size() != old_terms->size())
       out.invalid_shown(terms_at, terms ? json::serialize(*terms) : "[]",
@@ -114,13 +109,13 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
                                 "only additions are allowed (no mutations or deletions)");
         }
   }
-  auto* affinity = api::object_at(old, {"affinity", "nodeAffinity"});
+  auto* affinity = stored.affinity().node_affinity().if_object();
   if (affinity)
     api::set_at(spec, {"affinity", "nodeAffinity"}, *affinity);
   else
     api::erase_at(spec, {"affinity", "nodeAffinity"});
   // The affinity may be added or removed together with its node affinity.
-  if (object_or_empty(spec, {"affinity"}).empty() && object_or_empty(old, {"affinity"}).empty())
+  if (updated.affinity().document().empty() && stored.affinity().document().empty())
     strategy::take(spec, old, "affinity");
 }
 
@@ -128,13 +123,14 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
 
 void check_pod_update(report& out, const json::object& body, const json::object& previous) {
   check_fixed_pod_annotations(out, body, previous);
-  auto *spec = api::object_at(body, {"spec"}), *old = api::object_at(previous, {"spec"});
+  const auto now = corev1::pod_field(body).spec(), before = corev1::pod_field(previous).spec();
+  auto *spec = now.if_object(), *old = before.if_object();
   if (!spec || !old) return;
-  for (auto list : {"containers", "initContainers"})
-    if (check_same_containers(out, *spec, *old, list)) return;
-  if (!check_deadline(out, *spec, *old)) return;
-  check_added_tolerations(out, *spec, *old);
-  check_removed_gates(out, *spec, *old);
+  if (check_same_containers(out, now.containers(), before.containers())) return;
+  if (check_same_containers(out, now.init_containers(), before.init_containers())) return;
+  if (!check_deadline(out, now.active_deadline_seconds(), before.active_deadline_seconds())) return;
+  check_added_tolerations(out, now, before);
+  check_removed_gates(out, now, before);
   static const auto& spec_type = schema::builtin_type("core.v1.PodSpec");
   if (schema::equal(spec_type, *spec, *old)) return;
   auto rest = *spec;
@@ -142,10 +138,9 @@ void check_pod_update(report& out, const json::object& body, const json::object&
     take_old_images(rest, *old, list);
   for (auto name : {"activeDeadlineSeconds", "schedulingGates", "tolerations"})
     strategy::take(rest, *old, name);
-  if (api::int_at(*old, {"terminationGracePeriodSeconds"}) < 0 &&
-      api::int_at(rest, {"terminationGracePeriodSeconds"}) == 1)
+  if (*before.termination_grace_period_seconds() < 0 && *now.termination_grace_period_seconds() == 1)
     strategy::take(rest, *old, "terminationGracePeriodSeconds");
-  if (has_items(*old, {"schedulingGates"})) check_gated_placement(out, rest, *old);
+  if (!before.scheduling_gates().empty()) check_gated_placement(out, rest, *old);
   if (!schema::equal(spec_type, rest, *old))
     out.forbidden(spec_at,
                   "pod updates may not change fields other than "

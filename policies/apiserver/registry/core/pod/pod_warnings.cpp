@@ -1,3 +1,4 @@
+#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/warnings/parts.hpp"
 #include <array>
 #include <fmt/format.h>
@@ -8,6 +9,8 @@
 namespace troupe::policies::warnings {
 
 namespace {
+
+using validation::field_cast, validation::list_field;
 
 constexpr std::string_view no_selector = "a null labelSelector results in matching no pod";
 constexpr std::string_view seccomp_pod = "seccomp.security.alpha.kubernetes.io/pod",
@@ -21,40 +24,34 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 3> old_annot
     {"security.alpha.kubernetes.io/unsafe-sysctls", R"(non-functional in v1.11+; use the "sysctls" field instead)"},
 }};
 
-void about_placement(texts& out, const field_path& at, const json::object& spec) {
-  const auto selector_at = at / "nodeSelector";
-  for (auto& label : validation::object_or_empty(spec, {"nodeSelector"}))
-    if (auto advice = label_advice(label.key()); !advice.empty()) say(out, selector_at.key(label.key()), advice);
-  if (auto* rules = api::object_at(spec, {"affinity", "nodeAffinity"})) {
-    for (const auto& [term_at, term] :
-         objects_in(at / "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms",
-                    api::array_at(*rules, {"requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"})))
-      about_node_term(out, term_at, term, term_values::taken);
-    for (const auto& [one, rule] :
-         objects_in(at / "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution",
-                    api::array_at(*rules, {"preferredDuringSchedulingIgnoredDuringExecution"}))) {
-      auto* term = api::object_at(rule, {"preference"});
-      if (term) about_node_term(out, one / "preference", *term, term_values::checked);
+void about_placement(texts& out, const corev1::pod_spec_field& spec) {
+  const auto selector = spec.node_selector();
+  for (auto& label : selector.document())
+    if (auto advice = label_advice(label.key()); !advice.empty()) say(out, selector.key(label.key()), advice);
+  if (const auto rules = spec.affinity().node_affinity()) {
+    for (const auto& term : rules.required_during_scheduling_ignored_during_execution().node_selector_terms())
+      about_node_term(out, term, term.document(), term_values::taken);
+    for (const auto& rule : rules.preferred_during_scheduling_ignored_during_execution()) {
+      const auto term = rule.preference();
+      if (term) about_node_term(out, term, term.document(), term_values::checked);
     }
   }
-  for (const auto& [one, rule] : objects_in(at, spec, "topologySpreadConstraints")) {
-    auto key = api::string_at(rule, {"topologyKey"});
-    if (auto advice = label_advice(key); !advice.empty())
-      say(out, one / "topologyKey", fmt::format("{} is {}", key, advice));
-    if (validation::absent(rule, "labelSelector")) say(out, one / "labelSelector", no_selector);
+  for (const auto& rule : spec.topology_spread_constraints()) {
+    const auto key = rule.topology_key();
+    if (auto advice = label_advice(*key); !advice.empty()) say(out, key, fmt::format("{} is {}", *key, advice));
+    if (!rule.label_selector().is_set()) say(out, rule.label_selector(), no_selector);
   }
 }
 
-void about_pod_affinity(texts& out, const field_path& at, const json::object& affinity) {
-  for (std::string_view kind : {"podAffinity", "podAntiAffinity"}) {
-    auto* rules = api::object_at(affinity, {kind});
+void about_pod_affinity(texts& out, const corev1::affinity_field& affinity) {
+  for (const auto& rules :
+       {affinity.pod_affinity(), field_cast<corev1::pod_affinity_field>(affinity.pod_anti_affinity())}) {
     if (!rules) continue;
-    auto rules_at = at / kind;
-    for (const auto& [one, term] : objects_in(rules_at, *rules, "requiredDuringSchedulingIgnoredDuringExecution"))
-      if (validation::absent(term, "labelSelector")) say(out, one / "labelSelector", no_selector);
-    for (const auto& [one, term] : objects_in(rules_at, *rules, "preferredDuringSchedulingIgnoredDuringExecution"))
-      if (!api::find(term, {"podAffinityTerm", "labelSelector"}))
-        say(out, one / "podAffinityTerm.labelSelector", no_selector);
+    for (const auto& term : rules.required_during_scheduling_ignored_during_execution())
+      if (!term.label_selector().is_set()) say(out, term.label_selector(), no_selector);
+    for (const auto& term : rules.preferred_during_scheduling_ignored_during_execution())
+      if (!term.pod_affinity_term().label_selector().raw())
+        say(out, term.pod_affinity_term().label_selector(), no_selector);
   }
 }
 
@@ -68,15 +65,15 @@ void about_doubles(texts& out, const field_path& at, const json::array* list, st
 }
 
 /// A variable that comes twice hides the earlier one, unless it is made from it.
-void about_environment(texts& out, const field_path& container, const json::array& variables) {
+void about_environment(texts& out, const list_field<corev1::env_var_field>& variables) {
   std::unordered_set<std::string_view> seen;
-  for (const auto& [variable_at, variable] : objects_in(container / "env", &variables)) {
-    auto name = api::string_at(variable, {"name"});
+  for (const auto& variable : variables) {
+    auto name = *variable.name();
     if (seen.insert(name).second) continue;
-    auto value = api::string_at(variable, {"value"});
+    auto value = *variable.value();
     auto reference = fmt::format("$({})", name);
-    if (!validation::absent(variable, "valueFrom") || value == reference || value.find(reference) == value.npos)
-      say(out, variable_at,
+    if (variable.value_from().is_set() || value == reference || value.find(reference) == value.npos)
+      say(out, variable,
           fmt::format("hides previous definition of \"{}\", which may be dropped when using apply", name));
   }
 }
@@ -99,7 +96,7 @@ void about_annotations(texts& out, const field_path& at, const json::object& ann
     say(out, at.key(seccomp_pod), use_seccomp);
   auto* pod_armor = api::find(spec, {"securityContext", "appArmorProfile"});
   for_each_container(at, spec, [&](const field_path&, const json::object& c) {
-    auto name = api::string_at(c, {"name"});
+    auto name = *corev1::container_field(c).name();
     if (auto key = fmt::format("{}{}", seccomp_container, name);
         annotations.contains(key) && !api::find(c, {"securityContext", "seccompProfile"}))
       say(out, at.key(key), use_seccomp);
@@ -110,53 +107,48 @@ void about_annotations(texts& out, const field_path& at, const json::object& ann
   });
 }
 
-void about_containers(texts& out, const field_path& at, const json::object& spec) {
-  for_each_container(at, spec, [&](const field_path& one, const json::object& c) {
-    if (auto* resources = api::object_at(c, {"resources"}); resources && !resources->empty())
+void about_containers(texts& out, const corev1::pod_spec_field& spec) {
+  for (const auto& list : validation::container_lists(spec))
+    for (const auto& container : list) {
+      const auto resources = container.resources();
       for (std::string_view name : {"memory", "ephemeral-storage"})
-        for (std::string_view list : {"limits", "requests"}) {
-          auto resources_at = one / "resources";
-          about_bytes(out, resources_at / list, api::object_at(*resources, {list}), name);
-        }
-    if (auto* variables = api::array_at(c, {"env"}); variables && variables->size() > 1)
-      about_environment(out, one, *variables);
-  });
+        for (const auto& amounts : {resources.limits(), resources.requests()})
+          about_bytes(out, amounts, amounts.if_object(), name);
+      if (container.env().size() > 1) about_environment(out, container.env());
+    }
 }
 
-void about_addresses(texts& out, const field_path& at, const json::object& spec) {
-  for (const auto& [ip_at, ip] :
-       strings_in(at / "dnsConfig.nameservers", api::array_at(spec, {"dnsConfig", "nameservers"})))
-    about_ip(out, ip_at, ip);
-  for (const auto& [one, alias] : objects_in(at, spec, "hostAliases"))
-    about_ip(out, one / "ip", api::string_at(alias, {"ip"}));
+void about_addresses(texts& out, const corev1::pod_spec_field& spec) {
+  for (const auto& ip : spec.dns_config().nameservers())
+    about_ip(out, ip, *ip);
+  for (const auto& alias : spec.host_aliases())
+    about_ip(out, alias.ip(), *alias.ip());
 }
 
 } // namespace
 
-void about_pod(texts& out, const field_path& pod_at, const json::object& pod) {
-  auto* found = api::object_at(pod, {"spec"});
-  if (!found) return;
-  auto& spec = *found;
-  auto at = pod_at / "spec";
-  about_placement(out, at, spec);
-  if (auto* annotations = api::object_at(pod, {"metadata", "annotations"}); annotations && !annotations->empty())
-    about_annotations(out, pod_at / "metadata.annotations", *annotations, spec);
-  if (auto* volumes = api::array_at(spec, {"volumes"})) about_volumes(out, at / "volumes", *volumes);
-  about_doubles(out, at / "hostAliases", api::array_at(spec, {"hostAliases"}), "ip", "ip");
-  auto* secrets = api::array_at(spec, {"imagePullSecrets"});
-  auto secrets_at = at / "imagePullSecrets";
-  about_doubles(out, secrets_at, secrets, "name", "name");
-  for (const auto& [one, secret] : objects_in(secrets_at, secrets))
-    if (api::string_at(secret, {"name"}).empty()) say(out, one / "name", "invalid empty name \"\"");
+void about_pod(texts& out, const field_path& pod_at, const json::object& document) {
+  const corev1::pod_template_spec_field pod(pod_at, document);
+  const auto spec = pod.spec();
+  if (!spec) return;
+  about_placement(out, spec);
+  if (const auto annotations = pod.metadata().annotations(); !annotations.document().empty())
+    about_annotations(out, annotations, annotations.document(), spec.document());
+  if (const auto volumes = spec.volumes(); !volumes.empty()) about_volumes(out, volumes, *volumes.if_array());
+  about_doubles(out, spec.host_aliases(), spec.host_aliases().if_array(), "ip", "ip");
+  const auto secrets = spec.image_pull_secrets();
+  about_doubles(out, secrets, secrets.if_array(), "name", "name");
+  for (const auto& secret : secrets)
+    if (secret.name().empty()) say(out, secret.name(), "invalid empty name \"\"");
   for (std::string_view name : {"memory", "ephemeral-storage"})
-    about_bytes(out, at / "overhead", api::object_at(spec, {"overhead"}), name);
-  about_containers(out, at, spec);
-  about_ports(out, at, spec);
-  if (api::int_at(spec, {"terminationGracePeriodSeconds"}) < 0)
-    say(out, at / "terminationGracePeriodSeconds",
+    about_bytes(out, spec.overhead(), spec.overhead().if_object(), name);
+  about_containers(out, spec);
+  about_ports(out, spec, spec.document());
+  if (*spec.termination_grace_period_seconds() < 0)
+    say(out, spec.termination_grace_period_seconds(),
         "must be >= 0; negative values are invalid and will be treated as 1");
-  if (auto* affinity = api::object_at(spec, {"affinity"})) about_pod_affinity(out, at / "affinity", *affinity);
-  about_addresses(out, at, spec);
+  if (const auto affinity = spec.affinity()) about_pod_affinity(out, affinity);
+  about_addresses(out, spec);
 }
 
 } // namespace troupe::policies::warnings

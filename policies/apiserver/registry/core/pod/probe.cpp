@@ -5,26 +5,24 @@ namespace troupe::policies::validation {
 
 namespace {
 
-void check_http_get(report& out, const field_path& at, const json::object& http) {
-  check_required(out, at, http, "path");
-  check_port_reference(out, at / "port", http.if_contains("port"));
-  check_supported(out, at / "scheme", api::string_at(http, {"scheme"}), {"HTTP", "HTTPS"});
-  for (const auto& header : objects_in(api::array_at(http, {"httpHeaders"}))) {
-    auto name = api::string_at(header, {"name"});
-    out.invalid(at / "httpHeaders", name, is_http_header_name(name));
+void check_http_get(report& out, const corev1::http_get_action_field& http) {
+  check_required(out, http.path());
+  check_port_reference(out, http.port(), http.port().raw());
+  check_supported(out, http.scheme(), {"HTTP", "HTTPS"});
+  for (const auto& header : http.http_headers()) {
+    auto name = *header.name();
+    out.invalid(http.http_headers(), name, is_http_header_name(name));
   }
-  const auto protocol = api::string_at(http, {"protocol"}, "HTTP1");
-  check_supported(out, at / "protocol", protocol, {"HTTP1", "HTTP2"});
+  const auto protocol = http.protocol().value_or("HTTP1");
+  check_supported(out, http.protocol(), protocol, {"HTTP1", "HTTP2"});
   if (protocol != "HTTP2") return;
-  if (api::string_at(http, {"scheme"}) == "HTTPS") out.invalid(at / "protocol", protocol, "requires the scheme HTTP");
-  if (const auto host = api::string_at(http, {"host"}); !host.empty())
-    out.invalid(at / "host", host, "must be empty when the protocol is HTTP2");
+  if (http.scheme() == "HTTPS") out.invalid(http.protocol(), protocol, "requires the scheme HTTP");
+  if (const auto host = http.host(); !host.empty()) out.invalid(host, "must be empty when the protocol is HTTP2");
 }
 
 void check_stop_signal(report& out, const field_path& at, std::string_view name, const pod_view& pod) {
-  if (absent(pod.spec, "os")) return out.forbidden(at, "may not be set for containers with empty `spec.os.name`");
-  if (api::string_at(pod.spec, {"os", "name"}) == "windows")
-    return check_supported(out, at, name, {"SIGKILL", "SIGTERM"});
+  if (!pod.spec.os().is_set()) return out.forbidden(at, "may not be set for containers with empty `spec.os.name`");
+  if (pod.spec.os().name() == "windows") return check_supported(out, at, name, {"SIGKILL", "SIGTERM"});
   check_supported(out, at, name,
                   {"SIGABRT",     "SIGALRM",     "SIGBUS",      "SIGCHLD",     "SIGCLD",      "SIGCONT",
                    "SIGFPE",      "SIGHUP",      "SIGILL",      "SIGINT",      "SIGIO",       "SIGIOT",
@@ -39,47 +37,36 @@ void check_stop_signal(report& out, const field_path& at, std::string_view name,
                    "SIGUSR2",     "SIGVTALRM",   "SIGWINCH",    "SIGXCPU",     "SIGXFSZ"});
 }
 
-void check_one_handler(report& out, const field_path& at, std::string_view type, const json::object& handler,
-                       const pod_view& pod) {
-  if (type == "exec") {
-    if (!has_items(handler, {"command"})) out.required(at / "command");
-  } else if (type == "httpGet") {
-    check_http_get(out, at, handler);
-  } else if (type == "sleep") {
-    auto seconds = api::int_at(handler, {"seconds"});
-    if (seconds < 0 || seconds > pod.grace_seconds)
-      out.invalid(at, seconds,
-                  fmt::format("must be non-negative and less than terminationGracePeriodSeconds ({})",
-                              pod.grace_seconds));
-  } else {
-    check_port_reference(out, at / "port", handler.if_contains("port"));
-    if (type == "grpc")
-      check_supported(out, at / "mode", api::string_at(handler, {"mode"}, "Plaintext"), {"Plaintext", "TLS"});
-  }
-}
-
-/// Exactly one kind of handler.
-void check_handler(report& out, const field_path& at, const json::object& in, const pod_view& pod) {
+/// Exactly one kind of handler. Probes and lifecycle hooks have the same kinds, except for `grpc` and `sleep`.
+void check_handler(report& out, const object_field& at, const pod_view& pod) {
   bool found = false;
-  for (std::string_view type : {"exec", "httpGet", "tcpSocket", "grpc", "sleep"}) {
-    auto* handler = api::object_at(in, {type});
-    if (!handler) continue;
-    auto entry = at / type;
-    if (found)
-      out.forbidden(entry, "may not specify more than 1 handler type");
-    else
-      check_one_handler(out, entry, type, *handler, pod);
-    found = true;
+  const auto is_first = [&](const object_field& handler) {
+    if (handler && found) out.forbidden(handler, "may not specify more than 1 handler type");
+    return handler && !std::exchange(found, true);
+  };
+  const auto hook = field_cast<corev1::lifecycle_handler_field>(at);
+  if (const auto exec = hook.exec(); is_first(exec) && exec.command().empty()) out.required(exec.command());
+  if (const auto http = hook.http_get(); is_first(http)) check_http_get(out, http);
+  if (const auto tcp = hook.tcp_socket(); is_first(tcp)) check_port_reference(out, tcp.port(), tcp.port().raw());
+  if (const auto grpc = field_cast<corev1::probe_field>(at).grpc(); is_first(grpc)) {
+    check_port_reference(out, grpc.port(), grpc.port().raw());
+    check_optional_one_of(out, grpc.mode(), {"Plaintext", "TLS"});
   }
+  if (const auto seconds = *hook.sleep().seconds();
+      is_first(hook.sleep()) && (seconds < 0 || seconds > pod.grace_seconds))
+    out.invalid(
+        hook.sleep(), seconds,
+        fmt::format("must be non-negative and less than terminationGracePeriodSeconds ({})", pod.grace_seconds));
   if (!found) out.required(at, "must specify a handler type");
 }
 
-void check_probe(report& out, const field_path& at, const json::object& probe, const pod_view& pod) {
-  check_handler(out, at, probe, pod);
-  for (auto name : {"initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold", "failureThreshold"})
-    check_not_negative(out, at, probe, name);
-  if (auto grace = api::int_at(probe, {"terminationGracePeriodSeconds"}, 1); grace <= 0)
-    out.invalid(at / "terminationGracePeriodSeconds", grace, "must be greater than 0");
+void check_probe(report& out, const corev1::probe_field& probe, const pod_view& pod) {
+  check_handler(out, probe, pod);
+  for (const auto& field : {probe.initial_delay_seconds(), probe.timeout_seconds(), probe.period_seconds(),
+                            probe.success_threshold(), probe.failure_threshold()})
+    check_not_negative(out, field);
+  if (auto grace = probe.termination_grace_period_seconds().value_or(1); grace <= 0)
+    out.invalid(probe.termination_grace_period_seconds(), grace, "must be greater than 0");
 }
 
 } // namespace
@@ -93,25 +80,23 @@ void check_port_reference(report& out, const field_path& at, const json::value* 
   out.invalid(at, number, is_port_number(number));
 }
 
-void check_probes_and_hooks(report& out, const field_path& container, const json::object& spec, const pod_view& pod) {
-  auto lifecycle = container / "lifecycle";
-  for (auto name : {"postStart", "preStop"})
-    if (auto* handler = api::object_at(spec, {"lifecycle", name})) check_handler(out, lifecycle / name, *handler, pod);
-  if (const auto* stop = api::find(spec, {"lifecycle", "stopSignal"}); stop && stop->is_string())
-    check_stop_signal(out, lifecycle / "stopSignal", stop->get_string(), pod);
-  for (std::string_view name : {"livenessProbe", "readinessProbe", "startupProbe"}) {
-    auto* probe = api::object_at(spec, {name});
-    if (!probe) continue;
-    auto at = container / name;
-    check_probe(out, at, *probe, pod);
-    if (name != "readinessProbe") {
-      if (auto threshold = api::int_at(*probe, {"successThreshold"}); threshold != 1)
-        out.invalid(at / "successThreshold", threshold, "must be 1");
-    } else if (!absent(*probe, "terminationGracePeriodSeconds")) {
-      out.invalid(at / "terminationGracePeriodSeconds", probe->if_contains("terminationGracePeriodSeconds"),
-                  "must not be set for readinessProbes");
-    }
+void check_probes_and_hooks(report& out, const corev1::container_field& container, const pod_view& pod) {
+  if (const auto lifecycle = container.lifecycle()) {
+    for (const auto& handler : {lifecycle.post_start(), lifecycle.pre_stop()})
+      if (handler) check_handler(out, handler, pod);
+    if (const auto stop = lifecycle.stop_signal(); stop.is_set()) check_stop_signal(out, stop, *stop, pod);
   }
+  const auto check_single_success = [&](const corev1::probe_field& probe) {
+    check_probe(out, probe, pod);
+    if (*probe.success_threshold() != 1) out.invalid(probe.success_threshold(), "must be 1");
+  };
+  if (const auto probe = container.liveness_probe()) check_single_success(probe);
+  if (const auto probe = container.readiness_probe()) {
+    check_probe(out, probe, pod);
+    if (const auto grace = probe.termination_grace_period_seconds(); grace.is_set())
+      out.invalid(grace, "must not be set for readinessProbes");
+  }
+  if (const auto probe = container.startup_probe()) check_single_success(probe);
 }
 
 } // namespace troupe::policies::validation

@@ -18,15 +18,14 @@ std::string_view profile_type(std::string_view kind, std::string_view annotation
   return annotation.starts_with(localhost_prefix) ? "Localhost" : "";
 }
 
-void check_same_profile(report& out, const field_path& at, std::string_view kind,
-                        std::optional<std::string_view> annotation, const json::object* field) {
+void check_same_profile(report& out, const corev1::seccomp_profile_field& field, std::string_view kind,
+                        std::optional<std::string_view> annotation) {
   if (!annotation || !field) return;
-  const auto type = api::string_at(*field, {"type"});
-  if (type != profile_type(kind, *annotation))
-    out.forbidden(at / "type", fmt::format("{} type in annotation and field must match", kind));
-  else if (type == "Localhost" &&
-           annotation->substr(localhost_prefix.size()) != api::string_at(*field, {"localhostProfile"}))
-    out.forbidden(at / "localhostProfile", fmt::format("{} profile in annotation and field must match", kind));
+  const auto type = field.type();
+  if (*type != profile_type(kind, *annotation))
+    out.forbidden(type, fmt::format("{} type in annotation and field must match", kind));
+  else if (type == "Localhost" && annotation->substr(localhost_prefix.size()) != *field.localhost_profile())
+    out.forbidden(field.localhost_profile(), fmt::format("{} profile in annotation and field must match", kind));
 }
 
 void check_seccomp_annotation(report& out, const field_path& at, std::string_view value) {
@@ -38,26 +37,23 @@ void check_seccomp_annotation(report& out, const field_path& at, std::string_vie
 
 } // namespace
 
-void check_profile_annotations(report& out, const field_path& at, const field_path& pod_spec_at,
-                               const json::object& pod) {
-  const auto* found = api::object_at(pod, {"metadata", "annotations"});
+void check_profile_annotations(report& out, const field_path& at, const corev1::pod_template_spec_field& pod) {
+  const auto found = pod.metadata().annotations();
   if (!found || out.updates()) return;
-  const api::string_map annotations(found);
-  const auto& spec = spec_of(pod);
-  check_same_profile(out, pod_spec_at / "securityContext.seccompProfile", "seccomp", annotations.find(pod_seccomp_key),
-                     api::object_at(spec, {"securityContext", "seccompProfile"}));
+  const api::string_map annotations(found.if_object());
+  const auto spec = pod.spec();
+  check_same_profile(out, spec.security_context().seccomp_profile(), "seccomp", annotations.find(pod_seccomp_key));
   std::unordered_set<std::string_view> names;
-  for (const std::string_view list : {"initContainers", "containers", "ephemeralContainers"})
-    for (const auto& [entry, container] : objects_in(pod_spec_at, spec, list)) {
-      const auto name = api::string_at(container, {"name"});
+  for (const auto& list : container_lists(spec))
+    for (const auto& container : list) {
+      const auto name = *container.name();
       names.insert(name);
-      check_same_profile(out, entry / "securityContext.seccompProfile", "seccomp",
-                         annotations.find(fmt::format("{}{}", seccomp_prefix, name)),
-                         api::object_at(container, {"securityContext", "seccompProfile"}));
+      check_same_profile(out, container.security_context().seccomp_profile(), "seccomp",
+                         annotations.find(fmt::format("{}{}", seccomp_prefix, name)));
       // An annotation overrides the pod's AppArmor profile, so it conflicts only with the container's.
-      check_same_profile(out, entry / "securityContext.appArmorProfile", "apparmor",
-                         annotations.find(fmt::format("{}{}", app_armor_prefix, name)),
-                         api::object_at(container, {"securityContext", "appArmorProfile"}));
+      check_same_profile(out,
+                         field_cast<corev1::seccomp_profile_field>(container.security_context().app_armor_profile()),
+                         "apparmor", annotations.find(fmt::format("{}{}", app_armor_prefix, name)));
     }
   for (const auto [key, value] : annotations) {
     if (key == pod_seccomp_key || key.starts_with(seccomp_prefix)) check_seccomp_annotation(out, at / key, value);

@@ -7,63 +7,60 @@ namespace troupe::policies::validation {
 
 namespace {
 
-void check_ids(report& out, const field_path& at, const json::object& in,
-               std::initializer_list<std::string_view> members) {
-  for (auto member : members)
-    if (const auto id = api::int_at(in, {member}); !absent(in, member)) out.invalid(at / member, id, is_user_id(id));
+void check_ids(report& out, std::initializer_list<int_field> ids) {
+  for (const auto& id : ids)
+    if (id.is_set()) out.invalid(id, is_user_id(*id));
 }
 
-void check_seccomp(report& out, const field_path& at, const json::object& profile) {
-  auto type = api::string_at(profile, {"type"});
+void check_seccomp(report& out, const corev1::seccomp_profile_field& profile) {
+  const auto type = profile.type();
   if (type.empty())
-    out.required(at / "type", "type is required when seccompProfile is set");
+    out.required(type, "type is required when seccompProfile is set");
   else
-    check_one_of(out, at / "type", type, {"Localhost", "RuntimeDefault", "Unconfined"});
-  bool named = !absent(profile, "localhostProfile");
+    check_one_of(out, type, {"Localhost", "RuntimeDefault", "Unconfined"});
+  bool named = profile.localhost_profile().is_set();
   if (type == "Localhost") {
     if (!named)
-      out.required(at / "localhostProfile", "must be set when seccomp type is Localhost");
+      out.required(profile.localhost_profile(), "must be set when seccomp type is Localhost");
     else
-      check_local_path(out, at / "localhostProfile", api::string_at(profile, {"localhostProfile"}));
+      check_local_path(out, profile.localhost_profile());
   } else if (named) {
-    const json::value shown_profile(profile);
-    out.invalid_shown(at / "localhostProfile", shown_as("core.v1.SeccompProfile", &shown_profile),
+    out.invalid_shown(profile.localhost_profile(), shown_as("core.v1.SeccompProfile", profile.raw()),
                       "can only be set when seccomp type is Localhost");
   }
 }
 
 /// Only the names: nodes run Linux.
-void check_windows(report& out, const field_path& at, const json::object& options) {
+void check_windows(report& out, const corev1::windows_security_context_options_field& options) {
   constexpr std::size_t bytes_max = 64 * 1024;
-  check_name_if_present(out, at, options, "gmsaCredentialSpecName", is_dns_subdomain);
-  if (!absent(options, "gmsaCredentialSpec")) {
-    auto spec = api::string_at(options, {"gmsaCredentialSpec"});
+  check_name_if_present(out, options.gmsa_credential_spec_name(), is_dns_subdomain);
+  if (const auto spec = options.gmsa_credential_spec(); spec.is_set()) {
     if (spec.empty())
-      out.invalid(at / "gmsaCredentialSpec", spec, "gmsaCredentialSpec cannot be an empty string");
-    else if (spec.size() > bytes_max)
-      out.invalid(at / "gmsaCredentialSpec", spec, "gmsaCredentialSpec size must be under 64 KiB");
+      out.invalid(spec, "gmsaCredentialSpec cannot be an empty string");
+    else if (spec->size() > bytes_max)
+      out.invalid(spec, "gmsaCredentialSpec size must be under 64 KiB");
   }
-  if (auto user = api::string_at(options, {"runAsUserName"}); !absent(options, "runAsUserName") && user.empty())
-    out.invalid(at / "runAsUserName", user, "runAsUserName cannot be an empty string");
+  if (const auto user = options.run_as_user_name(); user.is_set() && user.empty())
+    out.invalid(user, "runAsUserName cannot be an empty string");
 }
 
-void check_app_armor(report& out, const field_path& at, const json::object& profile) {
-  auto type = api::string_at(profile, {"type"});
+void check_app_armor(report& out, const corev1::app_armor_profile_field& profile) {
+  const auto type = profile.type();
   if (type.empty())
-    out.required(at / "type", "type is required when appArmorProfile is set");
+    out.required(type, "type is required when appArmorProfile is set");
   else
-    check_one_of(out, at / "type", type, {"Localhost", "RuntimeDefault", "Unconfined"});
-  auto name = api::string_at(profile, {"localhostProfile"});
-  bool named = !absent(profile, "localhostProfile");
+    check_one_of(out, type, {"Localhost", "RuntimeDefault", "Unconfined"});
+  const auto name = profile.localhost_profile();
+  bool named = name.is_set();
   constexpr std::size_t bytes_max = 4095;
   if (type == "Localhost") {
     if (name.empty())
-      out.required(at / "localhostProfile", "must be set when AppArmor type is Localhost");
-    else if (name.front() == ' ' || name.back() == ' ')
-      out.invalid(at / "localhostProfile", name, "must not be padded with whitespace");
-    if (name.size() > bytes_max) out.too_long(at / "localhostProfile", bytes_max);
+      out.required(name, "must be set when AppArmor type is Localhost");
+    else if (name->front() == ' ' || name->back() == ' ')
+      out.invalid(name, "must not be padded with whitespace");
+    if (name->size() > bytes_max) out.too_long(name, bytes_max);
   } else if (named && (type == "RuntimeDefault" || type == "Unconfined")) {
-    out.invalid(at / "localhostProfile", name, "can only be set when AppArmor type is Localhost");
+    out.invalid(name, "can only be set when AppArmor type is Localhost");
   }
 }
 
@@ -87,91 +84,85 @@ bool sysctl_shaped(std::string_view name) {
   return !start;
 }
 
-void check_sysctls(report& out, const field_path& list, const json::object& spec, const json::array* sysctls) {
+void check_sysctls(report& out, const corev1::pod_spec_field& spec) {
   std::set<std::string_view> seen;
-  for (const auto& [at, sysctl] : objects_in(list, sysctls)) {
-    auto name = api::string_at(sysctl, {"name"});
+  for (const auto& sysctl : spec.security_context().sysctls()) {
+    const auto name = sysctl.name();
     if (name.empty())
-      out.required(at / "name");
-    else if (!sysctl_shaped(name))
-      out.invalid(at / "name", name,
-                  "must have at most 253 characters and match regex "
-                  R"(^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$)");
-    else if (seen.contains(name))
-      out.duplicate(at / "name", name);
-    seen.insert(name);
-    bool network = name.starts_with("net.") || name.starts_with("net/");
-    bool ipc = name.starts_with("kernel.shm") || name.starts_with("kernel.msg") || name == "kernel.sem" ||
-               name.starts_with("fs.mqueue.");
-    if (network && api::bool_at(spec, {"hostNetwork"}))
-      out.invalid(at / "name", name, "may not be specified when 'hostNetwork' is true");
-    if (ipc && api::bool_at(spec, {"hostIPC"}))
-      out.invalid(at / "name", name, "may not be specified when 'hostIPC' is true");
+      out.required(name);
+    else if (!sysctl_shaped(*name))
+      out.invalid(name, "must have at most 253 characters and match regex "
+                        R"(^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$)");
+    else if (seen.contains(*name))
+      out.duplicate(name);
+    seen.insert(*name);
+    bool network = name->starts_with("net.") || name->starts_with("net/");
+    bool ipc = name->starts_with("kernel.shm") || name->starts_with("kernel.msg") || name == "kernel.sem" ||
+               name->starts_with("fs.mqueue.");
+    if (network && *spec.host_network()) out.invalid(name, "may not be specified when 'hostNetwork' is true");
+    if (ipc && *spec.host_ipc()) out.invalid(name, "may not be specified when 'hostIPC' is true");
   }
 }
 
 /// Block devices keep the ids of the host.
-void check_mapped_devices(report& out, const field_path& pod_at, const json::object& spec) {
-  for (auto list : {"initContainers", "containers", "ephemeralContainers"})
-    for (const auto& [at, container] : objects_in(pod_at, spec, list)) {
+void check_mapped_devices(report& out, const corev1::pod_spec_field& spec) {
+  for (const auto& list : container_lists(spec))
+    for (const auto& container : list) {
       bool fresh = false;
-      for (const auto& device : objects_in(api::array_at(container, {"volumeDevices"})))
-        fresh |= !out.was_there(api::string_at(device, {"devicePath"}));
-      if (fresh) out.forbidden(at / "volumeDevices", "when `hostUsers` is false");
+      for (const auto& device : container.volume_devices())
+        fresh |= !out.was_there(*device.device_path());
+      if (fresh) out.forbidden(container.volume_devices(), "when `hostUsers` is false");
     }
 }
 
-void check_escalation(report& out, const field_path& at, const json::object& context) {
-  if (api::bool_at(context, {"allowPrivilegeEscalation"}, true)) return;
-  const json::value whole(context);
-  auto shown_context = shown_as("core.v1.SecurityContext", &whole);
-  if (api::bool_at(context, {"privileged"}))
-    out.invalid_shown(at, shown_context, "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
-  for (const auto capability : strings_in(api::array_at(context, {"capabilities", "add"})))
+void check_escalation(report& out, const corev1::security_context_field& context) {
+  if (context.allow_privilege_escalation().value_or(true)) return;
+  auto shown_context = shown_as("core.v1.SecurityContext", context.raw());
+  if (*context.privileged())
+    out.invalid_shown(context, shown_context,
+                      "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
+  for (const auto& capability : context.capabilities().add())
     if (capability == "CAP_SYS_ADMIN" && !out.full())
-      out.invalid_shown(at, shown_context,
+      out.invalid_shown(context, shown_context,
                         "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN");
 }
 
 } // namespace
 
-void check_container_security(report& out, const field_path& at, const json::object& context, bool host_users) {
-  check_ids(out, at, context, {"runAsUser", "runAsGroup"});
-  if (!absent(context, "procMount")) {
-    check_optional_one_of(out, at, context, "procMount", {"Default", "Unmasked"});
-    auto mount = api::string_at(context, {"procMount"});
-    if (host_users && mount == "Unmasked")
-      out.invalid(at / "procMount", mount, "`hostUsers` must be false to use `Unmasked`");
-  }
-  if (auto* seccomp = api::object_at(context, {"seccompProfile"})) check_seccomp(out, at / "seccompProfile", *seccomp);
-  check_escalation(out, at, context);
-  if (auto* windows = api::object_at(context, {"windowsOptions"})) check_windows(out, at / "windowsOptions", *windows);
-  if (auto* armor = api::object_at(context, {"appArmorProfile"})) check_app_armor(out, at / "appArmorProfile", *armor);
+void check_container_security(report& out, const corev1::security_context_field& context, bool host_users) {
+  check_ids(out, {context.run_as_user(), context.run_as_group()});
+  const auto mount = context.proc_mount();
+  check_optional_one_of(out, mount, {"Default", "Unmasked"});
+  if (host_users && mount == "Unmasked") out.invalid(mount, "`hostUsers` must be false to use `Unmasked`");
+  if (const auto seccomp = context.seccomp_profile()) check_seccomp(out, seccomp);
+  check_escalation(out, context);
+  if (const auto windows = context.windows_options()) check_windows(out, windows);
+  if (const auto armor = context.app_armor_profile()) check_app_armor(out, armor);
 }
 
-void check_pod_security(report& out, const field_path& pod_at, const json::object& spec) {
-  auto at = pod_at / "securityContext";
-  if (!api::bool_at(spec, {"hostUsers"}, true))
-    for (auto [member, name] :
-         {std::pair{"hostNetwork", "hostNetwork"}, {"hostPID", "HostPID"}, {"hostIPC", "HostIPC"}})
-      if (api::bool_at(spec, {member})) out.forbidden(pod_at / name, "when `hostUsers` is false");
-  if (!api::bool_at(spec, {"hostUsers"}, true)) check_mapped_devices(out, pod_at, spec);
-  if (api::bool_at(spec, {"shareProcessNamespace"}) && api::bool_at(spec, {"hostPID"}))
-    out.invalid_shown(at / "shareProcessNamespace", "true", "ShareProcessNamespace and HostPID cannot both be enabled");
-  auto* context = api::object_at(spec, {"securityContext"});
+void check_pod_security(report& out, const corev1::pod_spec_field& spec) {
+  if (!spec.host_users().value_or(true)) {
+    constexpr std::string_view reason = "when `hostUsers` is false";
+    if (*spec.host_network()) out.forbidden(spec.host_network(), reason);
+    if (*spec.host_pid()) out.forbidden(spec / "HostPID", reason);
+    if (*spec.host_ipc()) out.forbidden(spec / "HostIPC", reason);
+    check_mapped_devices(out, spec);
+  }
+  const auto context = spec.security_context();
+  if (*spec.share_process_namespace() && *spec.host_pid())
+    out.invalid_shown(context / "shareProcessNamespace", "true",
+                      "ShareProcessNamespace and HostPID cannot both be enabled");
   if (!context) return;
-  check_ids(out, at, *context, {"fsGroup", "runAsUser", "runAsGroup"});
-  auto groups = at / "supplementalGroups";
-  const api::list_view<std::int64_t> ids(context->if_contains("supplementalGroups"));
-  for (std::size_t i = 0; i < ids.size(); ++i)
-    out.invalid(groups[i], ids[i], is_user_id(ids[i]));
-  check_sysctls(out, at / "sysctls", spec, api::array_at(*context, {"sysctls"}));
-  check_optional_one_of(out, at, *context, "fsGroupChangePolicy", {"Always", "OnRootMismatch"});
-  if (auto* seccomp = api::object_at(*context, {"seccompProfile"})) check_seccomp(out, at / "seccompProfile", *seccomp);
-  if (auto* windows = api::object_at(*context, {"windowsOptions"})) check_windows(out, at / "windowsOptions", *windows);
-  if (auto* armor = api::object_at(*context, {"appArmorProfile"})) check_app_armor(out, at / "appArmorProfile", *armor);
-  check_optional_one_of(out, at, *context, "supplementalGroupsPolicy", {"Merge", "Strict"});
-  check_optional_one_of(out, at, *context, "seLinuxChangePolicy", {"MountOption", "Recursive"});
+  check_ids(out, {context.fs_group(), context.run_as_user(), context.run_as_group()});
+  for (const auto& id : context.supplemental_groups())
+    out.invalid(id, is_user_id(*id));
+  check_sysctls(out, spec);
+  check_optional_one_of(out, context.fs_group_change_policy(), {"Always", "OnRootMismatch"});
+  if (const auto seccomp = context.seccomp_profile()) check_seccomp(out, seccomp);
+  if (const auto windows = context.windows_options()) check_windows(out, windows);
+  if (const auto armor = context.app_armor_profile()) check_app_armor(out, armor);
+  check_optional_one_of(out, context.supplemental_groups_policy(), {"Merge", "Strict"});
+  check_optional_one_of(out, context.se_linux_change_policy(), {"MountOption", "Recursive"});
 }
 
 } // namespace troupe::policies::validation

@@ -8,27 +8,29 @@
 
 namespace troupe::policies::validation {
 
-void check_template_metadata(report& out, const field_path& at, const json::object& pod) {
-  auto metadata = at / "metadata";
-  check_labels(out, metadata / "labels", api::object_at(pod, {"metadata", "labels"}));
-  check_annotations(out, metadata / "annotations", api::object_at(pod, {"metadata", "annotations"}));
+void check_template_metadata(report& out, const field_path& at, const json::object& document) {
+  const corev1::pod_template_spec_field pod(at, document);
+  check_labels(out, pod.metadata().labels());
+  check_annotations(out, pod.metadata().annotations());
 }
 
-void check_template(report& out, const field_path& at, const json::object& pod) {
-  check_labels(out, at / "labels", api::object_at(pod, {"metadata", "labels"}));
-  check_annotations(out, at / "annotations", api::object_at(pod, {"metadata", "annotations"}));
-  auto pod_at = at / "spec";
-  check_profile_annotations(out, at / "annotations", pod_at, pod);
-  check_pod_spec(out, pod_at, spec_of(pod), nullptr);
-  if (has_items(pod, {"spec", "ephemeralContainers"}))
-    out.forbidden(pod_at / "ephemeralContainers", "ephemeral containers not allowed in pod template");
+void check_template(report& out, const field_path& at, const json::object& document) {
+  const corev1::pod_template_spec_field pod(at, document);
+  check_labels(out, pod / "labels", pod.metadata().labels().if_object());
+  check_annotations(out, pod / "annotations", pod.metadata().annotations().if_object());
+  check_profile_annotations(out, pod / "annotations", pod);
+  check_pod_spec(out, pod.spec(), nullptr);
+  if (!pod.spec().ephemeral_containers().empty())
+    out.forbidden(pod.spec().ephemeral_containers(), "ephemeral containers not allowed in pod template");
 }
 
-void check_kept_running(report& out, const field_path& at, const json::object& pod, std::string_view kind) {
-  auto restart = api::string_at(pod, {"spec", "restartPolicy"});
-  if (restart != "Always") out.not_supported(at / "spec.restartPolicy", restart, {"Always"});
-  if (api::find(pod, {"spec", "activeDeadlineSeconds"}))
-    out.forbidden(at / "spec.activeDeadlineSeconds", fmt::format("activeDeadlineSeconds in {} is not Supported", kind));
+void check_kept_running(report& out, const field_path& at, const json::object& document, std::string_view kind) {
+  const corev1::pod_template_spec_field pod(at, document);
+  const auto restart = pod.spec().restart_policy();
+  if (restart != "Always") out.not_supported(restart, *restart, {"Always"});
+  if (pod.spec().active_deadline_seconds().raw())
+    out.forbidden(pod.spec().active_deadline_seconds(),
+                  fmt::format("activeDeadlineSeconds in {} is not Supported", kind));
 }
 
 bool check_selected(report& out, const field_path& owner_at, const json::object& spec, std::string_view unreadable) {

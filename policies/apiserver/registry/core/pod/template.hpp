@@ -29,4 +29,9 @@ void check_at_most_all(report& out, const field_path& at, const json::value* val
 /// The number or percentage; 0 if there is none.
 [[nodiscard]] std::int64_t number_of(const json::value* value) noexcept;
 
+inline void check_count_or_percent(report& out, const any_field& field) {
+  check_count_or_percent(out, field, field.raw());
+}
+inline void check_at_most_all(report& out, const any_field& field) { check_at_most_all(out, field, field.raw()); }
+
 } // namespace troupe::policies::validation

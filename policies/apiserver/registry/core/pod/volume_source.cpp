@@ -10,20 +10,19 @@ namespace {
 
 using rule = void (*)(report& out, const field_path& at, const json::object& source, const volume_owner& owner);
 
-void check_range(report& out, const field_path& at, const json::object& in, std::string_view name,
-                 std::string_view why) {
+void check_range(report& out, const int_field& number, std::string_view detail) {
   constexpr int most = 255;
-  if (auto number = api::int_at(in, {name}); number < 0 || number > most) out.invalid(at / name, number, why);
+  if (*number < 0 || *number > most) out.invalid(number, detail);
 }
 constexpr std::string_view lun_range = "must be between 0 and 255, inclusive",
                            partition_range = "must be between 1 and 255, inclusive";
 
 /// `secretRef`; in a PersistentVolume it names the namespace, too.
-void check_secret_reference(report& out, const field_path& at, const json::object& source, bool with_namespace) {
-  auto* secret = api::object_at(source, {"secretRef"});
-  if (!secret) return;
-  check_required(out, at / "secretRef", *secret, "name");
-  if (with_namespace) check_required(out, at / "secretRef", *secret, "namespace");
+void check_secret_reference(report& out, const object_field& reference, bool with_namespace) {
+  if (!reference) return;
+  const auto secret = field_cast<corev1::secret_reference_field>(reference);
+  check_required(out, secret.name());
+  if (with_namespace) check_required(out, secret.ns());
 }
 
 /// `iqn.2001-04.com.example:storage`, the rest after the colon without blanks and `,;*&$|`.
@@ -51,87 +50,86 @@ void check_initiator(report& out, const field_path& at, std::string_view name, b
     out.invalid(at, name, "must be valid format");
 }
 
-void check_iscsi(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
-  auto portal = api::string_at(source, {"targetPortal"}), iqn = api::string_at(source, {"iqn"});
+void check_iscsi(report& out, const corev1::iscsi_persistent_volume_source_field& source, const volume_owner& owner) {
+  const auto portal = source.target_portal(), iqn = source.iqn();
   constexpr std::size_t bytes_max = 64;
   constexpr std::string_view too_long =
       "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters "
       "if iscsi.initiatorName is specified.";
-  const bool named = !absent(source, "initiatorName"), long_name = owner.name.size() + 1 + portal.size() > bytes_max;
-  if (portal.empty()) out.required(at / "targetPortal");
-  if (owner.persistent && named && long_name) out.invalid(at / "targetportal", portal, too_long);
+  const bool named = source.initiator_name().is_set(), long_name = owner.name.size() + 1 + portal->size() > bytes_max;
+  check_required(out, portal);
+  if (owner.persistent && named && long_name) out.invalid(source / "targetportal", *portal, too_long);
   if (iqn.empty())
-    out.required(at / "iqn");
+    out.required(iqn);
   else
-    check_initiator(out, at / "iqn", iqn, owner.persistent);
-  check_range(out, at, source, "lun", lun_range);
-  if ((api::bool_at(source, {"chapAuthDiscovery"}) || api::bool_at(source, {"chapAuthSession"})) &&
-      absent(source, "secretRef"))
-    out.required(at / "secretRef");
-  if (owner.persistent) check_secret_reference(out, at, source, false);
-  if (named) check_initiator(out, at / "initiatorname", api::string_at(source, {"initiatorName"}), owner.persistent);
+    check_initiator(out, iqn, *iqn, owner.persistent);
+  check_range(out, source.lun(), lun_range);
+  if ((*source.chap_auth_discovery() || *source.chap_auth_session()) && !source.secret_ref().is_set())
+    out.required(source.secret_ref());
+  if (owner.persistent) check_secret_reference(out, source.secret_ref(), false);
+  if (named) check_initiator(out, source / "initiatorname", *source.initiator_name(), owner.persistent);
 }
 
-void check_fibre_channel(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  const bool targets = has_items(source, {"targetWWNs"}), ids = has_items(source, {"wwids"});
-  if (!targets && !ids) out.required(at / "targetWWNs", "must specify either targetWWNs or wwids, but not both");
+void check_fibre_channel(report& out, const corev1::fc_volume_source_field& source, const volume_owner&) {
+  const bool targets = !source.target_wwns().empty(), ids = !source.wwids().empty();
+  if (!targets && !ids) out.required(source.target_wwns(), "must specify either targetWWNs or wwids, but not both");
   if (targets && ids)
-    out.invalid(at / "targetWWNs", source.if_contains("targetWWNs"),
+    out.invalid(source.target_wwns(), source.target_wwns().raw(),
                 "targetWWNs and wwids can not be specified simultaneously");
-  if (targets && absent(source, "lun"))
-    out.required(at / "lun", "lun is required if targetWWNs is specified");
+  if (targets && !source.lun().is_set())
+    out.required(source.lun(), "lun is required if targetWWNs is specified");
   else if (targets)
-    check_range(out, at, source, "lun", lun_range);
+    check_range(out, source.lun(), lun_range);
 }
 
-void check_gce_disk(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "pdName");
-  check_range(out, at, source, "partition", partition_range);
+void check_gce_disk(report& out, const corev1::gce_persistent_disk_volume_source_field& source, const volume_owner&) {
+  check_required(out, source.pd_name());
+  check_range(out, source.partition(), partition_range);
 }
 
-void check_aws_disk(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "volumeID");
-  check_range(out, at, source, "partition", partition_range);
+void check_aws_disk(report& out, const corev1::aws_elastic_block_store_volume_source_field& source,
+                    const volume_owner&) {
+  check_required(out, source.volume_id());
+  check_range(out, source.partition(), partition_range);
 }
 
-void check_nfs(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "server");
-  check_required(out, at, source, "path");
-  if (auto path = api::string_at(source, {"path"}); !path.starts_with('/'))
-    out.invalid(at / "path", path, "must be an absolute path");
+void check_nfs(report& out, const corev1::nfs_volume_source_field& source, const volume_owner&) {
+  check_required(out, source.server());
+  check_required(out, source.path());
+  if (const auto path = source.path(); !path->starts_with('/')) out.invalid(path, "must be an absolute path");
 }
 
-void check_gluster(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "endpoints");
-  check_required(out, at, source, "path");
-  if (absent(source, "endpointsNamespace")) return;
-  auto ns = api::string_at(source, {"endpointsNamespace"});
+void check_gluster(report& out, const corev1::glusterfs_persistent_volume_source_field& source, const volume_owner&) {
+  check_required(out, source.endpoints());
+  check_required(out, source.path());
+  if (!source.endpoints_namespace().is_set()) return;
+  const auto ns = source.endpoints_namespace();
   if (ns.empty())
-    out.invalid(at / "endpointsNamespace", ns, "if the endpointnamespace is set, it must be a valid namespace name");
+    out.invalid(ns, "if the endpointnamespace is set, it must be a valid namespace name");
   else
-    out.invalid(at / "endpointsNamespace", ns, is_dns_label(ns));
+    check_format(out, ns, is_dns_label);
 }
 
-void check_flocker(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  auto name = api::string_at(source, {"datasetName"}), uuid = api::string_at(source, {"datasetUUID"});
-  if (name.empty() && uuid.empty()) out.required(at, "one of datasetName and datasetUUID is required");
+void check_flocker(report& out, const corev1::flocker_volume_source_field& source, const volume_owner&) {
+  const auto name = source.dataset_name(), uuid = source.dataset_uuid();
+  if (name.empty() && uuid.empty()) out.required(source, "one of datasetName and datasetUUID is required");
   if (!name.empty() && !uuid.empty())
-    out.invalid(at, "resource", "datasetName and datasetUUID can not be specified simultaneously");
-  if (name.find('/') != name.npos) out.invalid(at / "datasetName", name, "must not contain '/'");
+    out.invalid(source, "resource", "datasetName and datasetUUID can not be specified simultaneously");
+  if (name->find('/') != std::string_view::npos) out.invalid(name, "must not contain '/'");
 }
 
-void check_monitors(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  if (!has_items(source, {"monitors"})) out.required(at / "monitors");
+void check_monitors(report& out, const corev1::ceph_fs_volume_source_field& source, const volume_owner&) {
+  if (source.monitors().empty()) out.required(source.monitors());
 }
 
-void check_rbd(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
-  check_monitors(out, at, source, owner);
-  check_required(out, at, source, "image");
+void check_rbd(report& out, const corev1::rbd_volume_source_field& source, const volume_owner& owner) {
+  check_monitors(out, field_cast<corev1::ceph_fs_volume_source_field>(source), owner);
+  check_required(out, source.image());
 }
 
-void check_cinder(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
-  check_required(out, at, source, "volumeID");
-  check_secret_reference(out, at, source, owner.persistent);
+void check_cinder(report& out, const corev1::cinder_persistent_volume_source_field& source, const volume_owner& owner) {
+  check_required(out, source.volume_id());
+  check_secret_reference(out, source.secret_ref(), owner.persistent);
 }
 
 /// `host:port`, with an IPv6 address in brackets.
@@ -143,81 +141,86 @@ bool names_port(std::string_view text) {
   return host.find_first_of(":[]") == host.npos;
 }
 
-void check_quobyte(report& out, const field_path& at, const json::object& source, const volume_owner&) {
+void check_quobyte(report& out, const corev1::quobyte_volume_source_field& source, const volume_owner&) {
   constexpr std::string_view pairs = "must be a host:port pair or multiple pairs separated by commas";
   constexpr std::size_t tenant_bytes_max = 64;
-  auto registry = api::string_at(source, {"registry"});
+  const auto registry = source.registry();
   if (registry.empty())
-    out.required(at / "registry", pairs);
-  else if (api::string_at(source, {"tenant"}).size() > tenant_bytes_max)
-    out.required(at / "tenant", "must be a UUID and may not exceed a length of 64 characters");
+    out.required(registry, pairs);
+  else if (source.tenant()->size() > tenant_bytes_max)
+    out.required(source.tenant(), "must be a UUID and may not exceed a length of 64 characters");
   else
-    for (const auto address : text::split(registry, ','))
-      if (!names_port(address)) out.invalid(at / "registry", registry, pairs);
-  check_required(out, at, source, "volume");
+    for (const auto address : text::split(*registry, ','))
+      if (!names_port(address)) out.invalid(registry, pairs);
+  check_required(out, source.volume());
 }
 
-void check_flex(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "driver");
-  auto options = at / "options";
-  for (const auto [key, value] : api::string_map(api::object_at(source, {"options"}))) {
+void check_flex(report& out, const corev1::flex_volume_source_field& source, const volume_owner&) {
+  check_required(out, source.driver());
+  const auto options = source.options();
+  for (const auto [key, value] : api::string_map(options.raw())) {
     const auto ns = "." + text::lower(key.substr(0, key.find('/')));
     if (ns.ends_with(".kubernetes.io") || ns.ends_with(".k8s.io"))
       out.invalid(options.key(key), key, "kubernetes.io and k8s.io namespaces are reserved");
   }
 }
 
-void check_azure_file(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "secretName");
-  check_required(out, at, source, "shareName");
-  if (!absent(source, "secretNamespace")) check_required(out, at, source, "secretNamespace");
+void check_azure_file(report& out, const corev1::azure_file_persistent_volume_source_field& source,
+                      const volume_owner&) {
+  check_required(out, source.secret_name());
+  check_required(out, source.share_name());
+  if (source.secret_namespace().is_set()) check_required(out, source.secret_namespace());
 }
 
-void check_azure_disk(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  check_required(out, at, source, "diskName");
-  check_required(out, at, source, "diskURI");
-  check_optional_one_of(out, at, source, "cachingMode", {"None", "ReadOnly", "ReadWrite"});
-  check_optional_one_of(out, at, source, "kind", {"Dedicated", "Managed", "Shared"});
-  if (absent(source, "kind")) return;
-  auto uri = api::string_at(source, {"diskURI"});
-  const bool managed = api::string_at(source, {"kind"}) == "Managed";
-  if (managed && !uri.starts_with("/subscriptions/"))
+void check_azure_disk(report& out, const corev1::azure_disk_volume_source_field& source, const volume_owner&) {
+  check_required(out, source.disk_name());
+  check_required(out, source.disk_uri());
+  check_optional_one_of(out, source.caching_mode(), {"None", "ReadOnly", "ReadWrite"});
+  check_optional_one_of(out, source.kind(), {"Dedicated", "Managed", "Shared"});
+  if (!source.kind().is_set()) return;
+  const auto uri = source.disk_uri();
+  const bool managed = source.kind() == "Managed";
+  if (managed && !uri->starts_with("/subscriptions/"))
     out.not_supported(
-        at / "diskURI", uri,
-        {"/subscriptions/{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}"});
-  if (!managed && !uri.starts_with("https://"))
-    out.not_supported(at / "diskURI", uri,
-                      {"https://{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd"});
+        uri, *uri, {"/subscriptions/{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}"});
+  if (!managed && !uri->starts_with("https://"))
+    out.not_supported(uri, *uri, {"https://{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd"});
 }
 
-void check_scale_io(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  for (auto name : {"gateway", "system", "volumeName"})
-    check_required(out, at, source, name);
+void check_scale_io(report& out, const corev1::scale_io_volume_source_field& source, const volume_owner&) {
+  for (const auto& name : {source.gateway(), source.system(), source.volume_name()})
+    check_required(out, name);
 }
 
-void check_storage_os(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
-  check_required_name(out, at / "volumeName", api::string_at(source, {"volumeName"}), is_dns_label);
-  check_name_unless_empty(out, at, source, "volumeNamespace", is_dns_label);
-  check_secret_reference(out, at, source, owner.persistent);
+void check_storage_os(report& out, const corev1::storage_os_persistent_volume_source_field& source,
+                      const volume_owner& owner) {
+  check_required_name(out, source.volume_name(), is_dns_label);
+  check_name_unless_empty(out, source.volume_namespace(), is_dns_label);
+  check_secret_reference(out, source.secret_ref(), owner.persistent);
 }
 
-void check_csi(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
-  check_driver_name(out, at / "driver", api::string_at(source, {"driver"}));
+void check_csi(report& out, const corev1::csi_persistent_volume_source_field& source, const volume_owner& owner) {
+  check_driver_name(out, source.driver(), *source.driver());
   if (!owner.persistent) {
-    auto* secret = api::object_at(source, {"nodePublishSecretRef"});
-    auto name = secret ? api::string_at(*secret, {"name"}) : std::string_view();
-    if (secret && name.empty()) out.required(at / "nodePublishSecretRef.name");
-    if (!name.empty()) out.invalid(at / "name", name, is_dns_subdomain(name));
+    const auto secret = source.node_publish_secret_ref();
+    const auto name = secret.name();
+    if (secret && name.empty()) out.required(name);
+    if (!name.empty()) out.invalid(source / "name", *name, is_dns_subdomain(*name));
     return;
   }
-  check_required(out, at, source, "volumeHandle");
-  for (auto which :
-       {"controllerPublishSecretRef", "controllerExpandSecretRef", "nodePublishSecretRef", "nodeExpandSecretRef"})
-    if (auto* secret = api::object_at(source, {which})) {
-      auto secret_at = at / which;
-      check_required_name(out, secret_at / "name", api::string_at(*secret, {"name"}), is_dns_subdomain);
-      check_required_name(out, secret_at / "namespace", api::string_at(*secret, {"namespace"}), is_dns_label);
+  check_required(out, source.volume_handle());
+  for (const auto& secret : {source.controller_publish_secret_ref(), source.controller_expand_secret_ref(),
+                             source.node_publish_secret_ref(), source.node_expand_secret_ref()})
+    if (secret) {
+      check_required_name(out, secret.name(), is_dns_subdomain);
+      check_required_name(out, secret.ns(), is_dns_label);
     }
+}
+
+/// Passes the source as the field view that `Check` takes.
+template <auto Check>
+void as_rule(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
+  Check(out, {at, source}, owner);
 }
 
 struct entry {
@@ -226,26 +229,26 @@ struct entry {
   std::string_view required = {}; ///< the one member that matters where there is no other rule
 };
 constexpr entry source_rules[] = {
-    {"gcePersistentDisk", check_gce_disk},
-    {"awsElasticBlockStore", check_aws_disk},
-    {"nfs", check_nfs},
-    {"iscsi", check_iscsi},
-    {"glusterfs", check_gluster},
-    {"flocker", check_flocker},
-    {"rbd", check_rbd},
-    {"cinder", check_cinder},
-    {"cephfs", check_monitors},
-    {"quobyte", check_quobyte},
-    {"fc", check_fibre_channel},
-    {"flexVolume", check_flex},
-    {"azureFile", check_azure_file},
+    {"gcePersistentDisk", as_rule<check_gce_disk>},
+    {"awsElasticBlockStore", as_rule<check_aws_disk>},
+    {"nfs", as_rule<check_nfs>},
+    {"iscsi", as_rule<check_iscsi>},
+    {"glusterfs", as_rule<check_gluster>},
+    {"flocker", as_rule<check_flocker>},
+    {"rbd", as_rule<check_rbd>},
+    {"cinder", as_rule<check_cinder>},
+    {"cephfs", as_rule<check_monitors>},
+    {"quobyte", as_rule<check_quobyte>},
+    {"fc", as_rule<check_fibre_channel>},
+    {"flexVolume", as_rule<check_flex>},
+    {"azureFile", as_rule<check_azure_file>},
     {"vsphereVolume", nullptr, "volumePath"},
     {"photonPersistentDisk", nullptr, "pdID"},
     {"portworxVolume", nullptr, "volumeID"},
-    {"azureDisk", check_azure_disk},
-    {"storageos", check_storage_os},
-    {"scaleIO", check_scale_io},
-    {"csi", check_csi},
+    {"azureDisk", as_rule<check_azure_disk>},
+    {"storageos", as_rule<check_storage_os>},
+    {"scaleIO", as_rule<check_scale_io>},
+    {"csi", as_rule<check_csi>},
 };
 
 } // namespace

@@ -1,3 +1,4 @@
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/warnings/parts.hpp"
 #include <array>
 #include <fmt/format.h>
@@ -35,28 +36,26 @@ struct volume_file {
 };
 using volume_files = std::vector<volume_file>;
 
-void add_items(volume_files& out, const json::object& from, std::string_view kind = {},
+void add_items(volume_files& out, const auto& items, std::string_view kind = {},
                std::optional<std::string_view> name = {}) {
-  for (const auto& item : objects_in(api::array_at(from, {"items"})))
-    out.push_back({api::string_at(item, {"path"}), kind, name});
+  for (const auto& item : items)
+    out.push_back({*item.path(), kind, name});
 }
 
-void add_projection(volume_files& out, const json::object& source) {
-  if (auto* m = api::object_at(source, {"configMap"}))
-    return add_items(out, *m, "ConfigMap", api::string_at(*m, {"name"}));
-  if (auto* s = api::object_at(source, {"secret"})) return add_items(out, *s, "Secret", api::string_at(*s, {"name"}));
-  if (auto* d = api::object_at(source, {"downwardAPI"})) return add_items(out, *d, "DownwardAPI");
-  if (auto* t = api::object_at(source, {"serviceAccountToken"}))
-    return out.push_back({api::string_at(*t, {"path"}), "ServiceAccountToken", {}});
-  if (auto* b = api::object_at(source, {"clusterTrustBundle"}))
-    return out.push_back({api::string_at(*b, {"path"}), "ClusterTrustBundle",
-                          api::string_at(*b, {b->contains("name") ? "name" : "signerName"})});
-  auto* certificate = api::object_at(source, {"podCertificate"});
-  if (!certificate) return;
-  for (auto [member, what] : {std::pair{"certificateChainPath", "PodCertificate chain"},
-                              {"keyPath", "PodCertificate key"},
-                              {"credentialBundlePath", "PodCertificate credential bundle"}})
-    if (auto path = api::string_at(*certificate, {member}); !path.empty()) out.push_back({path, what, {}});
+void add_projection(volume_files& out, const corev1::volume_projection_field& source) {
+  if (const auto map = source.config_map()) return add_items(out, map.items(), "ConfigMap", *map.name());
+  if (const auto secret = source.secret()) return add_items(out, secret.items(), "Secret", *secret.name());
+  if (const auto downward = source.downward_api()) return add_items(out, downward.items(), "DownwardAPI");
+  if (const auto token = source.service_account_token())
+    return out.push_back({*token.path(), "ServiceAccountToken", {}});
+  if (const auto bundle = source.cluster_trust_bundle())
+    return out.push_back(
+        {*bundle.path(), "ClusterTrustBundle", bundle.name().raw() ? *bundle.name() : *bundle.signer_name()});
+  const auto certificate = source.pod_certificate();
+  for (auto [path, kind] : {std::pair{*certificate.certificate_chain_path(), "PodCertificate chain"},
+                            {*certificate.key_path(), "PodCertificate key"},
+                            {*certificate.credential_bundle_path(), "PodCertificate credential bundle"}})
+    if (!path.empty()) out.push_back({path, kind, {}});
 }
 
 using file_positions = std::multimap<std::string_view, std::size_t>;
@@ -94,22 +93,24 @@ void compare(texts& out, volume_files files, std::string_view volume, std::strin
 
 } // namespace
 
-void about_volume_paths(texts& out, const json::object& volume) {
-  auto name = api::string_at(volume, {"name"});
+void about_volume_paths(texts& out, const json::object& document) {
+  const corev1::volume_field volume(document);
+  const auto name = *volume.name();
   volume_files files;
   std::string what;
-  if (auto* m = api::object_at(volume, {"configMap"})) {
-    add_items(files, *m);
-    what = fmt::format("ConfigMap \"{}\"", api::string_at(*m, {"name"}));
-  } else if (auto* s = api::object_at(volume, {"secret"})) {
-    add_items(files, *s);
-    what = fmt::format("Secret \"{}\"", api::string_at(*s, {"secretName"}));
-  } else if (auto* d = api::object_at(volume, {"downwardAPI"})) {
-    add_items(files, *d);
+  if (const auto map = volume.config_map()) {
+    add_items(files, map.items());
+    what = fmt::format("ConfigMap \"{}\"", *map.name());
+  } else if (const auto secret = volume.secret()) {
+    add_items(files, secret.items());
+    what = fmt::format("Secret \"{}\"", *secret.secret_name());
+  } else if (const auto downward = volume.downward_api()) {
+    add_items(files, downward.items());
     what = "DownwardAPI";
-  } else if (auto* sources = api::array_at(volume, {"projected", "sources"})) {
-    for (const auto& source : objects_in(sources)) {
-      if (source.empty()) out.push_back(fmt::format("volume \"{}\" (Projected) has no sources provided", name));
+  } else {
+    for (const auto& source : volume.projected().sources()) {
+      if (source.document().empty())
+        out.push_back(fmt::format("volume \"{}\" (Projected) has no sources provided", name));
       add_projection(files, source);
     }
     what = "Projected";
@@ -121,8 +122,8 @@ void about_volumes(texts& out, const field_path& at, const json::array& volumes)
   for (const auto& [one, volume] : objects_in(at, &volumes)) {
     for (auto& [name, text] : old_sources)
       if (!validation::absent(volume, name)) say(out, one / (name == "storageos" ? "storageOS" : name), text);
-    if (auto* claim = api::object_at(volume, {"ephemeral", "volumeClaimTemplate", "spec"}))
-      about_claim(out, one / "ephemeral.volumeClaimTemplate.spec", *claim);
+    if (const auto claim = corev1::volume_field(one, volume).ephemeral().volume_claim_template().spec())
+      about_claim(out, claim, claim.document());
   }
   for (const auto& volume : objects_in(&volumes))
     about_volume_paths(out, volume);
