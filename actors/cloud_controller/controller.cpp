@@ -100,7 +100,10 @@ void controller_state::pump() {
   auto due = now < paused_until ? paused_until : queue.next_due();
   if (!due || (armed && *armed <= *due)) return;
   armed = due;
-  self->delayed_send(self, std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), tick_atom::value);
+  self->after("requeue", std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), [this] {
+    if (armed && *armed <= self->clock().now()) armed.reset(); // Otherwise an earlier timer has replaced this one.
+    pump();
+  });
 }
 
 task<> controller_state::describe_provider(work_item t) {
@@ -190,8 +193,8 @@ api::json::object describe(const controller_state& s) {
 
 } // namespace
 
-caf::behavior controller(controller_state::self_pointer self, environment_ptr env,
-                         const directory::directory_actor& directory, controller_config config) {
+controller_actor::behavior_type controller(controller_state::self_pointer self, environment_ptr env,
+                                           const directory::directory_actor& directory, controller_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = directory;
@@ -210,15 +213,9 @@ caf::behavior controller(controller_state::self_pointer self, environment_ptr en
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](changed_atom, const std::string& ns, const std::string& service) {
+      [self](refresh_atom, const std::string& ns, const std::string& service) {
         self->state.ask_again({ns, service});
         self->state.pump();
-      },
-      [self](tick_atom) {
-        auto& state = self->state;
-        if (state.armed && *state.armed <= self->clock().now())
-          state.armed.reset(); // Else a sooner one has replaced it.
-        state.pump();
       },
   };
 }

@@ -36,9 +36,14 @@ struct work_item {
   [[nodiscard]] std::string subject() const;
 };
 
+/// Follows Services and Nodes, and EndpointSlices if the provider needs them.
+using controller_actor = informer::follower_actor::extend<
+    /// The provider has a new result for the Service with this namespace and name.
+    caf::reacts_to<refresh_atom, std::string, std::string>>;
+
 struct controller_state {
   static inline const char* name = "cloud_controller";
-  using self_pointer = stateful<controller_state>*;
+  using self_pointer = stateful<controller_state, controller_actor::base>*;
   explicit controller_state(self_pointer s) : self(s) {}
 
   /// A load balancer that the provider has been asked for.
@@ -111,7 +116,7 @@ struct controller_state {
 /// Does for Services, nodes and routes what the player of `cloud_provider` can do. Every request may be repeated, so
 /// that it needs no memory of what was under way. With a provider that wants no comparisons it has no timer while all
 /// is in order.
-caf::behavior controller(controller_state::self_pointer self, environment_ptr env,
-                         const directory::directory_actor& directory, controller_config config);
+controller_actor::behavior_type controller(controller_state::self_pointer self, environment_ptr env,
+                                           const directory::directory_actor& directory, controller_config config);
 
 } // namespace troupe::actors::cloud

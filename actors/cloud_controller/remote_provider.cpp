@@ -26,9 +26,15 @@ std::string trimmed_file(const std::string& path) {
   return text;
 }
 
+using http_reply_atom = caf::atom_constant<caf::atom("http_reply")>;
+
+using remote_provider_actor = provider_actor::extend<
+    /// The I/O thread has the response to the request with this number.
+    caf::reacts_to<http_reply_atom, std::uint64_t, std::string>>;
+
 struct remote_state {
   static inline const char* name = "remote_provider";
-  using self_pointer = stateful<remote_state>*;
+  using self_pointer = stateful<remote_state, remote_provider_actor::base>*;
   explicit remote_state(self_pointer s) : self(s) {}
   ~remote_state() {
     if (client) client->close();
@@ -51,8 +57,7 @@ struct remote_state {
     return {};
   }
 
-  void send(const std::string& operation, const std::string& document) {
-    auto promise = self->make_untyped_promise();
+  void send(const std::string& operation, const std::string& document, response_promise<std::string> promise) {
     if (auto made = make_client(); !made) return promise.deliver(failed_answer(made.error()));
     net::http::client_request request{.method = "POST",
                                       .target = config.url.path + "/v1/" + operation,
@@ -66,10 +71,10 @@ struct remote_state {
       request.fields.add("Authorization", "Bearer " + token);
     }
     open.emplace(++last, std::pair(operation, std::move(promise)));
-    client->send(std::move(request), [weak = weak_handle<>(self), number = last](auto got) {
+    client->send(std::move(request), [weak = weak_handle<remote_provider_actor>(self), number = last](auto got) {
       auto text = got ? answer_of_http(got->status, got->fields.find("Retry-After"), std::move(got->body))
                       : failed_answer("no response from the provider: " + got.error().message);
-      weak.notify(data_atom::value, number, text);
+      weak.notify(http_reply_atom::value, number, text);
     });
   }
 
@@ -88,23 +93,28 @@ struct remote_state {
   std::shared_ptr<net::http::loop> io;
   std::shared_ptr<net::http::client> client;
   std::chrono::milliseconds timeout{30'000}; ///< after which the controller waits no longer either
-  std::map<std::uint64_t, std::pair<std::string, untyped_promise>> open; ///< with their operations
+  std::map<std::uint64_t, std::pair<std::string, response_promise<std::string>>> open; ///< with their operations
   std::uint64_t last = 0;
 };
 
-caf::behavior remote_provider(remote_state::self_pointer self, const directory::directory_actor& directory,
-                              remote_config config) {
+remote_provider_actor::behavior_type remote_provider(remote_state::self_pointer self,
+                                                     const directory::directory_actor& directory,
+                                                     remote_config config) {
   self->state.config = std::move(config);
   directory::offer(directory, roles::cloud_provider, self);
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"host", s.config.url.host}, {"port", s.config.url.port}, {"requests", s.open.size()}};
   });
-  return {[self](call_atom, const std::string& operation, const std::string& document) {
-            self->state.send(operation, document);
+  return {[self](call_atom, const std::string& operation, const std::string& document) -> caf::result<std::string> {
+            const auto promise = self->make_promise<std::string>();
+            self->state.send(operation, document, promise);
+            return promise;
           },
-          [self](data_atom, std::uint64_t number, const std::string& text) { self->state.answered(number, text); },
-          [](watch_atom, const caf::actor&) {}};
+          [](watch_atom, const caf::actor&) {},
+          [self](http_reply_atom, std::uint64_t number, const std::string& text) {
+            self->state.answered(number, text);
+          }};
 }
 
 } // namespace
@@ -125,8 +135,8 @@ std::string answer_of_http(int status, std::string_view retry_after, std::string
   return api::json::serialize(out);
 }
 
-caf::actor spawn_remote_provider(caf::local_actor& parent, const directory::directory_actor& directory,
-                                 const remote_config& config) {
+provider_actor spawn_remote_provider(caf::local_actor& parent, const directory::directory_actor& directory,
+                                     const remote_config& config) {
   return parent.spawn(remote_provider, directory, config);
 }
 

@@ -13,8 +13,9 @@ struct remote_config {
 
 /// Plays `cloud_provider` for a provider in another process: each operation is a POST of its request to
 /// `<url>/v1/<operation>`.
-[[nodiscard]] caf::actor spawn_remote_provider(caf::local_actor& parent, const directory::directory_actor& directory,
-                                               const remote_config& config);
+[[nodiscard]] provider_actor spawn_remote_provider(caf::local_actor& parent,
+                                                   const directory::directory_actor& directory,
+                                                   const remote_config& config);
 
 /// The answer in the provider's protocol for an answer in HTTP, which may be that of a proxy in between.
 [[nodiscard]] std::string answer_of_http(int status, std::string_view retry_after, std::string body);

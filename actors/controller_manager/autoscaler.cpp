@@ -107,7 +107,10 @@ void autoscaler_state::begin(const api::object_key& key) {
   auto found = all.find(key);
   if (found == all.end()) return;
   auto& e = found->second;
-  self->delayed_send(self, config.sync_period, tick_atom::value, key.ns, key.name, ++e.round);
+  self->after("sync", config.sync_period, [this, key, round = ++e.round] {
+    const auto current = all.find(key);
+    if (current != all.end() && current->second.round == round) begin(key);
+  });
   if (e.busy || !api) return;
   e.busy = true;
   start_task(sync(e.object));
@@ -133,7 +136,7 @@ task<> autoscaler_state::sync(object_handle autoscaler) {
     for (const auto& event : plan->events)
       events::record(recorder, who(), std::string(autoscaler_component), {}, *event.about, event.warning, event.reason,
                      event.message);
-    co_await write_status(autoscaler, plan.value());
+    [[maybe_unused]] const auto written = co_await write_status(autoscaler, plan.value()); // The next sync retries.
   }
   auto* current = find(autoscaler);
   if (!current) co_return;
@@ -170,9 +173,9 @@ task<std::optional<controllers::autoscaler_plan>> autoscaler_state::scale_target
   if (!plan.replicas) co_return plan;
   if (plan.replicas == 0) {
     // Without the ScaledToZero condition, the next leader would never scale the target up again.
-    const auto error = co_await write_status(autoscaler, plan);
-    if (!error.empty()) {
-      controllers::scale_not_changed(plan, autoscaler, error, env->now());
+    const auto written = co_await write_status(autoscaler, plan);
+    if (!written) {
+      controllers::scale_not_changed(plan, autoscaler, written.error().message(), env->now());
       co_return plan;
     }
   }
@@ -237,24 +240,24 @@ std::vector<std::string> autoscaler_state::rivals_of(std::string_view ns, const 
   return out;
 }
 
-task<std::string> autoscaler_state::write_status(const object_handle& autoscaler,
-                                                 const controllers::autoscaler_plan& plan) {
+task<error_or<>> autoscaler_state::write_status(const object_handle& autoscaler,
+                                                const controllers::autoscaler_plan& plan) {
   auto* current = find(autoscaler);
-  if (!current) co_return std::string("the autoscaler was deleted");
-  if (controllers::same_status(current->object->status(), plan.status)) co_return std::string();
+  if (!current) co_return failure("the autoscaler was deleted");
+  if (controllers::same_status(current->object->status(), plan.status)) co_return error_or<>();
   auto body = controllers::editable(*current->object);
   autoscalingv2::horizontal_pod_autoscaler_editor(body).set_status(plan.status);
   // A conflict means that another client has changed the spec, which the next sync reads.
   const auto update = apiserver::update(who(), {"autoscaling", "v2", autoscalers.resource}, std::move(body), "status");
   const auto written = co_await call_api(update);
   if (!written) {
-    log_autoscaler_failure("status_not_written", autoscaler->key(), written.error());
-    co_return written.error();
+    log_autoscaler_failure("status_not_written", autoscaler->key(), written.error().message());
+    co_return failure(written.error());
   }
   // The next write may come before the informer shows this one.
   current = find(autoscaler);
   if (current && current->object->revision() < (*written)->object->revision()) current->object = (*written)->object;
-  co_return std::string();
+  co_return error_or<>();
 }
 
 namespace {
@@ -270,8 +273,9 @@ api::json::object describe(const autoscaler_state& s) {
 
 } // namespace
 
-caf::behavior horizontal_autoscaler(autoscaler_state::self_pointer self, environment_ptr env,
-                                    directory::directory_actor directory, autoscaler_settings config) {
+autoscaler_actor::behavior_type horizontal_autoscaler(autoscaler_state::self_pointer self, environment_ptr env,
+                                                      directory::directory_actor directory,
+                                                      autoscaler_settings config) {
   self->state.env = std::move(env);
   self->state.config = config;
   const dependencies needs(self, std::move(directory));
@@ -285,10 +289,6 @@ caf::behavior horizontal_autoscaler(autoscaler_state::self_pointer self, environ
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](tick_atom, const std::string& ns, const std::string& name, std::uint64_t round) {
-        auto found = self->state.all.find({ns, name});
-        if (found != self->state.all.end() && found->second.round == round) self->state.begin(found->first);
-      },
   };
 }
 

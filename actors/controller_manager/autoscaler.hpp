@@ -14,11 +14,14 @@ struct autoscaler_settings {
   caf::timespan call_timeout{std::chrono::seconds(15)};
 };
 
+/// Follows HorizontalPodAutoscalers.
+using autoscaler_actor = informer::follower_actor;
+
 /// The horizontal pod autoscaler. It follows no informer but that of autoscalers: scale, pods and their figures are
 /// asked for at each look, which is due by time and not by change.
 struct autoscaler_state {
   static inline const char* name = "horizontal_autoscaler";
-  using self_pointer = stateful<autoscaler_state>*;
+  using self_pointer = stateful<autoscaler_state, autoscaler_actor::base>*;
   explicit autoscaler_state(self_pointer s) : self(s) {}
 
   struct entry {
@@ -33,7 +36,7 @@ struct autoscaler_state {
     object_handle scale;
     std::vector<api::object_ptr> pods;
     std::vector<error_or<api::object_ptr>> answers; ///< One for each metric.
-    error_or<std::vector<api::object_ptr>> usage = tl::unexpected<std::string>("no selector");
+    error_or<std::vector<api::object_ptr>> usage = failure("no selector");
   };
 
   void changed(const informer::update& u);
@@ -43,8 +46,7 @@ struct autoscaler_state {
   task<std::optional<controllers::autoscaler_plan>> scale_target(const object_handle& autoscaler);
   /// Reads the target's pods and metrics. Returns false if the sync must end.
   task<bool> read_metrics(const object_handle& autoscaler, observation& seen);
-  /// Returns the error, or an empty string.
-  task<std::string> write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan);
+  task<error_or<>> write_status(const object_handle& autoscaler, const controllers::autoscaler_plan& plan);
   [[nodiscard]] std::vector<std::string> rivals_of(std::string_view ns, const observation& seen) const;
   [[nodiscard]] entry* find(const object_handle& autoscaler);
   [[nodiscard]] controllers::look_time look_time() const;
@@ -59,7 +61,7 @@ struct autoscaler_state {
   std::map<api::object_key, entry> all;
 };
 
-caf::behavior horizontal_autoscaler(autoscaler_state::self_pointer self, environment_ptr env,
-                                    directory::directory_actor directory, autoscaler_settings config);
+autoscaler_actor::behavior_type horizontal_autoscaler(autoscaler_state::self_pointer self, environment_ptr env,
+                                                      directory::directory_actor directory, autoscaler_settings config);
 
 } // namespace troupe::actors::controller

@@ -76,7 +76,7 @@ remote_objects::callbacks garbage_state::remote_callbacks() {
 
 void garbage_state::process_backlog() {
   backlog.process([this](const informer::update& u) { changed(u); });
-  backlog.empty() ? pump() : self->send(self, load_atom::value);
+  backlog.empty() ? pump() : self->defer("process_backlog", [this] { process_backlog(); });
 }
 
 void garbage_state::put(const api::group_resource& type, const api::object_ptr& object) {
@@ -120,12 +120,17 @@ void garbage_state::pump() {
   }
   pumping = false;
   // Others have their turn before the rest.
-  if (begun == looks_in_turn && !std::exchange(continuing, true)) self->send(self, run_atom::value);
+  if (begun == looks_in_turn && !std::exchange(continuing, true))
+    self->defer("continue", [this] {
+      continuing = false;
+      pump();
+    });
   if (auto due = queue.next_due(); due && (!armed || *due < *armed)) {
     armed = due;
-    self->delayed_send(self,
-                       std::chrono::duration_cast<caf::timespan>(std::max(*due - now, policies::queueing::duration{0})),
-                       tick_atom::value);
+    self->after("requeue", std::max<caf::timespan>(*due - now, caf::timespan{0}), [this] {
+      if (armed <= self->clock().now()) armed.reset();
+      pump();
+    });
   }
 }
 
@@ -260,8 +265,9 @@ api::json::object describe(const garbage_state& s) {
 
 } // namespace
 
-caf::behavior garbage_collector(garbage_state::self_pointer self, environment_ptr env,
-                                directory::directory_actor directory, controller_config config) {
+garbage_collector_actor::behavior_type garbage_collector(garbage_state::self_pointer self, environment_ptr env,
+                                                         directory::directory_actor directory,
+                                                         controller_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = config;
@@ -276,16 +282,7 @@ caf::behavior garbage_collector(garbage_state::self_pointer self, environment_pt
         self->state.readable.invalidate(u->type);
         if (self->state.backlog.add(u)) self->state.process_backlog();
       },
-      [=](load_atom) { self->state.process_backlog(); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
-      [=](tick_atom) {
-        if (self->state.armed <= self->clock().now()) self->state.armed.reset();
-        self->state.pump();
-      },
-      [=](run_atom) {
-        self->state.continuing = false;
-        self->state.pump();
-      },
   };
 }
 

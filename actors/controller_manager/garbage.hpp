@@ -7,11 +7,16 @@
 
 namespace troupe::actors::controller {
 
+/// Follows all stored types except Events.
+using garbage_collector_actor = informer::follower_actor::extend<
+    /// The resource types of the cluster have changed.
+    caf::reacts_to<changed_atom, types::type_set>>;
+
 /// The garbage collector: the graph of owners over all types, worked off by uid. Its plans may first ask the API server
 /// whether an owner that no informer shows is really gone.
 struct garbage_state {
   static inline const char* name = "garbage_collector";
-  using self_pointer = stateful<garbage_state>*;
+  using self_pointer = stateful<garbage_state, garbage_collector_actor::base>*;
   explicit garbage_state(self_pointer s) : self(s) {}
 
   void process_backlog();
@@ -53,7 +58,8 @@ struct garbage_state {
   bool continuing = false; ///< a message to go on with the queue is under way
 };
 
-caf::behavior garbage_collector(garbage_state::self_pointer self, environment_ptr env,
-                                directory::directory_actor directory, controller_config config);
+garbage_collector_actor::behavior_type garbage_collector(garbage_state::self_pointer self, environment_ptr env,
+                                                         directory::directory_actor directory,
+                                                         controller_config config);
 
 } // namespace troupe::actors::controller

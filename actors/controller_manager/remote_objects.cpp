@@ -3,6 +3,7 @@
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/controller/steps.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -113,7 +114,7 @@ void remote_objects::replace(source& from, const api::object_table& objects) con
 
 task<> remote_objects::poll(source_ptr from) {
   const auto subject = from->type.resource.text();
-  auto retry_delay = remote_first_retry;
+  policies::queueing::backoff retries(remote_first_retry, remote_poll_period);
   while (!from->removed) {
     const bool was_available = from->available;
     try {
@@ -130,8 +131,8 @@ task<> remote_objects::poll(source_ptr from) {
                       failure_grace);
     }
     if (from->available) collector_.listed(!was_available);
-    const auto delay = from->available ? remote_poll_period : retry_delay;
-    retry_delay = from->available ? remote_first_retry : std::min(retry_delay * 2, remote_poll_period);
+    if (from->available) retries.reset();
+    const auto delay = from->available ? policies::queueing::duration(remote_poll_period) : retries.next();
     co_await wait_for(self_, delay);
   }
 }

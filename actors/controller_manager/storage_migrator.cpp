@@ -5,6 +5,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/controller_manager/storage_migration/storage_migration.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -30,10 +31,13 @@ bool says_object_is_missing(const apiserver::reply& reply, std::string_view name
   return reply.code == 404 && reply.object && api::string_at(reply.object->body(), {"details", "name"}) == name;
 }
 
+/// Follows StorageVersionMigrations.
+using migrator_actor = informer::follower_actor;
+
 class storage_migrator_state {
 public:
   static inline const char* name = "storage_migrator";
-  explicit storage_migrator_state(stateful<storage_migrator_state>* self) : self_(self) {}
+  explicit storage_migrator_state(stateful<storage_migrator_state, migrator_actor::base>* self) : self_(self) {}
 
   void start(environment_ptr env, directory::directory_actor directory);
   void changed(const informer::update& update);
@@ -63,7 +67,7 @@ private:
                const char* subresource);
   task<shared<apiserver::reply>> send(apiserver::call_ptr request);
 
-  stateful<storage_migrator_state>* self_;
+  stateful<storage_migrator_state, migrator_actor::base>* self_;
   environment_ptr env_;
   apiserver::apiserver_actor server_;
   apiserver::user identity_ = apiserver::component(policies::pipeline::migrator_user);
@@ -260,8 +264,8 @@ task<shared<apiserver::reply>> storage_migrator_state::send(apiserver::call_ptr 
   co_return *reply;
 }
 
-caf::behavior storage_migrator(stateful<storage_migrator_state>* self, environment_ptr env,
-                               directory::directory_actor directory) {
+migrator_actor::behavior_type storage_migrator(stateful<storage_migrator_state, migrator_actor::base>* self,
+                                               environment_ptr env, directory::directory_actor directory) {
   self->state.start(std::move(env), std::move(directory));
   return {[self](changed_atom, const shared<informer::update>& update) { self->state.changed(*update); }};
 }

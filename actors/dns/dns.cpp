@@ -57,9 +57,7 @@ void dns_state::changed(const informer::update& u) {
     informer::apply(kind == "services" ? services : kind == "namespaces" ? namespaces : slices, u);
     synced.insert(kind);
   }
-  if (armed || !is_synced()) return;
-  armed = true;
-  self->delayed_send(self, config.settle, tick_atom::value);
+  if (is_synced()) rebuild_timer.start(config.settle);
 }
 
 void dns_state::members_changed(const node_list& now) {
@@ -76,7 +74,7 @@ void dns_state::admit_clients() {
 void dns_state::place(dns_placement next) {
   config.placement = next;
   if (next.assigned) {
-    ++drain;
+    drain_timer.cancel();
     if (std::exchange(phase, dns_phase::serving) == dns_phase::off) {
       const dependencies needs(self, directory);
       for (const auto type : record_types) needs.follow(type);
@@ -88,11 +86,11 @@ void dns_state::place(dns_placement next) {
     spdlog::info("dns: draining");
     phase = dns_phase::draining;
     if (proxy) self->send(proxy, open_atom::value, std::uint16_t{0});
-    self->delayed_send(self, config.drain, stop_atom::value, ++drain);
+    drain_timer.restart(config.drain);
   } else if (phase == dns_phase::off && config.has_standby) {
     // The server was removed together with a restart, and its clients still need time to move.
     announce();
-    self->delayed_send(self, config.linger, stop_atom::value, ++drain);
+    drain_timer.restart(config.linger);
   } else if (phase == dns_phase::off) {
     close();
   }
@@ -106,7 +104,7 @@ void dns_state::continue_drain() {
   }
   phase = dns_phase::withdrawn;
   announce();
-  self->delayed_send(self, config.linger, stop_atom::value, drain);
+  drain_timer.restart(config.linger);
 }
 
 void dns_state::close() {
@@ -126,7 +124,6 @@ void dns_state::close() {
 }
 
 void dns_state::rebuild() {
-  armed = false;
   if (!is_synced()) return;
   const bool first = !index;
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces,
@@ -153,8 +150,7 @@ void dns_state::open() {
     spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, result.error());
     unavailable.set("ListenFailed", fmt::format("the cluster DNS cannot use {}: {}", config.address, result.error()));
   }
-  if ((!result || server.restore_address) && !std::exchange(checking, true))
-    self->delayed_send(self, config.retry, retry_atom::value);
+  if (!result || server.restore_address) listen_timer.start(config.retry);
 }
 
 /// Queries go to a server only when it or its standby has records. Until then, the previous report stays.
@@ -248,8 +244,8 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
 
 } // namespace
 
-caf::behavior dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config,
-                  starter start) {
+dns_actor::behavior_type dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config,
+                             starter start) {
   auto& s = self->state;
   s.config = std::move(config);
   s.start = std::move(start);
@@ -267,19 +263,11 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
   return {
       [&s](changed_atom, const shared<informer::update>& u) { s.changed(*u); },
       [&s](nodes_atom, const shared<node_list>& members) { s.members_changed(*members); },
-      [&s](tick_atom) { s.rebuild(); },
-      [&s](retry_atom) {
-        s.checking = false;
-        s.open();
-      },
-      [&s](stop_atom, std::uint64_t drain) {
-        if (drain == s.drain) s.continue_drain();
-      },
   };
 }
 
-caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
-                     dns_config config) {
+dns_actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
+                    dns_config config) {
   const auto standby = standby_socket(config.run_dir);
   config.has_standby = ::access(standby.c_str(), F_OK) == 0;
   if (const auto address = policies::services::parse_address(config.address))

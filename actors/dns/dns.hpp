@@ -59,9 +59,14 @@ using starter = std::function<error_or<running_server>()>;
 
 enum class dns_phase : std::uint8_t { off, serving, draining, withdrawn };
 
+/// Follows Services, EndpointSlices, Namespaces and Nodes.
+using dns_actor = informer::follower_actor::extend<
+    /// The members of the cluster have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 struct dns_state {
   static inline const char* name = "dns";
-  using self_pointer = stateful<dns_state>*;
+  using self_pointer = stateful<dns_state, dns_actor::base>*;
   explicit dns_state(self_pointer s) : self(s) {}
   dns_state(const dns_state&) = delete;
   dns_state& operator=(const dns_state&) = delete;
@@ -85,27 +90,28 @@ struct dns_state {
   running_server server;
   directory::directory_actor directory;
   actors::proxy::service_proxy_actor proxy;
-  caf::actor annotator;
+  events::annotator_actor annotator;
   dns_phase phase = dns_phase::off;
-  std::uint64_t drain = 0; ///< Identifies the current drain. Timers of earlier ones are ignored.
+  actor_timer drain_timer{self->core(), "drain", [this] { continue_drain(); }};
   node_list members;
   events::node_condition unavailable{"ClusterDNSUnavailable"};
   api::object_table services, slices, namespaces, nodes;
   std::set<std::string> synced; ///< resources of which a first list came
   bool nodes_synced = false;
-  bool armed = false; ///< a timer for `rebuild` runs
-  bool checking = false; ///< a timer for `open` runs
+  actor_timer rebuild_timer{self->core(), "rebuild", [this] { rebuild(); }};
+  actor_timer listen_timer{self->core(), "listen", [this] { open(); }};
   std::shared_ptr<const policies::services::dns_index> index;
 };
 
 /// Keeps the names of the cluster's DNS server like its services, endpoint slices and namespaces. It follows the
 /// host's placement itself, because a server that is removed must keep responding until its clients have moved.
-caf::behavior dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config, starter start);
+dns_actor::behavior_type dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config,
+                             starter start);
 
 /// The DNS of a node, below `parent`: listens on the DNS service's address, which it adds to the loopback interface.
 /// It uses a free port there and `cluster_dns_port` on the node's address, so that port 53 stays available to DNS
 /// servers of the host.
-[[nodiscard]] caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env,
-                                   const directory::directory_actor& directory, dns_config config);
+[[nodiscard]] dns_actor spawn_dns(caf::local_actor& parent, const environment_ptr& env,
+                                  const directory::directory_actor& directory, dns_config config);
 
 } // namespace troupe::actors::dns

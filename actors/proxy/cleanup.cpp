@@ -11,27 +11,30 @@ struct cleanup_state {
   static inline const char* name = "cleanup";
 };
 
-caf::behavior cleanup_actor(stateful<cleanup_state>* self, const std::string& component,
-                            const cleanup_function& remove) {
+task_actor::behavior_type cleanup_actor(stateful<cleanup_state, task_actor::base>* self, const std::string& component,
+                                        const cleanup_function& remove) {
   tell_state(self, [component] { return api::json::object{{"component", component}}; });
-  self->send(self, run_atom::value);
-  return {[self, component, remove](run_atom) {
+  self->defer("clean_up", [self, component, remove] {
     const auto errors = remove();
     if (!errors.empty())
       health::reporter(*self).record({"CleanupFailed", component, errors.front(),
                                       "Kernel objects of a stopped component may remain. Restart this node to retry."});
     self->quit(errors.empty() ? caf::error() : make_error(errc::unavailable, errors.front()));
-  }};
+  });
+  return no_messages();
 }
 
 } // namespace
 
+task_actor spawn_cleanup(caf::local_actor& parent, const environment& env, const std::string& component,
+                         const cleanup_function& remove) {
+  return spawn_blocking(parent, env, cleanup_actor, component, remove);
+}
+
 supervisor::child_spec cleanup_child(const std::string& component, const environment_ptr& env,
                                      const cleanup_function& remove) {
   return {.name = "cleanup/" + component,
-          .make = [=](caf::event_based_actor* parent) -> caf::actor {
-            return spawn_blocking(*parent, *env, cleanup_actor, component, remove);
-          },
+          .make = [=](auto* parent) { return spawn_cleanup(*parent, *env, component, remove); },
           .restart = {.rule = policies::supervision::restart_rule::on_failure, .failures_max = 5, .escalates = false}};
 }
 

@@ -11,10 +11,14 @@ namespace troupe::actors::proxy {
 
 namespace {
 
+using pod_routes_actor = caf::typed_actor<
+    /// The members of the cluster have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 /// Runs either the routes actor or its cleanup, never both at once.
 struct pod_routes_state {
   static inline const char* name = "pod_routes";
-  using self_pointer = stateful<pod_routes_state>*;
+  using self_pointer = stateful<pod_routes_state, pod_routes_actor::base>*;
   explicit pod_routes_state(self_pointer s) : self(s) {}
 
   void advance() {
@@ -22,7 +26,7 @@ struct pod_routes_state {
     if (child && written && !wanted) caf::anon_send_exit(child, caf::exit_reason::user_shutdown);
     if (child || written == wanted) return;
     written = wanted;
-    child = (wanted ? start_routes : start_cleanup)(self).handle();
+    child = (wanted ? start_routes : start_cleanup)().handle();
     self->link_to(child);
   }
 
@@ -33,19 +37,20 @@ struct pod_routes_state {
   }
 
   self_pointer self;
-  std::function<any_actor(caf::event_based_actor*)> start_routes, start_cleanup;
+  std::function<any_actor()> start_routes, start_cleanup;
   caf::actor child;
   bool wanted = false;
   bool written = false; ///< The kernel may have routes of this host.
 };
 
-caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, std::uint64_t id,
-                               const network::routes_config& routes, const environment_ptr& env,
-                               const directory::directory_actor& directory) {
+pod_routes_actor::behavior_type keep_pod_routes(pod_routes_state::self_pointer self, std::uint64_t id,
+                                                const network::routes_config& routes, const environment_ptr& env,
+                                                const directory::directory_actor& directory) {
   auto& s = self->state;
-  s.start_routes = [=](auto* parent) { return network::spawn_routes(*parent, env, directory, routes); };
-  s.start_cleanup =
-      cleanup_child("routes", env, [instance = routes.instance] { return network::purge(instance); }).make;
+  s.start_routes = [=] { return network::spawn_routes(*self, env, directory, routes); };
+  s.start_cleanup = [self, env, instance = routes.instance] {
+    return spawn_cleanup(*self, *env, "routes", [instance] { return network::purge(instance); });
+  };
   self->set_exit_handler([&s](const caf::exit_msg& message) { s.exited(message); });
   dependencies(self, directory).subscribe(roles::membership);
   tell_state(self, [&s] { return api::json::object{{"writesRoutes", s.wanted}}; });
@@ -59,7 +64,7 @@ caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, std::uint64_
 
 supervisor::child_spec pod_routes_child(std::uint64_t node_id, const network::routes_config& routes,
                                         const environment_ptr& env, const directory::directory_actor& directory) {
-  return supervisor::child_of("pod_routes", pod_routes_actor, node_id, routes, env, directory);
+  return supervisor::child_of("pod_routes", keep_pod_routes, node_id, routes, env, directory);
 }
 
 } // namespace troupe::actors::proxy

@@ -14,7 +14,7 @@ const apiserver::user& identity() {
 void scheduler_state::wake() {
   if (run_sent || !api || !synced() || writes >= config.writes_max) return;
   run_sent = true;
-  self->send(self, run_atom::value);
+  self->defer("schedule", [this] { run(); });
 }
 
 void scheduler_state::run() {
@@ -44,7 +44,12 @@ void scheduler_state::arm() {
   timer_due = due;
   auto now = self->clock().now();
   auto delay = *due > now ? *due - now : policies::queueing::duration::zero();
-  self->delayed_send(self, caf::timespan(delay), tick_atom::value, ++timer);
+  timer.restart(delay);
+}
+
+void scheduler_state::end_backoff() {
+  timer_due.reset();
+  run();
 }
 
 namespace {
@@ -106,16 +111,6 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
         // The handlers of other types expect complete lists.
         if (u->type.resource != "pods") return self->state.changed(*u);
         if (self->state.backlog.add(u)) self->state.process_backlog();
-      },
-      [self](load_atom) { self->state.process_backlog(); },
-      [self](run_atom) { self->state.run(); },
-      [self](tick_atom, std::uint64_t timer) {
-        if (timer != self->state.timer) return;
-        self->state.timer_due.reset();
-        self->state.run();
-      },
-      [self](cancel_atom, const std::string& ns, const std::string& pod, const std::string& uid) {
-        self->state.volume_claims.expire({ns, pod}, uid);
       },
   };
 }

@@ -68,7 +68,8 @@ bool scheduler_state::bind_or_reserve(const scheduling::pod_ptr& pod, const std:
   }
   env->note({"", "pods"}, pod->key, policies::inspection::stage::scheduled, "scheduler", node + ", with its volumes");
   volume_claims.reserve(pod, node);
-  self->delayed_send(self, config.claims_timeout, cancel_atom::value, pod->key.ns, pod->key.name, pod->uid);
+  self->after("expire_claims", config.claims_timeout,
+              [this, key = pod->key, uid = pod->uid] { volume_claims.expire(key, uid); });
   return false;
 }
 

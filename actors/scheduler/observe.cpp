@@ -16,7 +16,7 @@ constexpr health::problem_kind taint_rules_unavailable{
 
 void scheduler_state::process_backlog() {
   backlog.process([this](const informer::update& u) { pods_changed(u); });
-  if (!backlog.empty()) return self->send(self, load_atom::value);
+  if (!backlog.empty()) return self->defer("process_backlog", [this] { process_backlog(); });
   wake();
   arm();
 }

@@ -58,6 +58,7 @@ struct scheduler_state : pod_binder {
   void run();
   void resume();
   void arm();
+  void end_backoff();
 
   // Placing (bind.cpp).
   void place(const policies::scheduling::pod_ptr& pod);
@@ -102,7 +103,7 @@ struct scheduler_state : pod_binder {
     return pods_known && nodes_known && budgets_known && namespaces_known && backlog.empty();
   }
   bool run_sent = false;
-  std::uint64_t timer = 0; ///< of the newest timer; older ones do nothing
+  actor_timer timer{self->core(), "end_backoff", [this] { end_backoff(); }};
   std::optional<policies::queueing::instant> timer_due;
 };
 

@@ -1,5 +1,4 @@
 #include "actors/cloud_controller/load_balancer/provider.hpp"
-#include "actors/cloud_controller/interface.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
@@ -57,7 +56,7 @@ void provider_state::tell() {
   if (knows_services && knows_members && !std::exchange(offered, true))
     directory::offer(directory, roles::cloud_provider, self);
   for (auto& key : book.take_woken())
-    if (controller) self->send(controller, changed_atom::value, key.ns, key.name);
+    if (controller) self->send_untyped(controller, cloud::refresh_atom::value, key.ns, key.name);
 }
 
 api::json::object provider_state::answer(std::string_view operation, const std::string& document) {
@@ -77,8 +76,9 @@ api::json::object provider_state::answer(std::string_view operation, const std::
   return {};
 }
 
-caf::behavior provider(provider_state::self_pointer self, const directory::directory_actor& directory,
-                       policies::load_balancer::address_pool pool) {
+builtin_provider_actor::behavior_type provider(provider_state::self_pointer self,
+                                               const directory::directory_actor& directory,
+                                               policies::load_balancer::address_pool pool) {
   self->state.directory = directory;
   self->state.book = policies::load_balancer::address_book(std::move(pool));
   const dependencies needs(self, directory);

@@ -69,26 +69,21 @@ void speaker_state::changed(const informer::update& u) {
   if (!std::exchange(follows_all, true))
     for (auto* type : {"nodes", "endpointslices.discovery.k8s.io"})
       dependencies(self, directory).follow(type);
-  if (knows_nodes && knows_slices) look_after(config.settle);
-}
-
-void speaker_state::look_after(caf::timespan delay) {
-  if (!std::exchange(looking, true)) self->delayed_send(self, delay, run_atom::value);
+  if (knows_nodes && knows_slices) look_timer.start(config.settle);
 }
 
 void speaker_state::look() {
-  looking = false;
   wanted = policy::announcements_of({services, slices, nodes, config.cluster_id, config.node_name});
   constexpr const char* reason = "AnnouncementFailed";
   if (!network && wanted.empty()) return health::reporter(*self).clear(reason);
   if (!network) {
-    auto opened = config.open([weak = weak_handle<>(self)](net::lan::advertisement said) {
-      weak.notify(event_atom::value, std::move(said));
+    auto opened = config.open([weak = weak_handle<speaker_actor>(self)](net::lan::advertisement said) {
+      weak.notify(advertised_atom::value, std::move(said));
     });
     if (!opened) {
       health::reporter(*self).raise({reason, "", "cannot announce load balancer addresses: " + opened.error(),
                                      "Run the node as root, and check its network interfaces."});
-      return look_after(config.retry);
+      return look_timer.start(config.retry);
     }
     network = std::move(*opened);
     health::reporter(*self).clear(reason);
@@ -115,7 +110,11 @@ void speaker_state::turn(bool rules_changed) {
   const auto due = election.next();
   if (!due || (armed && *armed <= *due)) return;
   armed = due;
-  self->delayed_send(self, std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), tick_atom::value);
+  self->after("elect", std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), [this] {
+    // A timer that a sooner one has overtaken must not start a second chain.
+    if (armed && *armed <= self->clock().now()) armed.reset();
+    turn();
+  });
 }
 
 void speaker_state::carry_out(const policy::election_step& step, bool rules_changed) {
@@ -161,7 +160,8 @@ api::json::object describe(const speaker_state& s) {
 
 } // namespace
 
-caf::behavior speaker(speaker_state::self_pointer self, directory::directory_actor directory, speaker_config config) {
+speaker_actor::behavior_type speaker(speaker_state::self_pointer self, directory::directory_actor directory,
+                                     speaker_config config) {
   auto& s = self->state;
   s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
   s.config = std::move(config);
@@ -172,14 +172,7 @@ caf::behavior speaker(speaker_state::self_pointer self, directory::directory_act
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](run_atom) { self->state.look(); },
-      [self](event_atom, const net::lan::advertisement& said) { self->state.heard(said); },
-      [self](tick_atom) {
-        auto& state = self->state;
-        // A timer that a sooner one has overtaken must not start a second chain.
-        if (state.armed && *state.armed <= self->clock().now()) state.armed.reset();
-        state.turn();
-      },
+      [self](advertised_atom, const net::lan::advertisement& said) { self->state.heard(said); },
   };
 }
 

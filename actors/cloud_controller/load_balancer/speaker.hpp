@@ -26,16 +26,22 @@ struct speaker_config {
 /// Sends the advertisement and the announcements of one step of an election.
 void publish(net::lan::presence& network, std::uint64_t node, const policies::load_balancer::election_step& step);
 
+using advertised_atom = caf::atom_constant<caf::atom("advertised")>;
+
+/// Follows Services, and also Nodes and EndpointSlices once a Service is announced.
+using speaker_actor = informer::follower_actor::extend<
+    /// Another node has advertised the addresses that it holds or releases.
+    caf::reacts_to<advertised_atom, net::lan::advertisement>>;
+
 struct speaker_state {
   static inline const char* name = "speaker";
-  using self_pointer = stateful<speaker_state>*;
+  using self_pointer = stateful<speaker_state, speaker_actor::base>*;
   explicit speaker_state(self_pointer s) : self(s) {}
   /// Gives up what it holds, so that others need not wait for its silence.
   ~speaker_state();
 
   void changed(const informer::update& u);
   [[nodiscard]] bool concerns(const informer::update& u, const informer::change& c) const;
-  void look_after(caf::timespan delay);
   void look();
   void heard(const net::lan::advertisement& said);
   void turn(bool rules_changed = false);
@@ -48,7 +54,8 @@ struct speaker_state {
   api::object_table services; ///< those that are announced
   api::object_table nodes, slices;
   bool follows_all = false; ///< nodes and slices, from the first such Service on
-  bool knows_nodes = false, knows_slices = false, looking = false;
+  bool knows_nodes = false, knows_slices = false;
+  actor_timer look_timer{self->core(), "plan_addresses", [this] { look(); }};
   std::map<policies::services::any_ip, policies::load_balancer::announcement> wanted;
   policies::load_balancer::address_election election;
   std::unique_ptr<net::lan::presence> network;           ///< null while no address is wanted
@@ -57,7 +64,8 @@ struct speaker_state {
 
 /// Takes part for one node in the elections of the addresses of Services with the condition `announced_condition`, and
 /// answers for those that it wins. Without such Services it has neither a socket, nor a thread, nor a timer.
-caf::behavior speaker(speaker_state::self_pointer self, directory::directory_actor directory, speaker_config config);
+speaker_actor::behavior_type speaker(speaker_state::self_pointer self, directory::directory_actor directory,
+                                     speaker_config config);
 
 } // namespace troupe::actors::load_balancer
 

@@ -21,9 +21,15 @@ constexpr health::problem_kind vip_probe_failed{
 constexpr health::problem_kind vip_unavailable{"VirtualIPUnavailable",
                                                "Set api-vip to an unused address in the subnet of the nodes."};
 
+using vip_speaker_actor = caf::typed_actor<
+    /// The members of the cluster have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// Another node has advertised the addresses that it holds or releases.
+    caf::reacts_to<advertised_atom, net::lan::advertisement>>;
+
 struct vip_state {
   static inline const char* name = "vip_speaker";
-  using self_pointer = stateful<vip_state>*;
+  using self_pointer = stateful<vip_state, vip_speaker_actor::base>*;
   explicit vip_state(self_pointer s) : self(s) {}
   ~vip_state() {
     if (!network) return;
@@ -45,12 +51,12 @@ struct vip_state {
   policy::instant healthy_until;
   policy::address_election election;
   std::unique_ptr<net::lan::presence> network;
-  std::uint64_t timer = 0; ///< Identifies the election's current timer
+  actor_timer election_timer{self->core(), "elect", [this] { turn(); }};
 };
 
 void vip_state::open_network() {
-  auto opened = config.open([weak = weak_handle<>(self)](net::lan::advertisement message) {
-    weak.notify(event_atom::value, std::move(message));
+  auto opened = config.open([weak = weak_handle<vip_speaker_actor>(self)](net::lan::advertisement message) {
+    weak.notify(advertised_atom::value, std::move(message));
   });
   vip_unavailable.set(*self, config.node_name, opened ? "" : opened.error());
   if (!opened) return reporter.report({"AnnouncementFailed", opened.error()});
@@ -60,7 +66,7 @@ void vip_state::open_network() {
 
 /// A read without a resource version succeeds only if this API server reaches a quorum of the store.
 void vip_state::probe() {
-  self->delayed_send(self, policy::vip_probe_interval, run_atom::value);
+  self->after("probe", policy::vip_probe_interval, [this] { probe(); });
   if (!network) open_network();
   turn();
   if (!api) return vip_probe_failed.set(*self, config.node_name, "");
@@ -88,8 +94,7 @@ void vip_state::turn() {
   election.stand({{config.address, own}}, now);
   carry_out(election.turn(now));
   if (const auto due = election.next())
-    self->delayed_send(self, std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), tick_atom::value,
-                       ++timer);
+    election_timer.restart(std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)));
 }
 
 void vip_state::carry_out(const policy::election_step& step) const {
@@ -101,8 +106,8 @@ void vip_state::carry_out(const policy::election_step& step) const {
   publish(*network, policy::speaker_id(config.cluster_id, config.node_name), step);
 }
 
-caf::behavior vip_speaker(vip_state::self_pointer self, const environment_ptr& env,
-                          const directory::directory_actor& directory, vip_config config) {
+vip_speaker_actor::behavior_type vip_speaker(vip_state::self_pointer self, const environment_ptr& env,
+                                             const directory::directory_actor& directory, vip_config config) {
   auto& s = self->state;
   s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
   s.config = std::move(config);
@@ -115,17 +120,13 @@ caf::behavior vip_speaker(vip_state::self_pointer self, const environment_ptr& e
                              {"healthy", s.healthy()},
                              {"held", s.election.holds(s.config.address)}};
   });
-  self->send(self, run_atom::value);
+  self->defer("probe", [&s] { s.probe(); });
   return {
-      [&s](run_atom) { s.probe(); },
       [&s](nodes_atom, const shared<node_list>& members) { s.members = *members; },
-      [&s](event_atom, const net::lan::advertisement& message) {
+      [&s](advertised_atom, const net::lan::advertisement& message) {
         for (const auto& claim : message.claims)
           s.election.heard(message.node, claim.address, claim.released, s.self->clock().now());
         s.turn();
-      },
-      [&s](tick_atom, std::uint64_t timer) {
-        if (timer == s.timer) s.turn();
       },
   };
 }
@@ -134,7 +135,7 @@ caf::behavior vip_speaker(vip_state::self_pointer self, const environment_ptr& e
 
 caf::actor spawn_vip_speaker(caf::actor_system& system, const environment_ptr& env,
                              const directory::directory_actor& directory, vip_config config) {
-  return system.spawn(vip_speaker, env, directory, std::move(config));
+  return any_actor(system.spawn(vip_speaker, env, directory, std::move(config))).handle();
 }
 
 } // namespace troupe::actors::load_balancer

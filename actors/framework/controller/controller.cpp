@@ -44,6 +44,7 @@ void controller_state::types_changed(const policies::schema::registry& types) {
 }
 
 void controller_state::members_changed(const node_list& members) {
+  if (on_members) return on_members(members);
   if (!what.member_keys) return;
   view.members = members;
   what.member_keys(view, [this](const api::object_key& key) { queue.add(key); });
@@ -52,7 +53,7 @@ void controller_state::members_changed(const node_list& members) {
 
 void controller_state::process_backlog() {
   backlog.process([this](const informer::update& u) { changed(u); });
-  backlog.empty() ? pump() : self->send(self, load_atom::value);
+  backlog.empty() ? pump() : self->defer("process_backlog", [this] { process_backlog(); });
 }
 
 void controller_state::changed(const informer::update& u) {
@@ -108,7 +109,11 @@ void controller_state::pump() {
   }
   pumping = false;
   // Others have their turn before the rest.
-  if (begun == plans_in_turn && !std::exchange(continuing, true)) self->send(self, run_atom::value);
+  if (begun == plans_in_turn && !std::exchange(continuing, true))
+    self->defer("continue", [this] {
+      continuing = false;
+      pump();
+    });
   arm_timer();
 }
 
@@ -118,7 +123,10 @@ void controller_state::arm_timer() {
   if (!due || (armed && *armed <= *due)) return;
   armed = due;
   auto delay = std::max(*due - self->clock().now(), policies::queueing::duration{0});
-  self->delayed_send(self, std::chrono::duration_cast<caf::timespan>(delay), tick_atom::value);
+  self->after("requeue", delay, [this] {
+    armed.reset();
+    pump();
+  });
 }
 
 /// A new spec ends the backoff, because scaling down is how an administrator frees capacity.
@@ -204,26 +212,15 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
     s.types_changed(*s.env->types());
     needs.subscribe(roles::resource_types);
   }
-  if (s.what.member_keys) needs.subscribe(roles::membership);
+  if (s.what.track_members) s.on_members = s.what.track_members(s);
+  if (s.what.member_keys || s.on_members) needs.subscribe(roles::membership);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) {
         if (self->state.backlog.add(u)) self->state.process_backlog();
       },
-      [=](load_atom) { self->state.process_backlog(); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
       [=](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
-      [=](tick_atom) {
-        self->state.armed.reset();
-        self->state.pump();
-      },
-      [=](run_atom) {
-        self->state.continuing = false;
-        self->state.pump();
-      },
-      [=](cancel_atom, const std::string& ns, const std::string& object_name, std::uint64_t round) {
-        self->state.echo_timed_out({ns, object_name}, round);
-      },
   };
 }
 

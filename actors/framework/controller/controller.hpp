@@ -40,6 +40,8 @@ private:
 };
 
 using enqueue = std::function<void(const api::object_key&)>;
+using members_handler = std::function<void(const node_list&)>;
+struct controller_state;
 
 /// One kind of controller: what it follows, which keys a change concerns, and its plan.
 struct binding {
@@ -58,6 +60,8 @@ struct binding {
   std::function<void()> on_replace = nullptr;
   /// Set for a controller whose pods must not run twice. It must have its own backoff for pods that fail.
   bool creates_pods_once = false;
+  /// Replaces `member_keys` for a binding that needs timers or roles of its own. The actor calls it once at its start.
+  std::function<members_handler(controller_state&)> track_members = nullptr;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
 };
 
@@ -154,6 +158,7 @@ struct controller_state {
   std::map<api::object_key, std::string> looping; ///< The reasons that were reported.
   std::unique_ptr<controllers::unconfirmed_pods> unconfirmed; ///< Null without `creates_pods_once`.
   binding what;
+  members_handler on_members; ///< Null without `track_members`.
   environment_ptr env;
   controller_config config;
   directory::directory_actor directory;

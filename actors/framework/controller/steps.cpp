@@ -317,7 +317,7 @@ void controller_state::finish(const api::object_key& key) {
     queue.add_after(key, now, std::chrono::duration_cast<policies::queueing::duration>(*j.plan.requeue_after));
   std::erase_if(j.echoes, [this](auto& e) { return shown(e); });
   if (j.echoes.empty()) return release(key);
-  self->delayed_send(self, config.echo_timeout, cancel_atom::value, key.ns, key.name, j.round);
+  self->after("echo_timeout", config.echo_timeout, [this, key, round = j.round] { echo_timed_out(key, round); });
 }
 
 void controller_state::echo_timed_out(const api::object_key& key, std::uint64_t round) {
@@ -328,7 +328,7 @@ void controller_state::echo_timed_out(const api::object_key& key, std::uint64_t 
     return release(key);
   report_result(key, "its informer does not show an object that it has created");
   queue.add(key); // The next pass clears the problem.
-  self->delayed_send(self, config.echo_timeout, cancel_atom::value, key.ns, key.name, round);
+  self->after("echo_timeout", config.echo_timeout, [this, key, round] { echo_timed_out(key, round); });
 }
 
 void controller_state::release(const api::object_key& key) {

@@ -78,7 +78,7 @@ caf::result<caf::strong_actor_ptr> directory_state::lookup(const std::string& ro
   order(role, e);
   auto promise = self->make_promise<caf::strong_actor_ptr>();
   e.waiting.push_back({++tickets, promise});
-  self->delayed_send(self, lookup_limit, cancel_atom::value, role, tickets);
+  self->after("lookup_timeout", lookup_limit, [this, role, ticket = tickets] { give_up(role, ticket); });
   return promise;
 }
 
@@ -214,7 +214,6 @@ directory_shell::behavior_type directory(directory_state::self_pointer self) {
     },
     [=](lookup_atom, const std::string& role) { return self->state.lookup(role); },
     [=](watch_atom, const std::string& role, const caf::actor& subscriber) { self->state.watch(role, subscriber); },
-    [=](cancel_atom, const std::string& role, std::uint64_t ticket) { self->state.give_up(role, ticket); },
     [=](cancel_atom, const std::string& role, const caf::actor& subscriber) { self->state.unwatch(role, subscriber); },
   };
 }

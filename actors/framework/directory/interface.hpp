@@ -30,8 +30,6 @@ using directory_actor = caf::typed_actor<
   /// Actors use this through `dependencies`.
   caf::reacts_to<watch_atom, std::string, caf::actor>,
   /// Sends `subscriber` (offer_atom, role, player) for each role that this process plays, now and at each change.
-  caf::reacts_to<watch_atom, caf::actor>,
-  /// Its own timer: ends a look-up that nobody answered.
-  caf::reacts_to<cancel_atom, std::string, std::uint64_t>>;
+  caf::reacts_to<watch_atom, caf::actor>>;
 
 } // namespace troupe::actors::directory

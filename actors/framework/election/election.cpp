@@ -112,7 +112,8 @@ void election_state::group_down(const caf::down_msg& msg) {
 
 void election_state::resign() {
   elector->resign();
-  self->delayed_send(self, config.release_timeout, cancel_atom::value);
+  // A Lease that is not released in time expires by itself.
+  self->after("release_timeout", config.release_timeout, [this] { self->quit(); });
 }
 
 void election_state::stop() {
@@ -141,7 +142,7 @@ void election_state::turn() {
 
 void election_state::arm(policies::election::instant at) {
   auto delay = std::max<caf::timespan>(at - self->clock().now(), std::chrono::milliseconds(1));
-  self->delayed_send(self, delay, tick_atom::value, ++timer);
+  timer.restart(delay);
 }
 
 task<> election_state::write(election_step step) {
@@ -204,11 +205,6 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
         self->state.members_changed(*nodes);
-      },
-      // The Lease was not given back in time: it runs out by itself.
-      [=](cancel_atom) { self->quit(); },
-      [=](tick_atom, std::uint64_t of) {
-        if (of == self->state.timer) self->state.turn();
       },
   };
 }

@@ -64,7 +64,7 @@ struct election_state {
   health::reporter problems;
   bool group_ends = false;                    ///< it has been told to stop
   bool stopping = false;                      ///< this actor has been told to stop
-  std::uint64_t timer = 0;                    ///< of the newest timer; older ones do nothing
+  actor_timer timer{self->core(), "elect", [this] { turn(); }};
 };
 
 /// `election(self, env, directory, config)`: runs the children while this node holds the Lease `kube-system/<name>`.

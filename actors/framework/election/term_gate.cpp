@@ -8,6 +8,7 @@
 #include "actors/framework/informer/dated.hpp"
 #include "policies/framework/election/term.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -26,10 +27,14 @@ constexpr auto blocked_reason = "LeaderBlocked";
 bool is_fencing_disabled() { return active(policies::mutations::bug::unfenced_leader); }
 
 /// Starts low, because an informer that was just created gets its cache within milliseconds.
-caf::timespan gate_backoff(unsigned failures) { return std::chrono::milliseconds(1LL << std::min(failures, 9U)); }
+caf::timespan gate_backoff(unsigned failures) {
+  return policies::queueing::backoff_delay(std::chrono::milliseconds(1), std::chrono::milliseconds(512), failures);
+}
 
 /// Starts low, because an informer that is still opening its watch can miss the bookmark that it waits for.
-caf::timespan catch_up_timeout(unsigned timeouts) { return std::chrono::milliseconds(250LL << std::min(timeouts, 6U)); }
+caf::timespan catch_up_timeout(unsigned timeouts) {
+  return policies::queueing::backoff_delay(std::chrono::milliseconds(250), std::chrono::seconds(16), timeouts);
+}
 
 struct term_gate_state {
   static inline const char* name = "term_gate";
@@ -139,7 +144,9 @@ task<> term_gate_state::fence() {
     failure = "the shard of " + unfenced.front() + " does not respond";
   }
   report(subject, "cannot fence the previous leader: " + failure);
-  self->delayed_send(self, gate_backoff(++fence_failures), retry_atom::value, attempt);
+  self->after("fence", gate_backoff(++fence_failures), [this, attempt] {
+    if (attempt == fence_attempt) start_task(fence());
+  });
 }
 
 task<> term_gate_state::catch_up(std::string role) {
@@ -159,7 +166,9 @@ task<> term_gate_state::catch_up(std::string role) {
   }
   if (reached.error() == caf::sec::request_timeout) ++entry->timeouts;
   report(type, fmt::format("cannot bring its cache of {} up to date: {}", type, text_of(reached.error())));
-  self->delayed_send(self, gate_backoff(++entry->failures), retry_atom::value, role, attempt);
+  self->after("catch_up", gate_backoff(++entry->failures), [this, role, attempt] {
+    if (is_current(role, attempt)) start_task(catch_up(role));
+  });
 }
 
 void term_gate_state::report(const std::string& subject, const std::string& cause) const {
@@ -214,12 +223,6 @@ caf::behavior term_gate(term_gate_state::self_pointer self, const directory::dir
       [&s](lookup_atom lookup, const std::string& role) { return s.self->delegate(s.directory, lookup, role); },
       [&s](offer_atom offer, const std::string& role, const caf::strong_actor_ptr& provider) {
         s.self->send(s.directory, offer, role, provider);
-      },
-      [&s](retry_atom, std::uint64_t attempt) {
-        if (attempt == s.fence_attempt) start_task(s.fence());
-      },
-      [&s](retry_atom, const std::string& role, std::uint64_t attempt) {
-        if (s.is_current(role, attempt)) start_task(s.catch_up(role));
       },
       [self](stop_atom) { self->quit(); },
   };

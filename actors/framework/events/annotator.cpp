@@ -5,9 +5,8 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/framework/informer/interface.hpp"
 #include "policies/api/services/serving_hosts.hpp"
-#include <algorithm>
+#include "policies/framework/queueing/backoff.hpp"
 
 namespace troupe::actors::events {
 
@@ -21,11 +20,12 @@ constexpr const char* annotation_reason = "NodeUpdateFailing";
 
 struct annotator_state {
   static inline const char* name = "annotator";
-  using self_pointer = stateful<annotator_state>*;
+  using self_pointer = stateful<annotator_state, annotator_actor::base>*;
   explicit annotator_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
   void write();
+  void refresh();
   void written(const std::string& value, bool ok, std::string_view error);
 
   self_pointer self;
@@ -34,8 +34,8 @@ struct annotator_state {
   apiserver::apiserver_actor server;
   std::optional<std::string> wanted, present; ///< Unset while unknown
   bool waiting = false;                       ///< For a response, or for the delay after it
-  bool refreshing = false;
-  caf::timespan delay{0};
+  actor_timer refresh_timer{self->core(), "refresh", [this] { refresh(); }};
+  policies::queueing::backoff delays{delay_min, delay_max};
 };
 
 void annotator_state::changed(const informer::update& u) {
@@ -77,15 +77,23 @@ void annotator_state::written(const std::string& value, bool ok, std::string_vie
         std::chrono::minutes(1));
   if (!host.has_node) {
     present = ok ? std::optional(value) : std::nullopt;
-    if (ok && !value.empty() && !std::exchange(refreshing, true))
-      self->delayed_send(self, lease_refresh, tick_atom::value);
+    if (ok && !value.empty()) refresh_timer.start(lease_refresh);
   }
-  delay = ok ? delay_min : std::clamp(delay * 2, delay_min, delay_max);
-  self->delayed_send(self, delay, retry_atom::value);
+  if (ok) delays.reset();
+  self->after("resume", delays.next(), [this] {
+    waiting = false;
+    write();
+  });
 }
 
-caf::behavior annotator(annotator_state::self_pointer self, const directory::directory_actor& directory,
-                        const host_identity& host, const std::string& annotation) {
+void annotator_state::refresh() {
+  present.reset();
+  write();
+}
+
+annotator_actor::behavior_type annotator(annotator_state::self_pointer self,
+                                         const directory::directory_actor& directory, const host_identity& host,
+                                         const std::string& annotation) {
   auto& s = self->state;
   s.host = host;
   s.annotation = annotation;
@@ -102,15 +110,6 @@ caf::behavior annotator(annotator_state::self_pointer self, const directory::dir
         s.wanted = value;
         s.write();
       },
-      [&s](retry_atom) {
-        s.waiting = false;
-        s.write();
-      },
-      [&s](tick_atom) {
-        s.refreshing = false;
-        s.present.reset();
-        s.write();
-      },
   };
 }
 
@@ -121,8 +120,8 @@ apiserver::user host_identity::user() const {
   return {"troupe:host:" + name, "", {"troupe:hosts", "system:authenticated"}, {}};
 }
 
-caf::actor spawn_annotator(caf::local_actor& parent, const directory::directory_actor& directory,
-                           const host_identity& host, std::string_view annotation) {
+annotator_actor spawn_annotator(caf::local_actor& parent, const directory::directory_actor& directory,
+                                const host_identity& host, std::string_view annotation) {
   return parent.spawn(annotator, directory, host, std::string(annotation));
 }
 

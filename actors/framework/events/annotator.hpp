@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include <string>
 
 namespace troupe::actors::events {
@@ -13,9 +14,13 @@ struct host_identity {
   [[nodiscard]] apiserver::user user() const;
 };
 
-/// Spawns an actor that keeps one annotation of the host's Node, or of its Lease if it has no Node, at the value of the
-/// last `(write_atom, std::string)`. The empty value removes the annotation.
-[[nodiscard]] caf::actor spawn_annotator(caf::local_actor& parent, const directory::directory_actor& directory,
-                                         const host_identity& host, std::string_view annotation);
+/// Follows Nodes if the host has one.
+using annotator_actor = informer::follower_actor::extend<
+    /// Sets the value. An empty value removes the annotation.
+    caf::reacts_to<write_atom, std::string>>;
+
+/// Spawns an actor that maintains one annotation of the host's Node, or of its Lease if it has no Node.
+[[nodiscard]] annotator_actor spawn_annotator(caf::local_actor& parent, const directory::directory_actor& directory,
+                                              const host_identity& host, std::string_view annotation);
 
 } // namespace troupe::actors::events

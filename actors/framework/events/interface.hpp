@@ -20,9 +20,7 @@ struct report {
 /// that exceed the recorder's bounds are dropped, audits excepted.
 using recorder_actor = caf::typed_actor<
   /// Records the report: counts it on an Event that is there, or writes a new one.
-  caf::reacts_to<event_atom, shared<report>>,
-  /// Its own timer: tries again what failed.
-  caf::reacts_to<retry_atom>>;
+  caf::reacts_to<event_atom, shared<report>>>;
 
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, report& x) {
   auto& e = x.what;

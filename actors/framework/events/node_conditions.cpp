@@ -50,7 +50,10 @@ void node_conditions_state::write() {
       health::reporter(*self).raise(
           {reason, "conditions", std::string(error), "Check the API server and its webhooks."},
           std::chrono::minutes(1));
-    self->delayed_send(self, std::chrono::seconds(ok ? 1 : 5), retry_atom::value);
+    self->after("resume", std::chrono::seconds(ok ? 1 : 5), [this] {
+      waiting = false;
+      write();
+    });
   };
   apiserver::client(self->core(), server, std::chrono::seconds(5))
       .execute(call)
@@ -76,10 +79,6 @@ caf::behavior node_conditions(node_conditions_state::self_pointer self, const di
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](status_atom, const std::string& type, const std::string& reason, const std::string& message) {
         self->state.failures[type] = {reason, message};
-        self->state.write();
-      },
-      [self](retry_atom) {
-        self->state.waiting = false;
         self->state.write();
       },
   };

@@ -58,12 +58,13 @@ void recorder_state::record(const report& r) {
 }
 
 void recorder_state::push() {
-  if (api && !audit_under_way && !audits.empty() && !retry_armed) {
+  if (api && !audit_under_way && !audits.empty() && !retry_timer.is_pending()) {
     auto next = audits.take();
     audit_under_way = true;
     send(std::move(next));
   }
-  while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() && !retry_armed) {
+  while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() &&
+         !retry_timer.is_pending()) {
     auto next = waiting.take();
     send(std::move(next));
   }
@@ -119,11 +120,7 @@ void recorder_state::failed(pending& p) {
   wait_a_while();
 }
 
-void recorder_state::wait_a_while() {
-  if (retry_armed) return;
-  retry_armed = true;
-  self->delayed_send(self, config.retry_after, retry_atom::value);
-}
+void recorder_state::wait_a_while() { retry_timer.start(config.retry_after); }
 
 namespace {
 
@@ -146,10 +143,6 @@ recorder_actor::behavior_type recorder(recorder_state::self_pointer self, enviro
   tell_state(self, [self] { return describe(self->state); });
   return {
     [self](event_atom, const shared<report>& r) { self->state.record(*r); },
-    [self](retry_atom) {
-      self->state.retry_armed = false;
-      self->state.push();
-    },
   };
 }
 

@@ -68,7 +68,7 @@ struct recorder_state {
   bool audit_under_way = false;
   std::size_t in_flight = 0;
   std::uint64_t dropped = 0;
-  bool retry_armed = false;
+  actor_timer retry_timer{self->core(), "retry", [this] { push(); }};
 };
 
 /// `system.spawn(recorder, env, directory, recorder_config{})`.

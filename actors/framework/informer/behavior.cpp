@@ -8,6 +8,7 @@
 #include "actors/framework/watch/checksum.hpp"
 #include "policies/api/partial_object.hpp"
 #include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -99,9 +100,17 @@ task<> informer_state::list_and_watch() {
 }
 
 void informer_state::retry() {
-  auto delay = config.retry_delay * (1 << std::min(failures, 8u));
-  ++failures;
-  self->delayed_send(self, std::min(delay, config.retry_max), retry_atom::value, watch);
+  const auto delay = policies::queueing::backoff_delay(config.retry_delay, config.retry_max, std::min(failures++, 8U));
+  self->after("retry_watch", delay, [this, number = watch] {
+    if (number == watch && cache) start_task(list_and_watch());
+  });
+}
+
+void informer_state::schedule_bookmark() {
+  self->after("bookmark", config.bookmark_interval, [this] {
+    if (cache && resumable) request_bookmark();
+    schedule_bookmark();
+  });
 }
 
 void informer_state::report_failure(const caf::error& e) {
@@ -400,7 +409,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
-  if (settings.resumes) self->delayed_send(self, settings.bookmark_interval, tick_atom::value);
+  if (settings.resumes) self->state.schedule_bookmark();
   auto role = roles::watch_cache_of(type);
   if (!settings.cache_role.empty()) role = typed_role<watch_cache::watch_cache_actor>(settings.cache_role);
   dependencies(self, directory).watch(role, [self](const auto& provider) { self->state.cache_changed(provider); });
@@ -413,14 +422,6 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       [=](event_atom, const shared<watch_cache::event_batch>& batch) { self->state.events(*batch); },
       [=](read_atom, std::int64_t at_least) { return self->state.read(at_least); },
       [=](load_atom, const shared<update>& saved) { self->state.restore(*saved); },
-      [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.cache) start_task(self->state.list_and_watch());
-      },
-      [=](tick_atom) {
-        auto& s = self->state;
-        if (s.cache && s.resumable) s.request_bookmark();
-        self->delayed_send(self, s.config.bookmark_interval, tick_atom::value);
-      },
   };
 }
 

@@ -12,9 +12,7 @@ using dated_informer_actor = informer_actor::extend<
     /// watch cache is away. A revision that does not exist yet is waited for without end.
     caf::replies_to<read_atom, std::int64_t>::with<std::int64_t>,
     /// Publishes the update's `all` as restored objects, unless the informer has already listed.
-    caf::reacts_to<load_atom, shared<update>>,
-    /// Its own timer: asks for a bookmark.
-    caf::reacts_to<tick_atom>>;
+    caf::reacts_to<load_atom, shared<update>>>;
 
 class client : public basic_client<dated_informer_actor> {
 public:

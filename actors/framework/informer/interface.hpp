@@ -42,9 +42,12 @@ using informer_actor = caf::typed_actor<
     /// bound to it. Empty for everything.
     caf::reacts_to<watch_atom, caf::actor, std::string>,
     /// From the watch cache: a batch of events, or the need to list again.
-    caf::reacts_to<event_atom, shared<watch_cache::event_batch>>,
-    /// Its own timer: lists again.
-    caf::reacts_to<retry_atom, std::uint64_t>>;
+    caf::reacts_to<event_atom, shared<watch_cache::event_batch>>>;
+
+/// An actor that subscribes to informers.
+using follower_actor = caf::typed_actor<
+    /// Objects of a type that it follows have changed.
+    caf::reacts_to<changed_atom, shared<update>>>;
 
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, change& x) {
   return f(caf::meta::type_name("change"), x.before, x.after);

@@ -66,6 +66,7 @@ struct informer_state {
   /// Records that the objects differ from those of the cache, and lists again.
   void rebuild(const std::string& cause);
   void request_bookmark();
+  void schedule_bookmark();
   caf::result<std::int64_t> read(std::int64_t at_least);
   void answer_readers();
   void fail_readers(const caf::error& e);

@@ -16,9 +16,6 @@ namespace supervision = policies::supervision;
 
 namespace {
 
-/// To a child that makes room and has had its time.
-using kill_atom = caf::atom_constant<caf::atom("kill")>;
-
 supervision::exit_kind kind_of(const caf::error& reason) {
   if (!reason) return supervision::exit_kind::normal;
   if (reason == caf::exit_reason::user_shutdown) return supervision::exit_kind::shutdown;
@@ -41,22 +38,23 @@ constexpr int reported_failures = 5;
 /// A child that has failed repeatedly counts as recovered when it has run for this long.
 constexpr std::chrono::seconds recovery_time{10};
 
+/// Repeats until the child has recovered, has been removed, or has failed again, which starts a new timer.
+void await_recovery(const supervisor_state& s, const std::string& name, std::int64_t restarts) {
+  s.self->after("check_recovery", recovery_time, [&s, name, restarts] {
+    const auto c = std::ranges::find_if(s.children, [&](const auto& each) { return each.spec.name == name; });
+    const bool is_running = c != s.children.end() && c->now == supervisor_state::phase::running;
+    if (c == s.children.end() || (is_running && s.self->clock().now() - c->history.started >= recovery_time))
+      return health::reporter(*s.self).clear(failing_reason, name);
+    if (is_running || c->history.restarts == restarts) await_recovery(s, name, restarts);
+  });
+}
+
 void report_failures(const supervisor_state& s, const supervisor_state::child& c, bool gives_up) {
   if (!gives_up && c.history.failures < reported_failures) return;
   health::reporter(*s.self).raise(
       {failing_reason, c.spec.name, "it has failed " + std::to_string(c.history.failures) + " times: " + c.last_error,
        gives_up ? "Resolve the error, and restart the node." : "Resolve the error. Troupe keeps restarting it."});
-  s.self->delayed_send(s.self, recovery_time, status_atom::value, c.spec.name, c.history.restarts);
-}
-
-/// Repeats until the child has recovered, has been removed, or has failed again, which starts a new timer.
-void check_recovery(const supervisor_state& s, const std::string& name, std::int64_t restarts) {
-  const auto c = std::ranges::find_if(s.children, [&](const auto& each) { return each.spec.name == name; });
-  const bool is_running = c != s.children.end() && c->now == supervisor_state::phase::running;
-  if (c == s.children.end() || (is_running && s.self->clock().now() - c->history.started >= recovery_time))
-    return health::reporter(*s.self).clear(failing_reason, name);
-  if (is_running || c->history.restarts == restarts)
-    s.self->delayed_send(s.self, recovery_time, status_atom::value, name, restarts);
+  await_recovery(s, c.spec.name, c.history.restarts);
 }
 
 std::string describe(const supervisor_state& s) {
@@ -146,7 +144,7 @@ void supervisor_state::end(child& c) {
   if (c.now != phase::running) return;
   c.now = phase::ending;
   self->send_exit(c.handle, caf::exit_reason::user_shutdown);
-  self->delayed_send(self, config.grace, kill_atom::value, c.handle);
+  self->after("kill", config.grace, [this, handle = c.handle] { self->send_exit(handle, caf::exit_reason::kill); });
 }
 
 void supervisor_state::end_rest(std::size_t index) {
@@ -205,8 +203,11 @@ void supervisor_state::failed(std::size_t index, supervision::exit_kind how, std
   }
   if (decision.verdict != verdict::restart) return;
   c.now = phase::waiting;
-  self->delayed_send(self, std::chrono::duration_cast<caf::timespan>(decision.delay), restart_atom::value,
-                     static_cast<std::uint64_t>(index));
+  self->after("restart", std::chrono::duration_cast<caf::timespan>(decision.delay), [this, index] {
+    if (index >= children.size() || children[index].now != phase::waiting) return;
+    children[index].now = phase::due;
+    start_due();
+  });
   if (config.scope == restart_scope::rest) end_rest(index);
 }
 
@@ -215,7 +216,9 @@ void supervisor_state::stop_next() {
   auto last = std::find_if(children.rbegin(), children.rend(), [](auto& c) { return bool(c.handle); });
   if (last == children.rend()) return self->quit(outcome);
   self->send_exit(last->handle, caf::exit_reason::user_shutdown);
-  self->delayed_send(self, config.grace, cancel_atom::value, ++stop_round, last->handle);
+  self->after("kill", config.grace, [this, round = ++stop_round, handle = last->handle] {
+    if (round == stop_round) self->send_exit(handle, caf::exit_reason::kill);
+  });
 }
 
 caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config config) {
@@ -239,20 +242,9 @@ caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config 
       self->state.replace(*wanted);
       return promise;
     },
-    [=](status_atom, const std::string& name, std::int64_t restarts) { check_recovery(self->state, name, restarts); },
     [=](inspect_atom) { return describe(self->state); },
-    [=](restart_atom, std::uint64_t index) {
-      auto& state = self->state;
-      if (index >= state.children.size() || state.children[index].now != supervisor_state::phase::waiting) return;
-      state.children[index].now = supervisor_state::phase::due;
-      state.start_due();
-    },
     [=](restart_atom, std::uint64_t id, const std::string& why) { return self->state.renew(id, why); },
     [=](load_atom, std::uint64_t index) { self->state.reload(index); },
-    [=](kill_atom, const caf::actor& child) { self->send_exit(child, caf::exit_reason::kill); },
-    [=](cancel_atom, std::uint64_t round, const caf::actor& child) {
-      if (round == self->state.stop_round) self->send_exit(child, caf::exit_reason::kill);
-    },
   };
 }
 

@@ -1,7 +1,6 @@
 #include "actors/proxy/hosts/host_controller.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include <caf/message_handler.hpp>
 
 namespace troupe::actors::traffic {
 
@@ -58,11 +57,11 @@ private:
     if (open)
       update_soon();
     else
-      self_->delayed_send(self_, lost_after + settle, retry_atom::value);
+      self_->after("host_lost", lost_after + settle, [this] { update(); });
   }
 
   void update_soon() {
-    if (!std::exchange(armed_, true)) self_->delayed_send(self_, settle, retry_atom::value);
+    if (!std::exchange(armed_, true)) self_->after("update_hosts", settle, [this] { update(); });
   }
 
   controller::controller_state::self_pointer self_;
@@ -73,24 +72,17 @@ private:
   bool armed_ = false;
 };
 
-caf::behavior host_controller(controller::controller_state::self_pointer self, const environment_ptr& env,
-                              const directory::directory_actor& directory, std::uint64_t own_id,
-                              const host_binding& binding) {
-  const auto loop = controller::controller(self, binding.what, env, directory, {});
-  const auto tracker = std::make_shared<host_tracker>(self, own_id, binding);
-  dependencies(self, directory).subscribe(roles::membership);
-  const caf::message_handler own{
-      [tracker](nodes_atom, const shared<node_list>& members) { tracker->members_changed(*members); },
-      [tracker](retry_atom) { tracker->update(); }};
-  return own.or_else(loop);
-}
-
 } // namespace
 
 caf::actor spawn_host_controller(caf::local_actor& parent, const environment_ptr& env,
                                  const directory::directory_actor& directory, std::uint64_t own_id,
-                                 host_binding binding) {
-  return parent.spawn(host_controller, env, directory, own_id, std::move(binding));
+                                 const host_binding& binding) {
+  auto tracked = binding.what;
+  tracked.track_members = [own_id, binding](controller::controller_state& loop) {
+    const auto tracker = std::make_shared<host_tracker>(loop.self, own_id, binding);
+    return [tracker](const node_list& members) { tracker->members_changed(members); };
+  };
+  return parent.spawn(controller::controller, std::move(tracked), env, directory, controller::controller_config{});
 }
 
 policies::traffic::host_reports reports_in(const controller::tables& view) {

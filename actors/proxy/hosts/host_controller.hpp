@@ -21,7 +21,7 @@ struct host_binding {
 /// Runs the binding in the common controller loop. A host counts as lost one second after its link closes.
 [[nodiscard]] caf::actor spawn_host_controller(caf::local_actor& parent, const environment_ptr& env,
                                                const directory::directory_actor& directory, std::uint64_t own_id,
-                                               host_binding binding);
+                                               const host_binding& binding);
 
 [[nodiscard]] policies::traffic::host_reports reports_in(const controller::tables& view);
 /// Whether a change of a Node or Lease changes an annotation in which a host reports its ports.

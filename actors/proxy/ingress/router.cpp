@@ -9,6 +9,7 @@
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/proxy/sync_loop.hpp"
 #include "policies/api/view.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
 #include "policies/proxy/ingress/status_addresses.hpp"
@@ -34,7 +35,7 @@ constexpr std::size_t followed_count = 4;
 
 struct router_state {
   static inline const char* name = "ingress_router";
-  using self_pointer = stateful<router_state>*;
+  using self_pointer = stateful<router_state, router_actor::base>*;
   explicit router_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
@@ -51,7 +52,7 @@ struct router_state {
 
   self_pointer self;
   router_config config;
-  caf::actor annotator;
+  events::annotator_actor annotator;
   events::recorder_actor recorder;
   events::node_condition unavailable{"IngressProxyUnavailable"};
   driver_actor driver;                                     ///< null while no proxy is to run
@@ -64,10 +65,8 @@ struct router_state {
   bool known = false;     ///< the proxy has `given`
   bool has_ports = false; ///< if it runs, it listens on the ports of ingresses
   bool dirty = false;     ///< `wanted` may be out of date
-  bool asking = false;    ///< the driver has a request: the next one waits
-  bool armed = false;     ///< a timer for `write` runs
-  bool watching = false;  ///< one for `check` does
-  caf::timespan retry_after{0};
+  sync_loop loop{self->core(), [this] { write(); }};
+  actor_timer check_timer{self->core(), "check", [this] { check(); }};
 };
 
 bool router_state::concerns_routes(const informer::update& u) const {
@@ -88,9 +87,7 @@ void router_state::changed(const informer::update& u) {
 }
 
 void router_state::settle() {
-  if (armed || asking || (known && !dirty) || tables.size() < followed_count) return;
-  armed = true;
-  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+  if ((dirty || !known) && tables.size() >= followed_count) loop.request();
 }
 
 api::object_ptr router_state::machine_node() {
@@ -115,7 +112,7 @@ void router_state::translate() {
 
 /// The first job also ends a proxy that an earlier process has left.
 void router_state::write() {
-  armed = dirty = false;
+  dirty = false;
   auto& served = tables[model::served_type];
   bool serves = !served.empty() && (config.http_port != 0 || config.https_port != 0);
   wanted = {};
@@ -126,20 +123,19 @@ void router_state::write() {
     driver = config.make_driver(*self);
     self->link_to(driver);
   }
-  asking = true;
+  loop.begin_job();
   self->request(driver, config.timeout, write_atom::value, proxy_job{given})
       .then([this](proxy_report& answer) { written(std::move(answer.outcome)); },
             [this](caf::error& e) { written({.reason = "ProxyFailed", .error = text_of(e)}); });
 }
 
 void router_state::written(net::haproxy::outcome result) {
-  asking = false;
   known = result.reason.empty();
   unavailable.set(result.reason, result.error);
   ingress_proxy_failed.set(*self, config.node_name, known ? "" : result.error);
   if (!known && (!outcome || outcome->error != result.error))
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
-  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  known ? loop.end_job() : loop.end_job_with_backoff();
   if (given && (known || !outcome)) has_ports = given->has_routes && (known || given->frontends.empty());
   const auto ports =
       result.running && has_ports ? model::ports_text(config.http_port, config.https_port) : std::string();
@@ -148,25 +144,24 @@ void router_state::written(net::haproxy::outcome result) {
     self->unlink_from(driver);
     caf::anon_send_exit(std::exchange(driver, nullptr), caf::exit_reason::user_shutdown);
   }
-  if (driver && !std::exchange(watching, true)) self->delayed_send(self, config.check, status_atom::value);
+  if (driver) check_timer.start(config.check);
   report();
   self->send(annotator, write_atom::value, ports);
   settle();
 }
 
 void router_state::check() {
-  watching = static_cast<bool>(driver);
-  if (!watching) return;
-  self->delayed_send(self, config.check, status_atom::value);
+  if (!driver) return;
+  check_timer.start(config.check);
   if (!told.empty() && self->clock().now() - told_since >= config.remind) {
     told.clear();
     report();
   }
-  if (!known || asking || armed) return;
-  asking = true;
+  if (!known || !loop.is_idle()) return;
+  loop.begin_job();
   auto answered = [this](bool serving) {
     if (!serving) spdlog::warn("ingress: proxy_lost");
-    asking = false;
+    loop.end_job();
     known = serving;
     settle();
   };
@@ -235,8 +230,9 @@ api::json::object describe(const router_state& s) {
           {"problems", listed(s.wanted.problems, [](auto& p) { return p.ingress.text() + ": " + p.message; })}};
 }
 
-caf::behavior router(router_state::self_pointer self, const directory::directory_actor& directory,
-                     router_config config) {
+router_actor::behavior_type router(router_state::self_pointer self, const directory::directory_actor& directory,
+                                   router_config config) {
+  self->state.loop.configure({config.settle, config.retry_min, config.retry_max});
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
   needs.bind(roles::event_recorder, self->state.recorder);
@@ -248,14 +244,12 @@ caf::behavior router(router_state::self_pointer self, const directory::directory
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](tick_atom) { self->state.write(); },
-      [self](status_atom) { self->state.check(); },
   };
 }
 
 } // namespace
 
-caf::actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory, router_config config) {
+router_actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory, router_config config) {
   return parent.spawn(router, directory, std::move(config));
 }
 

@@ -1,10 +1,14 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "actors/proxy/ingress/messages.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
 
 namespace troupe::actors::ingress {
+
+/// Follows the served Ingresses and Gateways, Services, EndpointSlices and Nodes.
+using router_actor = informer::follower_actor;
 
 struct router_config {
   std::string node_name;
@@ -23,7 +27,7 @@ struct router_config {
 
 /// Keeps the node's proxy like the ingresses and Gateways of our classes, tells their owners what is wrong, and says
 /// on the Node or Lease whether ingresses are served. Without any it has neither proxy, timer nor thread.
-[[nodiscard]] caf::actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory,
-                                      router_config config);
+[[nodiscard]] router_actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory,
+                                        router_config config);
 
 } // namespace troupe::actors::ingress

@@ -60,13 +60,10 @@ void routes_state::changed(const informer::update& u) {
     informer::apply(objects, u);
     nodes_listed = true;
   }
-  if (armed || !nodes_listed) return;
-  armed = true;
-  self->delayed_send(self, config.settle, tick_atom::value);
+  if (nodes_listed) look_timer.start(config.settle);
 }
 
 void routes_state::look() {
-  armed = false;
   auto found = policy::nodes_of(objects, cluster.self, cluster.cluster, cluster.secondary);
   node_problems = std::move(found.problems);
   // Most changes of nodes are reports of their health.
@@ -81,26 +78,25 @@ void routes_state::look() {
 
 task<> routes_state::write() {
   again = true;
-  if (std::exchange(writing, true)) co_return;
+  if (loop.is_busy()) co_return;
+  loop.begin_job();
   while (std::exchange(again, false)) {
     soon = false;
-    ++timer;
     const kernel_job job{std::make_shared<const policy::cluster_view>(cluster)};
     const auto report = co_await self->request(kernel, config.kernel_timeout, write_atom::value, job).or_error();
     if (!report) co_return failed(report.error());
     done(*report);
     if (!again) known = report->errors.empty();
   }
-  writing = false;
-  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
-  next(!known ? retry_after : soon ? config.repair : config.reconcile);
+  known ? loop.end_job() : loop.end_job_with_backoff();
+  loop.reschedule(!known ? loop.retry_delay() : soon ? config.repair : config.reconcile);
 }
 
 /// Also our own changes come back this way: a look at what was just written finds nothing, and that is the end of it.
 void routes_state::disturbed() {
-  if (soon || !(known || writing)) return;
+  if (soon || !(known || loop.is_busy())) return;
   soon = true;
-  if (!writing) next(config.repair);
+  loop.reschedule(config.repair);
 }
 
 void routes_state::annotate(bool needs_tunnel) {
@@ -123,23 +119,19 @@ void routes_state::done(const kernel_report& r) {
   routes_not_written.set(*self, config.node_name, r.errors.empty() ? "" : r.errors.front());
   auto host = r.host;
   // A single failed step is usually a race with another program, and the retry repairs it.
-  if (!r.errors.empty() && retry_after != caf::timespan{0}) host.push_back({"RoutesNotWritten", r.errors.front()});
+  if (!r.errors.empty() && loop.is_retrying()) host.push_back({"RoutesNotWritten", r.errors.front()});
   if (!r.problems.empty()) host.push_back({"PodsUnreachable", r.problems.front()});
   set_host_problems(std::move(host));
 }
 
 void routes_state::failed(const caf::error& e) {
   routes_not_written.set(*self, config.node_name, text_of(e));
-  writing = false;
   known = false;
-  if (retry_after != caf::timespan{0}) set_host_problems({{"RoutesNotWritten", text_of(e)}});
-  retry_after = std::clamp(retry_after * 2, config.retry_min, config.retry_max);
-  spdlog::error("routes: kernel_failed error=\"{}\" retry_ms={}", text_of(e),
-                std::chrono::duration_cast<std::chrono::milliseconds>(retry_after).count());
-  next(retry_after);
+  if (loop.is_retrying()) set_host_problems({{"RoutesNotWritten", text_of(e)}});
+  loop.end_job_with_backoff();
+  spdlog::error("routes: kernel_failed error=\"{}\" retry_ms={}", text_of(e), loop.retry_delay_ms());
+  loop.reschedule(loop.retry_delay());
 }
-
-void routes_state::next(caf::timespan after) { self->delayed_send(self, after, retry_atom::value, ++timer); }
 
 void routes_state::tell(std::vector<std::string> fresh) {
   if (fresh == problems) return;
@@ -167,7 +159,7 @@ namespace {
 api::json::object describe(const routes_state& s) {
   return {{"nodes", s.cluster.nodes.size()},
           {"kernelKnown", s.known},
-          {"writing", s.writing},
+          {"writing", s.loop.is_busy()},
           {"problems", listed(s.problems, [](auto& text) { return text; })},
           {"problemsOfNodes", listed(s.node_problems, [](auto& text) { return text; })},
           {"problemsOfHost", listed(s.host_problems, [](auto& p) { return p.message; })}};
@@ -175,10 +167,11 @@ api::json::object describe(const routes_state& s) {
 
 } // namespace
 
-caf::behavior routes(routes_state::self_pointer self, directory::directory_actor directory, routes_config config,
-                     kernel_actor kernel, const watcher& watch) {
+routes_actor::behavior_type routes(routes_state::self_pointer self, directory::directory_actor directory,
+                                   routes_config config, kernel_actor kernel, const watcher& watch) {
   auto view = view_of(config);
   auto& s = self->state;
+  s.loop.configure({config.settle, config.retry_min, config.retry_max});
   s.config = std::move(config);
   s.kernel = std::move(kernel);
   s.directory = directory;
@@ -187,7 +180,7 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
   if (!view) {
     spdlog::error("routes: bad_config error=\"{}\"", view.error());
     self->quit(make_error(errc::invalid_argument, view.error()));
-    return {};
+    return routes_actor::behavior_type::make_empty_behavior();
   }
   s.cluster = std::move(*view);
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
@@ -200,20 +193,16 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
     // A new kubelet assumes that the host has no problems.
     if (!s.host_problems.empty()) s.report_host();
   });
-  if (watch) s.watch = watch([weak = weak_handle<>(self)] { weak.notify(event_atom::value); });
+  if (watch) s.watch = watch([weak = weak_handle<routes_actor>(self)] { weak.notify(netlink_atom::value); });
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](tick_atom) { self->state.look(); },
-      [self](event_atom) { self->state.disturbed(); },
-      [self](retry_atom, std::uint64_t of) {
-        if (of == self->state.timer) start_task(self->state.write());
-      },
+      [self](netlink_atom) { self->state.disturbed(); },
   };
 }
 
-caf::actor spawn_routes(caf::local_actor& parent, const environment_ptr& env,
-                        const directory::directory_actor& directory, const routes_config& config) {
+routes_actor spawn_routes(caf::local_actor& parent, const environment_ptr& env,
+                          const directory::directory_actor& directory, const routes_config& config) {
   auto k = spawn_kernel(parent, *env, config);
   return parent.spawn(routes, directory, config, k, config.hollow ? watcher{} : watch_machine);
 }

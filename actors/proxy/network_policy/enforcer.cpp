@@ -9,6 +9,7 @@
 #include "actors/framework/events/reminder.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/proxy/sync_loop.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/network_policy/planner.hpp"
 #include <algorithm>
@@ -38,7 +39,7 @@ const std::map<api::group_resource, model::input>& followed_types() {
 
 struct enforcer_state {
   static inline const char* name = "network_policy";
-  using self_pointer = stateful<enforcer_state>*;
+  using self_pointer = stateful<enforcer_state, enforcer_actor::base>*;
   explicit enforcer_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
@@ -62,10 +63,8 @@ struct enforcer_state {
   events::reminder reminder;
   bool known = false;    ///< the kernel holds what was taken from the plan
   bool dirty = false;    ///< the plan may have something new
-  bool asking = false;   ///< the kernel actor has a request: the next one waits
-  bool armed = false;    ///< a timer for `write` runs
-  bool watching = false; ///< one for `check` does
-  caf::timespan retry_after{0};
+  sync_loop loop{self->core(), [this] { write(); }};
+  actor_timer check_timer{self->core(), "check", [this] { check(); }};
 };
 
 void enforcer_state::changed(const informer::update& u) {
@@ -88,13 +87,11 @@ void enforcer_state::changed(const informer::update& u) {
 }
 
 void enforcer_state::settle() {
-  if (armed || asking || (known && !dirty) || synced.size() < followed_types().size()) return;
-  armed = true;
-  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+  if ((dirty || !known) && synced.size() == followed_types().size()) loop.request();
 }
 
 template <class... Ts> void enforcer_state::ask_kernel(bool is_write, Ts&&... xs) {
-  asking = true;
+  loop.begin_job();
   self->request(kernel, config.kernel_timeout, std::forward<Ts>(xs)...)
       .then([this, is_write](bool there) { answered(is_write, there); }, [this](caf::error& e) { failed(e); });
 }
@@ -122,7 +119,7 @@ void enforcer_state::report_limited() {
 
 /// The first job also removes a table that an earlier process has left.
 void enforcer_state::write() {
-  armed = dirty = false;
+  dirty = false;
   auto change = std::make_shared<const model::change>(plan.take(!known));
   report_limited();
   if (change->empty()) return;
@@ -135,10 +132,9 @@ void enforcer_state::write() {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void enforcer_state::check() {
-  watching = static_cast<bool>(kernel);
-  if (!watching) return;
-  self->delayed_send(self, config.check, status_atom::value);
-  if (!known || asking || armed) return;
+  if (!kernel) return;
+  check_timer.start(config.check);
+  if (!known || !loop.is_idle()) return;
   ask_kernel(false, status_atom::value);
   if (!reminder.is_due_after(config.check)) return;
   for (const auto& policy : plan.objects(model::input::policies))
@@ -148,9 +144,8 @@ void enforcer_state::check() {
 }
 
 void enforcer_state::answered(bool was_write, bool there) {
-  asking = false;
+  loop.end_job();
   known = was_write || there;
-  retry_after = caf::timespan{0};
   if (!known) spdlog::warn("network_policy: table_lost");
   if (was_write) unavailable.clear();
   if (was_write) network_policies_not_enforced.set(*self, config.node_name, "");
@@ -158,7 +153,7 @@ void enforcer_state::answered(bool was_write, bool there) {
     self->unlink_from(kernel);
     caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
   }
-  if (kernel && !std::exchange(watching, true)) self->delayed_send(self, config.check, status_atom::value);
+  if (kernel) check_timer.start(config.check);
   settle();
 }
 
@@ -173,10 +168,10 @@ void enforcer_state::failed(const caf::error& e) {
                      "NotEnforced", "node " + config.node_name + " cannot apply the policy's rules: " + text_of(e));
     }
   }
-  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  known ? loop.end_job() : loop.end_job_with_backoff();
   spdlog::error("network_policy: table_failed error=\"{}\"", text_of(e));
   network_policies_not_enforced.set(*self, config.node_name, text_of(e));
-  asking = known = false;
+  known = false;
   settle();
 }
 
@@ -187,11 +182,12 @@ api::json::object describe(const enforcer_state& s) {
           {"ownPods", s.plan.objects(model::input::own_pods).size()},
           {"table", static_cast<bool>(s.kernel)},
           {"kernelKnown", s.known},
-          {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};
+          {"retryAfterMs", s.loop.retry_delay_ms()}};
 }
 
-caf::behavior enforcer(enforcer_state::self_pointer self, const directory::directory_actor& directory,
-                       enforcer_config config) {
+enforcer_actor::behavior_type enforcer(enforcer_state::self_pointer self, const directory::directory_actor& directory,
+                                       enforcer_config config) {
+  self->state.loop.configure({config.settle, config.retry_min, config.retry_max});
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
   needs.bind(roles::event_recorder, self->state.recorder);
@@ -201,15 +197,13 @@ caf::behavior enforcer(enforcer_state::self_pointer self, const directory::direc
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](tick_atom) { self->state.write(); },
-      [self](status_atom) { self->state.check(); },
   };
 }
 
 } // namespace
 
-caf::actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
-                          enforcer_config config) {
+enforcer_actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
+                              enforcer_config config) {
   return parent.spawn(enforcer, directory, std::move(config));
 }
 

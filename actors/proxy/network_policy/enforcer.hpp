@@ -1,11 +1,15 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "actors/proxy/network_policy/messages.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
 #include <string>
 
 namespace troupe::actors::network_policy {
+
+/// Follows NetworkPolicies, their peers, Namespaces and the Pods of this node.
+using enforcer_actor = informer::follower_actor;
 
 struct enforcer_config {
   std::string node_name;
@@ -17,7 +21,7 @@ struct enforcer_config {
 };
 
 /// Keeps the node's packet filter like the cluster's network policies. Without any it has neither timer nor thread.
-[[nodiscard]] caf::actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
-                                        enforcer_config config);
+[[nodiscard]] enforcer_actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
+                                            enforcer_config config);
 
 } // namespace troupe::actors::network_policy

@@ -45,16 +45,16 @@ void health_ports::set(const api::object_key& service, std::optional<health_chec
     spdlog::warn("proxy: health_port_closed service={} error=\"{}\"", service.text(), opened.error());
 }
 
-std::string health_ports::open_missing() {
-  std::string error;
+error_or<> health_ports::open_missing() {
+  error_or<> result;
   for (auto& [service, port] : ports_) {
     if (port->server) continue;
     if (const auto opened = port->open(address_))
       spdlog::info("proxy: health_port_opened service={}", service.text());
-    else if (error.empty())
-      error = fmt::format("Service {}: {}", service.text(), opened.error());
+    else if (result)
+      result = failure("Service " + service.text(), opened.error());
   }
-  return error;
+  return result;
 }
 
 } // namespace troupe::actors::proxy

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/services/balanced_service.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 
 namespace troupe::actors::proxy {
@@ -10,8 +11,8 @@ public:
   explicit health_ports(std::string address = "0.0.0.0") : address_(std::move(address)) {}
   /// Opens the port of the Service, changes its answer, or with nothing closes it.
   void set(const api::object_key& service, std::optional<policies::services::health_check> check);
-  /// Tries again those that somebody else had. Returns the first error, or an empty string.
-  [[nodiscard]] std::string open_missing();
+  /// Retries the ports that were in use. Returns the first error.
+  [[nodiscard]] error_or<> open_missing();
   [[nodiscard]] std::size_t size() const noexcept { return ports_.size(); }
 
 private:

@@ -83,7 +83,7 @@ std::set<net::nftables::udp_flow> kernel_state::postpone_dns_flows(std::set<net:
     if (flow.address == dns_address) fading[flow] = fade_seconds;
     return flow.address == dns_address;
   });
-  if (!was_fading && !fading.empty()) self->send(self, tick_atom::value);
+  if (!was_fading && !fading.empty()) self->defer("fade", [this] { fade(); });
   return flows;
 }
 
@@ -96,7 +96,7 @@ void kernel_state::fade() {
   std::erase_if(fading, [](const auto& each) { return each.second < 0; });
   for (const auto& done : {net::nftables::expire(young, std::chrono::seconds(1)), net::nftables::forget(old)})
     if (!done) stale_connections.record(*self, "DNS", done.error());
-  if (!fading.empty()) self->delayed_send(self, std::chrono::seconds(1), tick_atom::value);
+  if (!fading.empty()) self->after("fade", std::chrono::seconds(1), [this] { fade(); });
 }
 
 caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
@@ -137,7 +137,7 @@ bool kernel_state::check() {
   return there;
 }
 
-real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config) {
+kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config) {
   self->state.config = config;
   self->state.table = net::nftables::table_name(config.instance);
   using policies::services::item_for;
@@ -149,8 +149,7 @@ real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_c
     return api::json::object{{"table", self->state.table}, {"used", bool(self->state.client)}};
   });
   return {[self](write_atom, const kernel_job& job) { return self->state.write(job); },
-          [self](status_atom) { return self->state.check(); },
-          [self](tick_atom) { self->state.fade(); }};
+          [self](status_atom) { return self->state.check(); }};
 }
 
 kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_actor::base>* self) {

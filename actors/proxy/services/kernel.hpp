@@ -12,11 +12,9 @@
 
 namespace troupe::actors::proxy {
 
-using real_kernel_actor = kernel_actor::extend<caf::reacts_to<tick_atom>>;
-
 struct kernel_state {
   static inline const char* name = "proxy_kernel";
-  using self_pointer = stateful<kernel_state, real_kernel_actor::base>*;
+  using self_pointer = stateful<kernel_state, kernel_actor::base>*;
   explicit kernel_state(self_pointer s) : self(s) {}
 
   caf::result<std::uint64_t> write(const kernel_job& job);
@@ -35,7 +33,7 @@ struct kernel_state {
 };
 
 /// Programs the kernel of the calling thread's network namespace. Must be spawned with `spawn_blocking`.
-real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config);
+kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config);
 
 struct hollow_kernel_state {
   static inline const char* name = "proxy_hollow_kernel";

@@ -1,5 +1,4 @@
 #include "actors/proxy/services/masquerade.hpp"
-#include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/health/problem_kind.hpp"
@@ -25,20 +24,22 @@ struct masquerade_state {
   std::uint32_t generation = 0; ///< Of nftables when the table was last seen; 0: never
 };
 
-caf::behavior masquerade(stateful<masquerade_state>* self, const proxy_config& config) {
+void check_masquerade(stateful<masquerade_state, task_actor::base>* self, const proxy_config& config) {
+  self->after("check", config.check, [self, config] { check_masquerade(self, config); });
+  const auto now = nft::generation();
+  if (now != 0 && now == self->state.generation) return;
+  nft::client client;
+  const auto listing = client.list_rules();
+  if (!listing) masquerading_failed.set(*self, config.pod_cidr, listing.error().message());
+  self->state.generation = listing && keep_masquerade(*self, client, *listing, config) ? now : 0;
+}
+
+task_actor::behavior_type masquerade(stateful<masquerade_state, task_actor::base>* self, const proxy_config& config) {
   tell_state(self, [self, pods = config.pod_cidr] {
     return api::json::object{{"pods", pods}, {"tableSeen", self->state.generation != 0}};
   });
-  self->send(self, tick_atom::value);
-  return {[self, config](tick_atom) {
-    self->delayed_send(self, config.check, tick_atom::value);
-    const auto now = nft::generation();
-    if (now != 0 && now == self->state.generation) return;
-    nft::client client;
-    const auto listing = client.list_rules();
-    if (!listing) masquerading_failed.set(*self, config.pod_cidr, listing.error());
-    self->state.generation = listing && keep_masquerade(*self, client, *listing, config) ? now : 0;
-  }};
+  self->defer("check", [self, config] { check_masquerade(self, config); });
+  return no_messages();
 }
 
 } // namespace
@@ -57,7 +58,7 @@ bool keep_masquerade(caf::local_actor& self, nft::client& client, std::string_vi
   return false;
 }
 
-caf::actor spawn_masquerade(caf::local_actor& parent, const environment& env, const proxy_config& config) {
+any_actor spawn_masquerade(caf::local_actor& parent, const environment& env, const proxy_config& config) {
   return spawn_blocking(parent, env, masquerade, config);
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "actors/proxy/services/config.hpp"
 #include "net/nftables/client.hpp"
-#include <caf/actor.hpp>
 
 namespace troupe::actors::proxy {
 
@@ -12,6 +12,6 @@ bool keep_masquerade(caf::local_actor& self, net::nftables::client& client, std:
                      const proxy_config& config);
 
 /// Spawns an actor that keeps this table for a kubelet whose process has no proxy to do so.
-[[nodiscard]] caf::actor spawn_masquerade(caf::local_actor& parent, const environment& env, const proxy_config& config);
+[[nodiscard]] any_actor spawn_masquerade(caf::local_actor& parent, const environment& env, const proxy_config& config);
 
 } // namespace troupe::actors::proxy

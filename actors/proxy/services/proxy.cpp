@@ -6,7 +6,6 @@
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/proxy/interface/service_proxy.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/services/proxy_health.hpp"
@@ -27,8 +26,8 @@ api::json::object describe(const proxy_state& s) {
           {"changed", listed(s.dirty, [](auto& key) { return key.text(); })},
           {"healthCheckPorts", s.health.size()},
           {"kernelKnown", s.known},
-          {"writing", s.writing},
-          {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};
+          {"writing", s.loop.is_busy()},
+          {"retryAfterMs", s.loop.retry_delay_ms()}};
 }
 
 constexpr health::problem_kind health_check_port_closed{
@@ -71,10 +70,11 @@ to_kernel(const std::map<services_policy::frontend, services_policy::route_ptr>&
 
 } // namespace
 
-caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                    proxy_config config, kernel_actor kernel) {
+proxy_actor::behavior_type proxy(proxy_state::self_pointer self, environment_ptr env,
+                                 directory::directory_actor directory, proxy_config config, kernel_actor kernel) {
   auto& s = self->state;
   s.env = std::move(env);
+  s.loop.configure({config.settle, config.retry_min, config.retry_max});
   s.config = std::move(config);
   s.status = std::make_unique<proxy_status>(s.env, s.config.health_address,
                                             policies::services::families_in(s.config.service_cidr));
@@ -91,22 +91,17 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   needs.bind(roles::event_recorder, s.recorder);
   self->state.unavailable.bind(needs);
   directory::offer(directory, roles::service_proxy, self);
-  self->delayed_send(self, s.config.check, status_atom::value);
+  s.check_timer.start(s.config.check);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
       [self](open_atom, std::uint16_t port) { self->state.dns_port_changed(port); },
-      [self](tick_atom) { self->state.flush(); },
-      [self](status_atom) {
-        self->delayed_send(self, self->state.config.check, status_atom::value);
-        self->state.check();
-      },
   };
 }
 
-caf::actor spawn_proxy(caf::local_actor& parent, const environment_ptr& env,
-                       const directory::directory_actor& directory, const proxy_config& config) {
+proxy_actor spawn_proxy(caf::local_actor& parent, const environment_ptr& env,
+                        const directory::directory_actor& directory, const proxy_config& config) {
   auto k = spawn_kernel(parent, *env, config);
   return parent.spawn(proxy, env, directory, config, k);
 }
@@ -201,10 +196,9 @@ void proxy_state::changed(const informer::update& u) {
 
 void proxy_state::settle() {
   status->change_queued();
-  if (armed || writing || config.awaits_dns) return;
+  if (config.awaits_dns) return;
   if (!services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
-  armed = true;
-  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+  loop.request();
 }
 
 void proxy_state::update_reserved() {
@@ -271,7 +265,6 @@ void proxy_state::report_problems(const api::object_key& key) {
 }
 
 void proxy_state::flush() {
-  armed = false;
   status->sync_started();
   update_reserved();
   // nft needs memory in proportion to a transaction. A whole new table is split by the script writer instead.
@@ -285,7 +278,7 @@ void proxy_state::write(bool replace) {
   auto change = replace ? routes.take_all() : routes.take();
   auto now = outlying.all(), before = std::exchange(outlying_taken, now);
   if (change.empty() && !replace && now == before) return status->sync_finished();
-  writing = true;
+  loop.begin_job();
   auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed), to_kernel(change.added),
                                                               std::move(change.hairpins_removed),
                                                               std::move(change.hairpins_added),
@@ -295,9 +288,8 @@ void proxy_state::write(bool replace) {
       .then(
           [this, replace](std::uint64_t) {
             if (replace) spdlog::info("proxy: table_written frontends={}", routes.size());
-            writing = false;
+            loop.end_job();
             known = true;
-            retry_after = caf::timespan{0};
             unavailable.clear();
             if (replace) service_rules_not_written.set(*self, config.node_name, "");
             status->sync_finished();
@@ -308,34 +300,34 @@ void proxy_state::write(bool replace) {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void proxy_state::check() {
+  check_timer.start(config.check);
   if (std::exchange(config.awaits_dns, false)) settle();
-  health_check_port_closed.set(*self, config.node_name, health.open_missing());
+  const auto opened = health.open_missing();
+  health_check_port_closed.set(*self, config.node_name, opened ? "" : opened.error().message());
   status->open_ports();
   if (reminder.is_due_after(config.check))
     for (const auto& entry : problems)
       report_problems(entry.first);
-  if (!known || writing) return;
+  if (!known || loop.is_busy()) return;
   self->request(kernel, config.kernel_timeout, status_atom::value)
       .then(
           [this](bool there) {
-            if (there || !known || writing) return;
+            if (there || !known || loop.is_busy()) return;
             spdlog::warn("proxy: table_lost table={}", nft::table_name(config.instance));
             known = false;
             settle();
           },
           [this](caf::error& e) {
-            if (!writing) failed(e);
+            if (!loop.is_busy()) failed(e);
           });
 }
 
 void proxy_state::failed(const caf::error& e) {
-  retry_after = std::clamp(retry_after * 2, config.retry_min, config.retry_max);
-  spdlog::error("proxy: table_failed error=\"{}\" retry_ms={}", text_of(e),
-                std::chrono::duration_cast<std::chrono::milliseconds>(retry_after).count());
+  loop.end_job_with_backoff();
+  spdlog::error("proxy: table_failed error=\"{}\" retry_ms={}", text_of(e), loop.retry_delay_ms());
   service_rules_not_written.set(*self, config.node_name, text_of(e));
   // An incremental change also fails when the table was just flushed, and the next write repairs that.
   if (!known) unavailable.set("RulesNotWritten", "Services and the cluster DNS may be unreachable: " + text_of(e));
-  writing = false;
   known = false;
   settle();
 }

@@ -7,10 +7,12 @@
 #include "actors/framework/events/reminder.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/proxy/interface/service_proxy.hpp"
 #include "actors/proxy/services/config.hpp"
 #include "actors/proxy/services/health_ports.hpp"
 #include "actors/proxy/services/messages.hpp"
 #include "actors/proxy/services/proxy_status.hpp"
+#include "actors/proxy/sync_loop.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/proxy/services/outlying_addresses.hpp"
@@ -18,9 +20,12 @@
 
 namespace troupe::actors::proxy {
 
+/// Follows Services, EndpointSlices and Nodes.
+using proxy_actor = informer::follower_actor::extend_with<service_proxy_actor>;
+
 struct proxy_state {
   static inline const char* name = "proxy";
-  using self_pointer = stateful<proxy_state>*;
+  using self_pointer = stateful<proxy_state, proxy_actor::base>*;
   explicit proxy_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
@@ -56,9 +61,8 @@ struct proxy_state {
   health_ports health;
   std::unique_ptr<proxy_status> status;
   bool known = false;   ///< the kernel holds what `routes` says was taken
-  bool writing = false; ///< a job is with the kernel: the next one waits for its answer
-  bool armed = false;   ///< a timer for `flush` runs
-  caf::timespan retry_after{0};
+  sync_loop loop{self->core(), [this] { flush(); }};
+  actor_timer check_timer{self->core(), "check", [this] { check(); }};
 
 private:
   void nodes_changed(const informer::update& u);
@@ -71,11 +75,11 @@ private:
 };
 
 /// Keeps the kernel's rules for services like the cluster's services and endpoint slices. Provides `service_proxy`.
-caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                    proxy_config config, kernel_actor kernel);
+proxy_actor::behavior_type proxy(proxy_state::self_pointer self, environment_ptr env,
+                                 directory::directory_actor directory, proxy_config config, kernel_actor kernel);
 
 /// The proxy of a node with its kernel actor, below `parent`. Both end together.
-[[nodiscard]] caf::actor spawn_proxy(caf::local_actor& parent, const environment_ptr& env,
-                                     const directory::directory_actor& directory, const proxy_config& config);
+[[nodiscard]] proxy_actor spawn_proxy(caf::local_actor& parent, const environment_ptr& env,
+                                      const directory::directory_actor& directory, const proxy_config& config);
 
 } // namespace troupe::actors::proxy

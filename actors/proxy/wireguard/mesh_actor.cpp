@@ -25,9 +25,14 @@ namespace rules = policies::wireguard;
 
 constexpr caf::timespan device_timeout = std::chrono::seconds(60);
 
+/// Follows Nodes.
+using mesh_actor = informer::follower_actor::extend<
+    /// The members of the cluster have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>>;
+
 struct mesh_state {
   static inline const char* name = "wireguard";
-  using self_pointer = stateful<mesh_state>*;
+  using self_pointer = stateful<mesh_state, mesh_actor::base>*;
   explicit mesh_state(self_pointer s) : self(s) {}
 
   task<> run_round();
@@ -35,7 +40,7 @@ struct mesh_state {
 
   self_pointer self;
   device_actor device;
-  caf::actor annotator;
+  events::annotator_actor annotator;
   events::node_condition unavailable{"WireGuardUnavailable"};
   api::object_table nodes;
   bool nodes_listed = false;
@@ -44,13 +49,14 @@ struct mesh_state {
   rules::mesh mesh{0};
   rules::mesh_plan plan;
   std::string problem;
+  actor_timer round_timer{self->core(), "probe_peers", [this] { start_task(run_round()); }};
 };
 
 task<> mesh_state::run_round() {
   const auto present = co_await self->request(device, device_timeout, read_atom::value).or_error();
   if (!present) co_return finish_round("DeviceFailed", text_of(present.error()));
   // The peers of the previous process stay until this one knows the cluster.
-  if (!nodes_listed || records.empty()) co_return self->delayed_send(self, rules::probe_interval, tick_atom::value);
+  if (!nodes_listed || records.empty()) co_return round_timer.start(rules::probe_interval);
   const auto relays = plan.relays;
   const auto key_conflicts = plan.key_conflicts;
   plan = mesh.plan(rules::members_of(records, nodes, cluster_cidrs), *present, self->clock().now().time_since_epoch());
@@ -72,12 +78,12 @@ void mesh_state::finish_round(const std::string& reason, const std::string& mess
     spdlog::warn("wireguard: unavailable reason={} message=\"{}\"", reason, message);
   unavailable.set(reason, message);
   wire_guard_failed.set(*self, "", reason == "DeviceFailed" ? message : "");
-  self->delayed_send(self, rules::probe_interval, tick_atom::value);
+  round_timer.start(rules::probe_interval);
 }
 
-caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directory_actor& directory,
-                         std::uint64_t node_id, const std::string& node_name, const device_actor& device,
-                         const std::string& cluster_cidrs) {
+mesh_actor::behavior_type run_mesh(mesh_state::self_pointer self, const directory::directory_actor& directory,
+                                   std::uint64_t node_id, const std::string& node_name, const device_actor& device,
+                                   const std::string& cluster_cidrs) {
   auto& s = self->state;
   s.mesh = rules::mesh(node_id);
   s.device = device;
@@ -103,15 +109,14 @@ caf::behavior mesh_actor(mesh_state::self_pointer self, const directory::directo
             informer::apply(s.nodes, *update);
             s.nodes_listed = true;
           },
-          [&s](nodes_atom, const shared<node_list>& records) { s.records = *records; },
-          [&s](tick_atom) { start_task(s.run_round()); }};
+          [&s](nodes_atom, const shared<node_list>& records) { s.records = *records; }};
 }
 
 } // namespace
 
-caf::actor spawn_mesh(caf::local_actor& parent, const directory::directory_actor& directory, std::uint64_t node_id,
-                      const std::string& node_name, const device_actor& device, const std::string& cluster_cidrs) {
-  return parent.spawn(mesh_actor, directory, node_id, node_name, device, cluster_cidrs);
+any_actor spawn_mesh(caf::local_actor& parent, const directory::directory_actor& directory, std::uint64_t node_id,
+                     const std::string& node_name, const device_actor& device, const std::string& cluster_cidrs) {
+  return parent.spawn(run_mesh, directory, node_id, node_name, device, cluster_cidrs);
 }
 
 } // namespace troupe::actors::wireguard

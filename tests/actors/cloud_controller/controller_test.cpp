@@ -64,15 +64,12 @@ caf::behavior unreliable_provider(stateful<unreliable_state>* self, const std::s
             const auto trouble = cloud->chance() % 100 < cloud->trouble_percent ? 1 + cloud->chance() % 4 : 0;
             if (cloud->throttles || trouble == 1) return std::string(R"({"error":"slow down","retryAfterSeconds":1})");
             if (trouble == 2) {
-              self->delayed_send(self, std::chrono::milliseconds(1000 + cloud->chance() % 4000), run_atom::value, asked,
-                                 request);
+              self->after("late_request", std::chrono::milliseconds(1000 + cloud->chance() % 4000),
+                          [=] { cloud->carry_out(asked, json::parse(request).as_object(), false); });
               return self->make_response_promise<std::string>();
             }
             auto answer = cloud->carry_out(asked, json::parse(request).as_object(), trouble == 3);
             return trouble == 0 ? json::serialize(answer) : std::string(R"({"error":"it may have happened"})");
-          },
-          [=](run_atom, const std::string& asked, const std::string& request) {
-            cloud->carry_out(asked, json::parse(request).as_object(), false);
           },
           [](watch_atom, const caf::actor&) {}};
 }
@@ -80,7 +77,7 @@ caf::behavior unreliable_provider(stateful<unreliable_state>* self, const std::s
 struct cloud_cluster : api_fixture {
   std::shared_ptr<unreliable_cloud> cloud = std::make_shared<unreliable_cloud>();
   const apiserver::resource_path nodes{"", "v1", "nodes"};
-  caf::actor running;
+  controller_actor running;
 
   cloud_cluster() {
     start_api();

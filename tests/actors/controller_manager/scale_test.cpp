@@ -1,5 +1,6 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/controller_manager/garbage.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "tests/support/api_fixture.hpp"
@@ -163,7 +164,7 @@ TEST_F(controller_scale_test, a_plan_that_fails_holds_up_no_other) {
 
 TEST_F(controller_scale_test, any_number_of_dependents_with_an_owner_is_left_alone) {
   start_api();
-  auto collector = caf::actor(own(sys.spawn(garbage_collector, env, dir, controller_config{})));
+  auto collector = any_actor(own(sys.spawn(garbage_collector, env, dir, controller_config{}))).handle();
   pass(100ms);
   self->send(collector, changed_atom::value, all_appeared("u0"));
   pass(100ms);

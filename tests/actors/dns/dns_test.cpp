@@ -19,7 +19,7 @@ struct dns_test : actor_fixture {
   std::vector<std::shared_ptr<const policies::services::dns_index>> published;
   int failures = 0;
   dns_config config;
-  caf::actor d;
+  dns_actor d;
   void start() {
     d = own(sys.spawn(dns, dir, config, [this]() -> error_or<running_server> {
       if (failures > 0) {

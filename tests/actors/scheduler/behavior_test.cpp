@@ -79,7 +79,7 @@ TEST_F(scheduler_test, both_informers_are_subscribed_to_and_again_when_they_come
   auto fake =
       [&](stateful<fake_informer_state, informer::informer_actor::base>*) -> informer::informer_actor::behavior_type {
     return {[&](watch_atom, const caf::actor&, const std::string& node) { subscriptions += node.empty(); },
-            [](event_atom, const shared<watch_cache::event_batch>&) {}, [](retry_atom, std::uint64_t) {}};
+            [](event_atom, const shared<watch_cache::event_batch>&) {}};
   };
   std::vector<caf::actor> informers;
   for (auto* role : {"informer/pods", "informer/nodes", "informer/pods"}) {

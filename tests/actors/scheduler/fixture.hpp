@@ -16,8 +16,7 @@ struct fake_events_state {
 };
 inline events::recorder_actor::behavior_type fake_events(stateful<fake_events_state, events::recorder_actor::base>*,
                                                          std::vector<policies::node::event>* log) {
-  return {[log](event_atom, const shared<events::report>& r) { log->push_back(r->what); },
-          [](retry_atom) {}};
+  return {[log](event_atom, const shared<events::report>& r) { log->push_back(r->what); }};
 }
 
 /// A scheduler under virtual time with a fake API server and event recorder; the test plays the informers.

@@ -37,8 +37,8 @@ struct simulated_presence final : net::lan::presence {
 /// The controller with the built-in provider, and the speakers of three nodes.
 struct load_balancer_test : api_fixture {
   std::shared_ptr<simulated_lan> lan = std::make_shared<simulated_lan>();
-  std::map<std::string, caf::actor> speakers;
-  std::vector<caf::actor> elected;
+  std::map<std::string, speaker_actor> speakers;
+  std::vector<informer::follower_actor> elected;
 
   load_balancer_test() {
     start_api();
@@ -56,9 +56,9 @@ struct load_balancer_test : api_fixture {
   void elect() {
     for (auto& each : elected)
       caf::anon_send_exit(each, caf::exit_reason::kill);
-    elected = {own(sys.spawn(provider, dir, *policies::load_balancer::parse_pool("192.0.2.9"))),
-               own(sys.spawn(cloud::controller, env, dir, cloud::controller_config{}))};
-    actors::notify(elected.front(), nodes_atom::value, share(node_list{}));
+    const auto builtin = own(sys.spawn(provider, dir, *policies::load_balancer::parse_pool("192.0.2.9")));
+    elected = {builtin, own(sys.spawn(cloud::controller, env, dir, cloud::controller_config{}))};
+    actors::notify(builtin, nodes_atom::value, share(node_list{}));
   }
   void add(const std::string& name) {
     call(apiserver::create(apiserver::admin(), services,

@@ -22,7 +22,7 @@ struct router_test : actor_fixture {
   texts reasons;
   std::string failure;
   bool lost = false;
-  caf::actor router;
+  router_actor router;
   api::object_ptr ingress = api::object::parse(R"({"metadata": {"namespace": "a", "name": "i"},
     "spec": {"defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}})");
 

@@ -47,7 +47,7 @@ caf::behavior fake_informer(stateful<fake_informer_state>*, std::shared_ptr<int>
 
 struct routes_test : actor_fixture {
   std::shared_ptr<kernel_log> log = std::make_shared<kernel_log>();
-  caf::actor r;
+  routes_actor r;
   std::function<void()> disturb; ///< the machine's network changes
   static routes_config config() {
     routes_config c;

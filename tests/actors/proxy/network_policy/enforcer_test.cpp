@@ -22,7 +22,7 @@ struct enforcer_test : actor_fixture {
   std::vector<std::string> reasons;
   int checks = 0;
   bool lost = false, broken = false;
-  caf::actor enforcer;
+  enforcer_actor enforcer;
   api::object_ptr policy = api::object::parse(R"({"metadata": {"namespace": "a", "name": "p"}, "spec": {}})");
 
   /// Kernel and event recorder.

@@ -55,7 +55,7 @@ caf::behavior fake_informer(stateful<fake_informer_state>*, std::shared_ptr<int>
 
 struct proxy_test : actor_fixture {
   std::shared_ptr<kernel_log> log = std::make_shared<kernel_log>();
-  caf::actor p;
+  proxy_actor p;
   proxy_test() {
     proxy_config config;
     config.instance = "x";
