@@ -17,7 +17,6 @@ include(Dependencies)
 include(Compiler)
 include(Targets)
 include(Generated)
-include(Layout)
 
 # A library contains every .cpp file below its SOURCES, so a new file needs no change here. Every build runs
 # tools/cmake/boundaries.py, which checks what each layer and component includes.
@@ -25,10 +24,6 @@ include(Layout)
 # The "hot" libraries have the code that stands out in profiles of `troupe bench api` and `troupe bench hollow`.
 
 troupe_library(text SOURCES policies/text LINKS troupe_abseil isal ZLIB::ZLIB)
-# policies/text/json_equality.cpp replaces the `equal` functions of Boost.JSON.
-foreach(class 5value 5array 6object)
-  target_link_options(text INTERFACE -Wl,--wrap=_ZNK5boost4json${class}5equalERKS1_)
-endforeach()
 
 set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserver/routing
   policies/scheduler)
@@ -74,7 +69,6 @@ troupe_compile_as(troupe actor_cold)
 # The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
 target_link_libraries(troupe PRIVATE hot_actors hot_policies storage hot_net text tools troupe_allocator)
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
-troupe_order_functions(troupe)
 
 add_subdirectory(tools/package)
 if(TROUPE_TESTS)

@@ -118,12 +118,11 @@ function(_troupe_profile name header)
   endif()
 endfunction()
 
-# Layout.cmake needs a section for each function.
-_troupe_profile(pure pch_pure.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY})
-_troupe_profile(actor pch_actor.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY})
+_troupe_profile(pure pch_pure.hpp OPTIONS ${TROUPE_FORTIFY})
+_troupe_profile(actor pch_actor.hpp OPTIONS ${TROUPE_FORTIFY})
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  _troupe_profile(pure_cold pch_pure.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
-  _troupe_profile(actor_cold pch_actor.hpp OPTIONS -ffunction-sections ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
+  _troupe_profile(pure_cold pch_pure.hpp OPTIONS ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
+  _troupe_profile(actor_cold pch_actor.hpp OPTIONS ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
 endif()
 if(TROUPE_TESTS)
   # Most test code runs once, so optimizing it costs more time than it saves.

@@ -1,4 +1,4 @@
-#include <boost/json.hpp>
+#include "policies/text/json_equality.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::text {
@@ -14,15 +14,14 @@ struct counting_resource final : json::memory_resource {
   bool do_is_equal(const json::memory_resource& other) const noexcept override { return this == &other; }
 };
 
-// This fails if a new version of Boost renames the functions that the linker redirects, and still copies.
 TEST(json_equality, allocates_nothing) {
   counting_resource memory;
   constexpr auto document = R"({"a":[{"b":{"c":"a string that is not stored inline"}}]})";
   const auto a = json::parse(document, &memory), b = json::parse(document, &memory);
   memory.allocations = 0;
-  EXPECT_TRUE(a == b);
-  EXPECT_TRUE(a.as_object() == b.as_object());
-  EXPECT_TRUE(a.at("a").as_array() == b.at("a").as_array());
+  EXPECT_TRUE(equal_json(a, b));
+  EXPECT_TRUE(equal_json(a.as_object(), b.as_object()));
+  EXPECT_TRUE(equal_json(a.at("a").as_array(), b.at("a").as_array()));
   EXPECT_EQ(memory.allocations, 0U);
 }
 
@@ -31,13 +30,13 @@ TEST(json_equality, distinguishes_kinds_and_values) {
       "", "1", "2", [], [1], [1,2], [2,1], {}, {"a":null}, {"a":1}, {"b":1}, {"a":1,"b":2}, {"b":1,"a":2}, {"a":{}}])");
   for (const auto& a : values.as_array())
     for (const auto& b : values.as_array())
-      EXPECT_EQ(a == json::value(b), &a == &b) << a << " and " << b;
+      EXPECT_EQ(equal_json(a, json::value(b)), &a == &b) << a << " and " << b;
 }
 
 TEST(json_equality, ignores_the_order_of_members_and_the_type_of_integers) {
-  EXPECT_TRUE(json::parse(R"({"a":1,"b":2,"c":3})") == json::parse(R"({"c":3,"b":2,"a":1})"));
-  EXPECT_TRUE(json::value(1U) == json::value(1));
-  EXPECT_TRUE(json::value(1) == json::value(1U));
+  EXPECT_TRUE(equal_json(json::parse(R"({"a":1,"b":2,"c":3})"), json::parse(R"({"c":3,"b":2,"a":1})")));
+  EXPECT_TRUE(equal_json(json::value(1U), json::value(1)));
+  EXPECT_TRUE(equal_json(json::value(1), json::value(1U)));
 }
 
 } // namespace
