@@ -9,12 +9,13 @@ namespace troupe::tools {
 
 namespace {
 
-std::string connect_error(const api_error& error, const endpoint& to) {
-  if (error.code == 0) return fmt::format("the server {} cannot be reached: {}", to.url(), error.message);
-  if (error.code == 401)
-    return fmt::format("the server {} does not accept these credentials ({})", to.url(), error.message);
-  if (error.code == 403) return fmt::format("permission denied for {}: {}", to.url(), error.message);
-  return fmt::format("{} returned status {}: {}", to.url(), error.code, error.message);
+error connect_error(const api_error& cause, const endpoint& to) {
+  if (cause.code == 0)
+    return {error_code::unavailable, fmt::format("the server {} cannot be reached: {}", to.url(), cause.message)};
+  if (cause.code == 401)
+    return fmt::format("the server {} does not accept these credentials ({})", to.url(), cause.message);
+  if (cause.code == 403) return fmt::format("permission denied for {}: {}", to.url(), cause.message);
+  return fmt::format("{} returned status {}: {}", to.url(), cause.code, cause.message);
 }
 
 /// Takes the message of a Status, or the beginning of any other body.
@@ -68,10 +69,10 @@ error_or<std::unique_ptr<api_client>> api_client::connect(const endpoint& to, st
   auto out = open(to, timeout);
   if (!out) return out;
   const auto version = (*out)->get("/version");
-  if (!version) return tl::unexpected(connect_error(version.error(), to));
+  if (!version) return failure(connect_error(version.error(), to));
   (*out)->version_ = api::string_at(*version, {"gitVersion"}, "unknown");
   // Unauthenticated clients can read /version, so a second request checks the credentials.
-  if (const auto probe = (*out)->get("/api"); !probe) return tl::unexpected(connect_error(probe.error(), to));
+  if (const auto probe = (*out)->get("/api"); !probe) return failure(connect_error(probe.error(), to));
   return out;
 }
 

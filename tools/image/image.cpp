@@ -8,6 +8,7 @@
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/process.hpp"
+#include "policies/api/cli/tab_writer.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
 #include "policies/text/error.hpp"
@@ -294,20 +295,16 @@ int list(const std::vector<std::string>& data_dirs, const std::string& format, s
     out << document_text(all, format);
     return 0;
   }
-  struct row {
-    std::string name, tag, id, size;
-  };
-  std::vector<row> rows{{"IMAGE", "TAG", "IMAGE ID", "SIZE"}};
+  std::string rows = "IMAGE\tTAG\tIMAGE ID     \tSIZE\n";
   for (auto& i : *found) {
-    auto id = i.id.substr(7, 13), size = human_size(i.size_bytes);
-    for (auto& t : i.tags) rows.push_back({t.substr(0, t.rfind(':')), t.substr(t.rfind(':') + 1), id, size});
+    const auto add_row = [&](const std::string& name, const std::string& tag) {
+      rows += fmt::format("{}\t{}\t{}\t{}\n", name, tag, i.id.substr(7, 13), human_size(i.size_bytes));
+    };
+    for (auto& t : i.tags) add_row(t.substr(0, t.rfind(':')), t.substr(t.rfind(':') + 1));
     if (i.tags.empty())
-      rows.push_back(
-          {i.digests.empty() ? "<none>" : i.digests[0].substr(0, i.digests[0].find('@')), "<none>", id, size});
+      add_row(i.digests.empty() ? "<none>" : i.digests[0].substr(0, i.digests[0].find('@')), "<none>");
   }
-  std::size_t name = 0, tag = 0;
-  for (auto& r : rows) name = std::max(name, r.name.size()), tag = std::max(tag, r.tag.size());
-  for (auto& r : rows) out << fmt::format("{:{}}   {:{}}   {:13}   {}\n", r.name, name, r.tag, tag, r.id, r.size);
+  out << policies::kubectl::tab_writer{}.aligned(rows);
   return 0;
 }
 

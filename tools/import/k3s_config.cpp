@@ -147,9 +147,9 @@ void import_k3s_config(const arguments& flags) {
   };
   json::array refused, rows;
   std::erase_if(all, [&](const k3s::translation& each) {
-    const auto error = each.setting.empty() ? "" : node_setting_error(each.setting, each.value);
-    if (!error.empty()) refused.push_back(row("refused", each.source, error));
-    return !error.empty();
+    const auto valid = each.setting.empty() ? error_or<>() : check_node_setting(each.setting, each.value);
+    if (!valid) refused.push_back(row("refused", each.source, valid.error().message()));
+    return !valid;
   });
   for (const auto& path : registries.certificates)
     if (const auto content = net::user_files::read_bytes(path); !content)

@@ -128,8 +128,8 @@ error_or<std::unique_ptr<api_client>> open_inspector(const inspect_settings& s, 
 
 error_or<std::unique_ptr<api_client>> open_api(const inspect_settings& s, std::chrono::milliseconds patience) {
   auto cluster = s.server ? api_client::open(*s.server, patience) : open_cluster(s.where, patience);
-  if (!cluster && cluster.error().find("cannot be reached") != std::string::npos)
-    return failure(in_words({0, cluster.error()}, s));
+  if (!cluster && cluster.error().code() == error_code::unavailable)
+    return failure(in_words({0, cluster.error().message()}, s));
   return cluster;
 }
 

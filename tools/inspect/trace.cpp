@@ -38,8 +38,8 @@ std::string actor_text(const json::object& m, std::string_view which) {
   return fmt::format("{}{}{}{}", name, name.empty() ? "" : " ", id, node.empty() ? "" : fmt::format(" on {}", node));
 }
 
-/// Whom nobody is on any node that has answered, there is nothing to wait for; empty if there is somebody.
-std::string nobody(const inspect_settings& s, const json::object& told) {
+/// Fails if no node that responded has a matching actor, because the trace would stay empty.
+error_or<> check_receivers(const inspect_settings& s, const json::object& told) {
   auto* nodes = api::array_at(told, {"nodes"});
   if (!nodes || (s.actor.empty() && s.role.empty())) return {};
   for (auto& node : *nodes) {
@@ -47,9 +47,9 @@ std::string nobody(const inspect_settings& s, const json::object& told) {
     if (api::string_at(node, {"error"}).empty() && (!receivers || api::int_at(node, {"receivers"}) > 0)) return {};
   }
   auto where = s.node.empty() ? std::string("any node") : s.node;
-  if (s.role.empty()) return fmt::format("there is no actor {} on {}", s.actor, where);
-  return fmt::format("no actor on {} has the role, name or kind \"{}\": `troupe inspect tree -o wide` shows them",
-                     where, s.role);
+  if (s.role.empty()) return failure(fmt::format("there is no actor {} on {}", s.actor, where));
+  return failure(fmt::format(
+      "no actor on {} has the role, name or kind \"{}\": `troupe inspect tree -o wide` shows them", where, s.role));
 }
 
 void print_row(const json::object& m) {
@@ -99,9 +99,9 @@ int show_trace(const inspect_settings& s) {
           fmt::print(stderr, "node {}: {}\n", api::string_at(node, {"name"}), error);
           failed = true;
         }
-    if (auto why = first ? nobody(s, told) : std::string(); !why.empty()) {
+    if (const auto matched = first ? check_receivers(s, told) : error_or<>(); !matched) {
       (void)cluster->post(path + "&end=true", "{}");
-      return complain(why);
+      return complain(matched.error().message());
     }
     first = false;
     auto found = harvest_of(told, std::chrono::system_clock::now());

@@ -92,8 +92,7 @@ void copy_in(session& s, const item& pod, const std::string& local, std::string 
   try {
     run_remote(s, pod, {container, {"test", "-d", remote}});
     remote += "/" + path(tidied(local)).filename().string();
-  } catch (const failure& why) {
-    if (!why.message.starts_with("command terminated")) throw;
+  } catch (const remote_exit&) { // NOLINT(bugprone-empty-catch): The destination is not a directory.
   }
   const path target = remote.ends_with("/.") ? remote : tidied(remote);
   const archive_ptr to(archive_write_new(), archive_write_free);

@@ -101,7 +101,7 @@ void judge_status(const remote_state& state) {
   if (view(status)["status"] == "Success") return;
   const auto code = parse_integer(view(status)["details.causes"].item_with("reason", "ExitCode")["message"].text());
   if (!code) throw failure(view(status)["message"].text());
-  throw failure::verbatim(fmt::format("command terminated with exit code {}", *code), static_cast<int>(*code));
+  throw remote_exit(static_cast<int>(*code));
 }
 
 bool gets_terminal(session& s) {
@@ -222,8 +222,9 @@ void attach_when_started(session& s, item& pod, const std::string& container) {
   if (!wait_until(s, pod, in(limit), started)) fail("timed out waiting for the condition");
   try {
     if (find_container(pod.object, container, true)["state.running"]) return attach_to(s, pod, container);
+  } catch (const remote_exit&) {
+    return;
   } catch (const failure& why) {
-    if (why.bare && why.message.starts_with("command terminated")) return;
     remark("warning: couldn't attach to pod/{}, falling back to streaming logs: {}\n", pod.name,
            printable(why.message));
   }

@@ -86,7 +86,11 @@ struct remote_process {
   int input = -1, output = 1; ///< descriptors; -1: no input
   bool terminal = false;
 };
-/// Runs to its end; an exit status other than 0 is thrown.
+struct remote_exit : failure {
+  explicit remote_exit(int exit_code)
+      : failure(verbatim(fmt::format("command terminated with exit code {}", exit_code), exit_code)) {}
+};
+/// Runs the process until it exits. Throws `remote_exit` if its exit code is not 0.
 void run_remote(session& s, const item& pod, const remote_process& what);
 /// With --stdin and --tty as far as the container has them.
 void attach_to(session& s, const item& pod, const std::string& container);

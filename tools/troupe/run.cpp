@@ -25,6 +25,7 @@
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/error.hpp"
@@ -67,13 +68,13 @@ bool host_is_stopping() {
 }
 
 /// Catches shell syntax that would otherwise create a directory with an odd name. Existing paths are always accepted.
-std::string path_flag_error(const start_settings& s) {
+error_or<> check_path_flags(const start_settings& s) {
   std::error_code error;
   for (const auto& [flag, path] : {std::pair{"--data-dir", s.cluster.data_dir}, {"--kubeconfig", s.kubeconfig}})
     if (path.starts_with('~') && !std::filesystem::exists(path, error))
-      return fmt::format("{}: the ~ in {} was not expanded by a shell; use an absolute path", flag, path);
+      return failure(fmt::format("{}: the ~ in {} was not expanded by a shell; use an absolute path", flag, path));
   if (s.kubeconfig.find(":/") != std::string::npos && !std::filesystem::exists(s.kubeconfig, error))
-    return fmt::format("--kubeconfig: {} is a list of files; choose one of them", s.kubeconfig);
+    return failure(fmt::format("--kubeconfig: {} is a list of files; choose one of them", s.kubeconfig));
   return {};
 }
 
@@ -220,7 +221,7 @@ public:
       began_ = clock::now();
       poll_interval = std::chrono::milliseconds(1);
     }
-    poll_interval = std::min(poll_interval * 2, std::chrono::milliseconds(250));
+    poll_interval = policies::queueing::backoff_delay(poll_interval, std::chrono::milliseconds(250), 1);
     node = cluster.readiness();
     missing = fmt::format("node {} to become Ready ({})", cluster.config().node_name, node.problem);
     waited = clock::now() - began_ - (node.is_starting ? registration_time : std::chrono::seconds(0));
@@ -292,25 +293,28 @@ int fail(const start_settings& s, const std::string& why) {
   return complain(why);
 }
 
-std::string start_error(const start_settings& s) {
+error_or<> check_can_start(const start_settings& s) {
   const auto& c = s.cluster;
   const auto& registries = c.options.get<actors::kubelet::kubelet_config>().pulls.registries;
   if (!registries.providers_dir.empty() && registries.providers_file.empty())
-    return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
-  if (auto error = path_flag_error(s); !error.empty()) return error;
+    return failure("--image-credential-provider-bin-dir requires --image-credential-provider-config");
+  if (auto valid = check_path_flags(s); !valid) return valid;
   if (actors::kubelet::standard_directory(c.data_dir).has_pods_of_another_node())
-    return fmt::format("--data-dir: another node uses {} as its kubelet directory; choose another path", c.data_dir);
+    return failure(
+        fmt::format("--data-dir: another node uses {} as its kubelet directory; choose another path", c.data_dir));
   if (!needs_root(c)) return {};
   if (geteuid() != 0 && c.worker)
-    return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";
-  if (geteuid() != 0) return "the dns, proxy and ingress components need root: use sudo";
+    return failure(
+        "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow");
+  if (geteuid() != 0) return failure("the dns, proxy and ingress components need root: use sudo");
   const auto reserved = c.options.get<actors::kubelet::kubelet_options>().reserved();
   if (reserved == policies::node::reserved_resources{}) return {};
   const auto machine = actors::kubelet::machine_facts(c.data_dir);
   if (reserved.milli_cpu < machine.milli_cpu && reserved.memory_bytes < machine.memory_bytes) return {};
-  return fmt::format("--system-reserved and --kube-reserved leave nothing for pods: they reserve {}m CPU and {} MiB of "
-                     "memory, and this machine has {}m and {} MiB",
-                     reserved.milli_cpu, reserved.memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20);
+  return failure(
+      fmt::format("--system-reserved and --kube-reserved leave nothing for pods: they reserve {}m CPU and {} MiB of "
+                  "memory, and this machine has {}m and {} MiB",
+                  reserved.milli_cpu, reserved.memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20));
 }
 
 std::string placement_lines(const cluster_config& c) {

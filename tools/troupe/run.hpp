@@ -17,8 +17,8 @@ namespace troupe::tools {
 int complain(const std::string& what);
 /// The same to the program that started this one in the background, too.
 int fail(const start_settings& settings, const std::string& why);
-/// Why this user cannot start a node with these settings on this machine; empty if nothing prevents it.
-[[nodiscard]] std::string start_error(const start_settings& settings);
+/// Fails if this user cannot start a node with these settings on this machine.
+[[nodiscard]] error_or<> check_can_start(const start_settings& settings);
 
 /// Returns lines that list the node's components and what is disabled, unless they are the defaults of its roles.
 [[nodiscard]] std::string placement_lines(const actors::cluster::cluster_config& config);

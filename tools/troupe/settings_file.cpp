@@ -90,13 +90,14 @@ std::vector<std::string> node_setting_names() {
   return setting_names(app);
 }
 
-std::string node_setting_error(const std::string& name, const std::string& value) {
+error_or<> check_node_setting(const std::string& name, const std::string& value) {
   start_settings unused;
   CLI::App app;
   declare_service(app, unused);
   policies::documents::fault error;
   apply_setting(app, name, api::json::string(value), error);
-  return error.what;
+  if (!error.what.empty()) return failure(error.what);
+  return {};
 }
 
 std::string default_data_dir() {

@@ -9,7 +9,7 @@ namespace troupe::tools {
 [[nodiscard]] error_or<policies::documents::document> load_settings_file(const std::string& file);
 /// Returns the keys that a node's configuration file can have.
 [[nodiscard]] std::vector<std::string> node_setting_names();
-/// Returns why a node would reject this line of its configuration file, or an empty string.
-[[nodiscard]] std::string node_setting_error(const std::string& name, const std::string& value);
+/// Fails if a node would reject this line of its configuration file.
+[[nodiscard]] error_or<> check_node_setting(const std::string& name, const std::string& value);
 
 } // namespace troupe::tools

@@ -52,15 +52,14 @@ error_or<component_set> requested_components(const start_settings& s) {
   return out;
 }
 
-/// Completes `s.cluster` with the components that this start will have. Returns why the node cannot
-/// start, or an empty string.
-std::string settle_components(start_settings& s, bool joins) {
+/// Completes `s.cluster` with the components that this start will have. Fails if the node cannot start.
+error_or<> settle_components(start_settings& s, bool joins) {
   auto& c = s.cluster;
-  if (s.components && s.components->empty()) return "--components: give at least one component";
+  if (s.components && s.components->empty()) return failure("--components: give at least one component");
   const bool joins_without_store =
       s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
   if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact)
-    return intact.error();
+    return failure(intact.error());
   if (const auto saved = load_instance(c.data_dir)) {
     c.place(saved->components());
     c.disabled = saved->disabled;
@@ -72,18 +71,18 @@ std::string settle_components(start_settings& s, bool joins) {
       c.api_port = 0;
   } else if (joins) {
     const auto requested = requested_components(s);
-    if (!requested) return requested.error();
+    if (!requested) return failure(requested.error());
     c.place(*requested);
   } else if (s.components) {
     if (!s.components->has_all(policies::cluster::trusted_components))
-      return "--components: the first node of a cluster needs store and apiserver; after other hosts have joined, you "
-             "can move them with 'troupe component move'";
+      return failure("--components: the first node of a cluster needs store and apiserver; after other hosts have "
+                     "joined, you can move them with 'troupe component move'");
     c.place(*s.components);
   }
   c.disabled = s.disabled.value_or(c.disabled);
   if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
-    return "--disable network cannot be combined with --network wireguard; remove network from --disable";
-  return start_error(s);
+    return failure("--disable network cannot be combined with --network wireguard; remove network from --disable");
+  return check_can_start(s);
 }
 
 /// Returns the join token from the flags, or else searches the LAN for the cluster.
@@ -182,7 +181,7 @@ bool needs_new_token(const start_settings& s, const actors::cluster::cluster_con
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
-  if (auto why = settle_components(s, true); !why.empty()) return fail(s, why);
+  if (const auto settled = settle_components(s, true); !settled) return fail(s, settled.error().message());
   bool member = std::filesystem::exists(std::filesystem::path(s.cluster.data_dir) / "cluster.json");
   // Joining comes before the program goes to the background, so that what is wrong is said here.
   if (member && s.joins())
@@ -202,7 +201,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
 
 int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
-  if (auto why = settle_components(s, false); !why.empty()) return fail(s, why);
+  if (const auto settled = settle_components(s, false); !settled) return fail(s, settled.error().message());
   auto config = complete(s.cluster, local_host());
   if (!config) return fail(s, config.error());
   if (s.ready_fd < 0) warn_about_overlaps(*config);

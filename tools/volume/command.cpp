@@ -1,4 +1,5 @@
 #include "tools/volume/command.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -72,8 +73,9 @@ api::json::object run_operation(api_client& cluster, const std::string& verb, co
   const std::string prefix = group == operation_group::volumes ? "/troupe/v1/volumes/" : "/troupe/v1/backups/";
   const auto path = prefix + "operations/" + cell(post_volume_request(cluster, prefix + verb, request), "id");
   std::string shown;
-  for (std::chrono::milliseconds delay(10);; delay = std::min(2 * delay, std::chrono::milliseconds(500))) {
-    std::this_thread::sleep_for(delay);
+  policies::queueing::backoff delays(std::chrono::milliseconds(10), std::chrono::milliseconds(500));
+  while (true) {
+    std::this_thread::sleep_for(delays.next());
     const auto status = poll_volume_operation(cluster, path, group);
     if (status.contains("error")) throw command_error(cell(status, "error"));
     if (status.contains("done")) return api::object_or_empty(status, {"result"});

@@ -11,12 +11,14 @@ using policies::chaos::fault_kind;
 
 namespace {
 
-/// Why a node can't be broken; empty: it can.
-std::string refusal_of(const json::object& faults, std::string_view name) {
+error_or<> check_allows_faults(const json::object& faults, std::string_view name) {
   for (auto& n : api::list_at(faults, {"nodes"}))
-    if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name)
-      return std::string(api::string_at(*o, {"error"}));
-  return "it does not report whether it allows fault injection";
+    if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name) {
+      const std::string reason(api::string_at(*o, {"error"}));
+      if (reason.empty()) return {};
+      return failure(reason);
+    }
+  return failure("it does not report whether it allows fault injection");
 }
 
 } // namespace
@@ -38,7 +40,7 @@ error_or<std::vector<place>> choose_nodes(const json::object& nodes, const json:
                                wanted.control_plane, wanted.workers, masters.size(), workers.size()));
   masters.insert(masters.end(), workers.begin(), workers.end());
   for (auto& n : masters)
-    if (auto why = refusal_of(faults, n.name); !why.empty()) return failure(fmt::format("{}: {}", n.name, why));
+    if (const auto allowed = check_allows_faults(faults, n.name); !allowed) return failure(n.name, allowed.error());
   return masters;
 }
 
