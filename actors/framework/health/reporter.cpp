@@ -12,8 +12,6 @@ namespace troupe::actors::health {
 
 namespace {
 
-using policies::health::problem_table;
-
 constexpr metrics::family problems_metric{"troupe_health_problems", "gauge", "Ongoing health problems."};
 constexpr metrics::family incidents_metric{"troupe_health_incidents_total", "counter", "Reported health incidents."};
 
@@ -50,7 +48,7 @@ std::shared_ptr<board> board_of(caf::actor_system& system) {
   return created;
 }
 
-void log_problem(std::string_view event, std::string_view actor, const problem& found) {
+void log_problem(std::string_view event, std::string_view actor, const problem_text& found) {
   spdlog::log(found.warning ? spdlog::level::warn : spdlog::level::err,
               "health: {} reason={} subject={:?} actor={} cause={:?} fix={:?}", event, found.reason, found.subject,
               actor, found.cause, found.fix);
@@ -93,13 +91,27 @@ reporter::reporter(caf::local_actor& self) {
   });
 }
 
-void reporter::raise(problem found, std::chrono::seconds grace) const {
+void reporter::raise(const problem_kind& kind, std::string_view subject, std::string_view cause,
+                     std::optional<seconds> grace) const {
+  raise(problem(kind, subject, cause), grace);
+}
+
+void reporter::set(const problem_kind& kind, std::string_view subject, std::string_view cause) const {
+  cause.empty() ? clear(kind, subject) : raise(kind, subject, cause);
+}
+
+void reporter::record(const problem_kind& kind, std::string_view subject, std::string_view cause) const {
+  record(problem(kind, subject, cause));
+}
+
+void reporter::raise(problem found, std::optional<seconds> grace) const {
   if (!source_) return log_problem("problem", "none", found);
   const std::scoped_lock lock(boards_mutex);
   auto& home = *source_->home;
   if (source_->stopped || !home.clock) return log_problem("problem", source_->actor.name, found);
   source_->has_raised = true;
-  const auto listed = home.table.raise(source_->actor, std::move(found), grace, home.clock->now());
+  const auto period = grace.value_or(found.kind.grace);
+  const auto listed = home.table.raise(source_->actor, std::move(found), period, home.clock->now());
   if (!listed) return;
   log_problem("problem", source_->actor.name, *listed);
   if (listed->subject != problem_table::overflow_subject) home.add_to_metric(problems_metric, listed->reason, 1);
@@ -114,12 +126,12 @@ void reporter::record(problem found) const {
     log_problem("incident", source_->actor.name, *listed);
 }
 
-void reporter::clear(std::string_view reason, std::string_view subject) const {
-  if (source_) source_->clear(reason, subject);
+void reporter::clear(const problem_kind& kind, std::string_view subject) const {
+  if (source_) source_->clear(kind.reason, subject);
 }
 
-void reporter::clear_all(std::string_view reason) const {
-  if (source_) source_->clear(reason, {});
+void reporter::clear_all(const problem_kind& kind) const {
+  if (source_) source_->clear(kind.reason, {});
 }
 
 std::vector<listed_problem> problems_of(caf::actor_system& system) {

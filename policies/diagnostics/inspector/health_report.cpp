@@ -57,7 +57,7 @@ api::json::array problem_documents(const std::vector<health::listed_problem>& pr
   return out;
 }
 
-std::string problem_message(const health::problem& found) {
+std::string problem_message(const health::problem_text& found) {
   return found.subject.empty() ? found.cause : found.subject + ": " + found.cause;
 }
 

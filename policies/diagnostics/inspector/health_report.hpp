@@ -18,7 +18,7 @@ struct health_report {
 [[nodiscard]] health_report read_health_report(const api::json::object& response);
 [[nodiscard]] api::json::array problem_documents(const std::vector<health::listed_problem>& problems);
 /// Returns the subject, if there is one, and the cause.
-[[nodiscard]] std::string problem_message(const health::problem& found);
+[[nodiscard]] std::string problem_message(const health::problem_text& found);
 /// Says that there are no problems only about nodes that responded.
 [[nodiscard]] std::string health_text(const health_report& report);
 

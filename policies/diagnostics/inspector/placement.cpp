@@ -105,7 +105,7 @@ std::optional<reason> outage_of(component awaited, const json::object& object, c
   }
   if (nodes.empty()) return std::nullopt;
   const auto name = cluster::info_of(awaited).name;
-  reason out{name_of(object), awaited == component::scheduler ? "NoScheduler" : "NoController", {}};
+  reason out{name_of(object), awaited == component::scheduler ? codes::no_scheduler : codes::no_controller, {}};
   if (!unreachable.empty()) {
     out.text = fmt::format("the {} runs only on unreachable nodes: {}", name, text::join(unreachable, ", "));
   } else if (disabled) {

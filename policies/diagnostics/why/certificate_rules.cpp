@@ -63,23 +63,23 @@ void check_validity(findings& out, const X509& certificate, const std::string& s
     out.add(code, fmt::format("the certificate in {} {} {}", secret, verb, api::format_time(time)));
   };
   if (until < now)
-    report("CertificateExpired", "expired at", until);
+    report(codes::certificate_expired, "expired at", until);
   else if (from > now)
-    report("CertificateNotYetValid", "is not valid before", from);
+    report(codes::certificate_not_yet_valid, "is not valid before", from);
   else if (until - now < std::min<std::chrono::seconds>((until - from) / 10, std::chrono::days(14)))
-    report("CertificateExpiresSoon", "expires at", until);
+    report(codes::certificate_expires_soon, "expires at", until);
 }
 
 void check_served(findings& out, const api::json::object& secret, const std::vector<std::string_view>& hosts) {
   const auto name = name_of(secret);
   const auto certificate = leaf_certificate(secret);
-  if (!certificate) return out.add("InvalidCertificate", name + " has no PEM certificate in the key tls.crt");
+  if (!certificate) return out.add(codes::invalid_certificate, name + " has no PEM certificate in the key tls.crt");
   if (!has_key_of(secret, *certificate))
-    out.add("InvalidCertificate", fmt::format("tls.key of {} is not the private key of its certificate", name));
+    out.add(codes::invalid_certificate, fmt::format("tls.key of {} is not the private key of its certificate", name));
   check_validity(out, *certificate, name);
   for (const auto host : hosts)
     if (!host.starts_with('*') && X509_check_host(certificate.get(), host.data(), host.size(), 0, nullptr) != 1)
-      out.add("CertificateNameMismatch",
+      out.add(codes::certificate_name_mismatch,
               fmt::format("the certificate in {} is not valid for {}; its DNS names are: {}", name, host,
                           or_default(text::join(alternative_names(*certificate), ", "), "none")));
 }
@@ -99,7 +99,7 @@ void check_tls_hosts(findings& out, const std::vector<certificate_use>& uses) {
   const bool serves_one = std::ranges::any_of(rules, has_certificate);
   for (const auto rule : rules)
     if (!has_certificate(rule))
-      out.add_detailed("NoCertificate", serves_one ? harmless : "",
+      out.add_detailed(codes::no_certificate, serves_one ? harmless : "",
                        fmt::format("spec.tls does not list the host {}", rule.host()));
 }
 

@@ -1,6 +1,6 @@
 #include "policies/diagnostics/why/checks.hpp"
 #include "policies/diagnostics/why/references.hpp"
-#include "policies/diagnostics/why/why.hpp"
+#include "policies/diagnostics/why/rules.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -8,8 +8,11 @@ namespace troupe::policies::inspection {
 
 namespace {
 
+/// The rules of a kind, and how a diagnosis describes them.
 struct kind_checks {
-  std::string_view kind, checked, not_checked;
+  std::string_view kind;
+  kind_rules run;
+  std::string_view checked, not_checked;
 };
 
 constexpr std::string_view replica_checks = "observed generation, rollout, ready replicas, its pods",
@@ -24,41 +27,42 @@ constexpr std::string_view replica_checks = "observed generation, rollout, ready
                                "whether clients trust the certificate's issuer, "
                                "whether the ipBlocks of NetworkPolicies match its proxies";
 
-/// Keep this table in step with rules.hpp.
 constexpr kind_checks checks_by_kind[] = {
-    {"Pod", "scheduling, readiness, restarts, its node, its claims, ConfigMaps and Secrets, the Services that it names",
+    {"Pod", check_pod,
+     "scheduling, readiness, restarts, its node, its claims, ConfigMaps and Secrets, the Services that it names",
      application_checks},
-    {"Deployment", replica_checks, application_checks},
-    {"ReplicaSet", replica_checks, application_checks},
-    {"ReplicationController", replica_checks, application_checks},
-    {"StatefulSet", replica_checks, application_checks},
-    {"DaemonSet", replica_checks, "nodes that it does not select or tolerate, whether the application works"},
-    {"Job", "completion", "the results of its pods"},
-    {"CronJob", "suspension, its current and last Jobs, ConfigMaps and Secrets",
+    {"Deployment", check_replicas, replica_checks, application_checks},
+    {"ReplicaSet", check_replicas, replica_checks, application_checks},
+    {"ReplicationController", check_replicas, replica_checks, application_checks},
+    {"StatefulSet", check_replicas, replica_checks, application_checks},
+    {"DaemonSet", check_replicas, replica_checks,
+     "nodes that it does not select or tolerate, whether the application works"},
+    {"Job", check_job, "completion", "the results of its pods"},
+    {"CronJob", check_cron_job, "suspension, its current and last Jobs, ConfigMaps and Secrets",
      "whether its schedule is the intended one"},
-    {"HorizontalPodAutoscaler", "conditions, its target", "whether its thresholds suit the load"},
-    {"PodDisruptionBudget", "selected pods, allowed evictions, other budgets",
+    {"HorizontalPodAutoscaler", check_autoscaler, "conditions, its target", "whether its thresholds suit the load"},
+    {"PodDisruptionBudget", check_disruption_budget, "selected pods, allowed evictions, other budgets",
      "whether evicted pods fit on other nodes"},
-    {"Service",
+    {"Service", check_service,
      "selector, its pods, listening TCP ports, network policies that deny all clients, load balancer address",
      "the responses of its pods, access for a specific client (see --from and --to)"},
-    {"Ingress", "address, certificates, warning events, its Services and their pods, listening TCP ports",
-     request_gaps},
-    {"Route", "conditions, its Gateways, its Services and their pods, listening TCP ports", request_gaps},
-    {"Gateway", "conditions, listeners, certificates, its class", "its routes"},
-    {"NetworkPolicy", "whether it selects a pod", "what it allows (see --from and --to)"},
-    {"RoleBinding", binding_checks, binding_gaps},
-    {"ClusterRoleBinding", binding_checks, binding_gaps},
-    {"Role", role_checks, binding_gaps},
-    {"ClusterRole", role_checks, binding_gaps},
-    {"ResourceQuota", "exhausted resources", "whether new pods fit"},
-    {"PersistentVolumeClaim", "binding, resizing, the node that stores its data",
+    {"Ingress", check_ingress,
+     "address, certificates, warning events, its Services and their pods, listening TCP ports", request_gaps},
+    {"Route", check_route, "conditions, its Gateways, its Services and their pods, listening TCP ports", request_gaps},
+    {"Gateway", check_gateway, "conditions, listeners, certificates, its class", "its routes"},
+    {"NetworkPolicy", check_network_policy, "whether it selects a pod", "what it allows (see --from and --to)"},
+    {"RoleBinding", check_status, binding_checks, binding_gaps},
+    {"ClusterRoleBinding", check_status, binding_checks, binding_gaps},
+    {"Role", check_role, role_checks, binding_gaps},
+    {"ClusterRole", check_role, role_checks, binding_gaps},
+    {"ResourceQuota", check_quota, "exhausted resources", "whether new pods fit"},
+    {"PersistentVolumeClaim", check_volume_claim, "binding, resizing, the node that stores its data",
      "free space, mounts, whether its data exists (see 'troupe volume list')"},
-    {"PersistentVolume", "phase", "the storage behind it"},
-    {"ResourceClaim", "allocation", "the health of its devices"},
-    {"Node", "readiness, pressure and network conditions, cordon", "taints, free capacity"},
-    {"MutatingWebhookConfiguration", webhook_checks, webhook_gaps},
-    {"ValidatingWebhookConfiguration", webhook_checks, webhook_gaps},
+    {"PersistentVolume", check_volume, "phase", "the storage behind it"},
+    {"ResourceClaim", check_resource_claim, "allocation", "the health of its devices"},
+    {"Node", check_node, "readiness, pressure and network conditions, cordon", "taints, free capacity"},
+    {"MutatingWebhookConfiguration", check_status, webhook_checks, webhook_gaps},
+    {"ValidatingWebhookConfiguration", check_status, webhook_checks, webhook_gaps},
 };
 
 /// The sources that a check needs besides the object itself.
@@ -114,6 +118,13 @@ check_scope divide_checks(std::string_view checks, std::string_view never, const
 }
 
 } // namespace
+
+kind_rules rules_for(const api::json::object& object) {
+  const auto kind = is_route(object) ? "Route" : known_kind(object);
+  for (const auto& each : checks_by_kind)
+    if (each.kind == kind) return each.run;
+  return check_status;
+}
 
 check_scope scope_of_checks(const api::json::object& object, const std::set<std::string>& lacking) {
   if (api::object_view(object).deleting()) return divide_checks("pending deletion", "everything else", lacking);

@@ -1,5 +1,6 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -27,11 +28,11 @@ void check_deletion(findings& out) {
     std::string name = f.is_string() ? std::string(f.get_string()) : api::json::serialize(f);
     if (name == "foregroundDeletion") {
       for (auto& child : out.subject.children)
-        out.add("Dependent", fmt::format("{} must be deleted first", name_of(child)));
+        out.add(codes::dependent, fmt::format("{} must be deleted first", name_of(child)));
       continue;
     }
     out.add_detailed(
-        "Finalizer", name == "kubernetes.io/pvc-protection" ? "ClaimInUse" : "",
+        codes::finalizer, name == "kubernetes.io/pvc-protection" ? details::claim_in_use : "",
         fmt::format("the finalizer {} has not been removed by its controller; deletion was requested at {}", name,
                     since));
   }
@@ -40,22 +41,23 @@ void check_deletion(findings& out) {
                        "NamespaceContentRemaining", "NamespaceFinalizersRemaining"})
       out.add_condition(type, "True");
     for (auto& child : out.subject.children)
-      out.add("ContentRemaining", fmt::format("{} still exists", name_of(child)));
+      out.add(codes::content_remaining, fmt::format("{} still exists", name_of(child)));
   }
   const corev1::pod pod = o;
   const auto node = pod.spec().node_name();
   if (known_kind(o) == "Pod" && !node.empty() && !out.subject.unreadable.contains("nodes")) {
     if (out.subject.node.empty())
-      out.add("NodeGone", fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
+      out.add(codes::node_gone, fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
     else if (!has_condition(out.subject.node, "Ready", "True"))
-      out.add("NodeNotReady", fmt::format("the node {} has not confirmed that the containers have stopped", node));
+      out.add(codes::node_not_ready,
+              fmt::format("the node {} has not confirmed that the containers have stopped", node));
     else if (out.count() == 0)
-      out.add("Terminating",
+      out.add(codes::terminating,
               fmt::format("the kubelet of {} is stopping its containers; the grace period is {} s from {}", node,
                           pod.metadata().deletion_grace_period_seconds().value_or(0), since));
   }
   out.add_warning();
-  if (out.count() == 0) out.add("Terminating", fmt::format("it has been terminating since {}", since));
+  if (out.count() == 0) out.add(codes::terminating, fmt::format("it has been terminating since {}", since));
 }
 
 void check_references(findings& out) {
@@ -68,12 +70,12 @@ void check_references(findings& out) {
     std::string_view detail = each.detail;
     if (!each.elsewhere.empty()) {
       message += fmt::format("; one of that name is in the namespace {}", text::join(each.elsewhere, ", "));
-      if (detail == "Dependency")
-        detail = "DependencyElsewhere";
-      else if (where.empty() && detail != harmless && detail != "HeadlessService")
-        detail = "OtherNamespace";
+      if (detail == details::dependency)
+        detail = details::dependency_elsewhere;
+      else if (where.empty() && detail != harmless && detail != details::headless_service)
+        detail = details::other_namespace;
     }
-    out.add_detailed("NotFound", detail, std::move(message));
+    out.add_detailed(codes::not_found, detail, std::move(message));
   }
 }
 
@@ -100,10 +102,10 @@ void check_status(findings& out) {
             std::string(api::string_at(object, {"status", "message"}, "its status reports a failure")));
   const auto generation = api::object_view(object).generation();
   if (generation > api::int_at(object, {"status", "observedGeneration"}, generation))
-    out.add("NotObserved", "its controller has not observed its latest spec yet");
+    out.add(codes::not_observed, "its controller has not observed its latest spec yet");
   // A warning outlives its cause, so a condition that reports success takes precedence.
   // A write conflict is a health problem for as long as it lasts.
-  static constexpr std::array<std::string_view, 1> checked{"WriteConflict"};
+  static constexpr std::array<std::string_view, 1> checked{health::write_conflict.reason};
   if (out.count() > 0 || conditions_of(object).empty()) out.add_warning(checked);
 }
 

@@ -21,7 +21,7 @@ void check_expansion(findings& out, corev1::container container) {
     for (std::string_view rest = value; rest.find("$(") != std::string_view::npos;) {
       rest.remove_prefix(rest.find("$(") + 2);
       if (const auto name = text::take_until(rest, ')'); later.contains(name))
-        out.add_detailed("UnexpandedVariable", container.env_from().empty() ? "" : harmless,
+        out.add_detailed(codes::unexpanded_variable, container.env_from().empty() ? "" : harmless,
                          fmt::format("the variable {} of container {} refers to $({}), which is defined after it",
                                      variable.name(), container.name(), name));
     }
@@ -33,7 +33,7 @@ void check_line_breaks(findings& out, const config_use& use, const api::json::ob
   for (const auto& [key, encoded] : api::string_map(api::find(secret, {"data"}))) {
     const auto value = text::decode_base64(encoded).value_or("");
     if ((use.key.empty() || use.key == key) && !value.empty() && value.find('\n') == value.size() - 1)
-      out.add_detailed("TrailingNewline", is_ready ? harmless : "",
+      out.add_detailed(codes::trailing_newline, is_ready ? harmless : "",
                        fmt::format("the key {} of secret/{}, which container {} reads, ends with a newline", key,
                                    use.name, use.container));
   }
@@ -47,7 +47,7 @@ void check_sub_path(findings& out, const config_use& use, const api::json::objec
   constexpr std::size_t listed_bytes_max = 300;
   const auto listed = text::join(keys, ", ");
   out.add_detailed(
-      "SubPathNotFound", is_ready ? harmless : "",
+      codes::sub_path_not_found, is_ready ? harmless : "",
       fmt::format(
           "the subPath {} of container {} mounts an empty directory, because {} has no such key; its keys: {}{}",
           use.key, use.container, name_of(config), or_default(listed, "none").substr(0, listed_bytes_max),
@@ -121,7 +121,7 @@ void check_config(findings& out) {
         pod.status().container_statuses().find_if([&](auto each) { return each.name() == use.container; });
     if (const auto started = status.state().running().started_at();
         started && last_write_of_key(*config, use, pod) > *started)
-      out.add("ConfigChanged",
+      out.add(codes::config_changed,
               fmt::format("{} changed after container {} started, and {} are not updated", name_of(*config),
                           use.container, use.is_variable ? "environment variables" : "subPath mounts"));
     if (!use.is_variable) check_sub_path(out, use, *config, status.ready());

@@ -25,8 +25,7 @@ std::vector<json::object> running_pods(const evidence& e) {
 }
 
 /// Returns a Service port. For a destination that is not a Service, it makes one from the query or the pod's ports.
-error_or<json::object> find_port(const connection_query& query, const json::object& destination,
-                                                  corev1::pod server) {
+error_or<json::object> find_port(const connection_query& query, const json::object& destination, corev1::pod server) {
   const auto number = text::parse_integer<std::uint16_t>(query.port);
   json::array ports = corev1::service(destination).spec().ports().document();
   // Clients of a headless Service connect to its pods directly.
@@ -80,22 +79,24 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
   if (!from || !to) return tl::make_unexpected(from ? to.error() : from.error());
   connection_result result{why(*to, now), {}, to->unreadable, {*from, *to}};
   result.unreadable.insert(from->unreadable.begin(), from->unreadable.end());
-  std::erase_if(result.reasons, [](const reason& each) { return each.code == "Isolated"; }); // Replaced by the details.
+  std::erase_if(result.reasons,
+                [](const reason& each) { return each.code == codes::isolated; }); // Replaced by the details.
   findings client_findings(*from, now, result.reasons), server_findings(*to, now, result.reasons);
   const auto clients = running_pods(*from);
   if (clients.empty()) {
-    client_findings.add("NotReady", "it has no running pod to connect from");
+    client_findings.add(codes::not_ready, "it has no running pod to connect from");
     std::ranges::move(why(*from, now), std::back_inserter(result.reasons));
     return result;
   }
   const corev1::pod client = clients.front();
   const bool is_service = known_kind(to->object) == "Service";
   if (is_service && !uses_cluster_dns(client))
-    client_findings.add("NoClusterDNS", "its dnsPolicy uses the node's resolver, which does not know Service names");
+    client_findings.add(codes::no_cluster_dns,
+                        "its dnsPolicy uses the node's resolver, which does not know Service names");
   const auto servers = running_pods(*to);
   const auto port = find_port(query, to->object, servers.empty() ? corev1::pod() : servers.front());
   if (!port) {
-    server_findings.add(is_service ? "ServicePortNotFound" : "PortNotFound", port.error());
+    server_findings.add(is_service ? codes::service_port_not_found : codes::port_not_found, port.error());
     return result;
   }
   const auto source = read_side(query.from_namespace, notes, result),
@@ -119,8 +120,8 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
                                   policy_mismatch(attempt, way, end.policies)));
       return names.empty();
     };
-    const bool may_leave = report(client_findings, "EgressDenied", network_policy::outbound, source);
-    if (report(server_findings, "IngressDenied", network_policy::inbound, destination) && may_leave && !refusal)
+    const bool may_leave = report(client_findings, codes::egress_denied, network_policy::outbound, source);
+    if (report(server_findings, codes::ingress_denied, network_policy::inbound, destination) && may_leave && !refusal)
       result.allowed.push_back(path);
   }
   return result;

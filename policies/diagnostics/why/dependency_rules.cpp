@@ -128,7 +128,7 @@ void check_policies(findings& out, const dependency& needed, const evidence& ser
           {server, network_policy::protocol_of(services::port_protocol(port)), *number},
           needed.server_labels.value()};
       auto denying = policies_denying(attempt, network_policy::outbound, out.subject.policies);
-      code = denying.empty() ? "IngressDenied" : "EgressDenied";
+      code = denying.empty() ? codes::ingress_denied : codes::egress_denied;
       const auto mismatch = denying.empty() ? policy_mismatch(attempt, network_policy::inbound, service.policies)
                                             : policy_mismatch(attempt, network_policy::outbound, out.subject.policies);
       if (denying.empty()) denying = policies_denying(attempt, network_policy::inbound, service.policies);
@@ -191,13 +191,13 @@ std::vector<dependency> dependencies_of(const evidence& pod) {
 
 void check_dependencies(findings& out) {
   const corev1::pod pod = out.subject.object;
-  constexpr std::string_view detail = "Connection";
+  constexpr std::string_view detail = details::connection;
   for (const auto& needed : out.subject.dependencies) {
     const auto* service = find_service(out.subject, needed.ns, needed.name);
     if (!service) continue;
     const auto prefix = fmt::format("{} names service/{}, but ", needed.source, needed.name);
     if (!uses_cluster_dns(pod))
-      out.add_detailed("NoClusterDNS", detail, prefix + "the pod's dnsPolicy uses the node's resolver");
+      out.add_detailed(codes::no_cluster_dns, detail, prefix + "the pod's dnsPolicy uses the node's resolver");
     const auto spec = corev1::service(service->object).spec();
     if (needed.port != 0 && spec.cluster_ip() != "None")
       check_service_port(out, *service, {}, needed.port, detail, prefix);
@@ -206,11 +206,12 @@ void check_dependencies(findings& out) {
       if (const auto refusal = listener_problem(server, needed.port);
           refusal && needed.port != 0 && spec.cluster_ip() == "None" && api::is_pod_ready(server.object) &&
           std::ranges::all_of(spec.ports(), [](auto port) { return services::port_protocol(port) == "TCP"; }))
-        out.add_detailed("HeadlessPort", detail, prefix + refusal->text);
+        out.add_detailed(codes::headless_port, detail, prefix + refusal->text);
     const auto is_local = [&](corev1::pod server) { return server.spec().node_name() == pod.spec().node_name(); };
     if (spec.internal_traffic_policy() == "Local" && !spec.selector().empty() && !service->children.empty() &&
         std::ranges::none_of(service->children, is_local))
-      out.add_detailed("NoLocalEndpoint", detail, prefix + "its internalTrafficPolicy needs a pod on this pod's node");
+      out.add_detailed(codes::no_local_endpoint, detail,
+                       prefix + "its internalTrafficPolicy needs a pod on this pod's node");
     check_policies(out, needed, *service, detail, prefix);
   }
 }

@@ -116,7 +116,7 @@ bool add_targeting_notes(diagnosis& out, const json::object& workload, notebook&
     for (const auto& source : **all) {
       if (!targets_workload(source, workload)) continue;
       for (auto& each : why(evidence_for(source, notes, gather_scope::objects), now)) {
-        if (each.object != name_of(source) || is_notice(each) || each.code == "NotObserved") continue;
+        if (each.object != name_of(source) || is_notice(each) || each.code == codes::not_observed) continue;
         each.fix = advice_for(each).fix;
         each.detail = harmless;
         out.reasons.push_back(std::move(each));

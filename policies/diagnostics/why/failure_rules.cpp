@@ -88,8 +88,8 @@ std::optional<observed_reason> failure_explainer::unpublished_peer(corev1::servi
   const auto spec = service.spec();
   const auto* peer = host.empty() ? nullptr : object("pods", service.ns(), host);
   const auto explain = [&](std::string_view setting, const char* fix) {
-    return observed_reason{"LookupFailed", lookup_text(fmt::format("service/{} {}", service.name(), setting)), fix,
-                           is_problem(3)};
+    return observed_reason{codes::lookup_failed, lookup_text(fmt::format("service/{} {}", service.name(), setting)),
+                           fix, is_problem(3)};
   };
   if (peer && spec.cluster_ip() != "None")
     return explain("is not headless", "Recreate the Service with clusterIP: None.");
@@ -113,7 +113,7 @@ std::optional<observed_reason> failure_explainer::existing_service(corev1::servi
   // Timestamps are rounded down, and the DNS server learns of a Service a moment later.
   if (service.metadata().creation_timestamp() > time_ - std::chrono::seconds(2)) return std::nullopt;
   if (service.spec().type() == "ExternalName")
-    return observed_reason{"LookupFailed",
+    return observed_reason{codes::lookup_failed,
                            lookup_text(fmt::format("service/{} refers to {}, which does not resolve", service.name(),
                                                    service.spec().external_name())),
                            "Correct the Service's externalName.", is_problem(2)};
@@ -121,11 +121,13 @@ std::optional<observed_reason> failure_explainer::existing_service(corev1::servi
   // Members of a StatefulSet routinely look for peers that do not exist.
   if (service.spec().cluster_ip() == "None" || !host.empty())
     return observed_reason{
-        "LookupFailed", lookup_text(fmt::format("service/{} had no ready endpoint for this name", service.name())),
+        codes::lookup_failed,
+        lookup_text(fmt::format("service/{} had no ready endpoint for this name", service.name())),
         "Check the Service's pods. A name for one pod needs a headless Service, and the pod's hostname and subdomain.",
         host.empty() ? is_problem(3) : is_pod_failing(), false};
   return observed_reason{
-      "LookupFailed", lookup_text(fmt::format("service/{} exists, but has no address with this name", service.name())),
+      codes::lookup_failed,
+      lookup_text(fmt::format("service/{} exists, but has no address with this name", service.name())),
       fmt::format("Use the name {}.{}, and check the pod's dnsConfig and IP family.", service.name(), service.ns()),
       is_problem(2)};
 }
@@ -136,10 +138,10 @@ observed_reason failure_explainer::missing_service(std::string_view name, std::s
     for (const corev1::service each : *all)
       if (others.size() < named_namespaces_max) others.push_back(each.ns());
   if (others.empty())
-    return {"LookupFailed", lookup_text(fmt::format("the namespace {} has no Service {}", ns, name)),
+    return {codes::lookup_failed, lookup_text(fmt::format("the namespace {} has no Service {}", ns, name)),
             "Create the Service, or correct the name. For a Service in another namespace, use NAME.NAMESPACE.",
             is_problem(2)};
-  return {"ServiceInOtherNamespace",
+  return {codes::service_in_other_namespace,
           lookup_text(
               fmt::format("the Service {} is in the namespace {}, not in {}", name, text::join(others, " and "), ns)),
           fmt::format("Use the name {}.{}.", name, others.front()), is_problem(1)};
@@ -148,7 +150,7 @@ observed_reason failure_explainer::missing_service(std::string_view name, std::s
 observed_reason failure_explainer::unknown_name() const {
   const bool is_answer = failure_.detail == "NXDOMAIN" || failure_.detail == "NODATA";
   const auto* cause = is_answer ? "the name has no address" : "the upstream DNS servers failed or did not respond";
-  return {"LookupFailed", lookup_text(fmt::format("{} ({})", cause, failure_.detail)),
+  return {codes::lookup_failed, lookup_text(fmt::format("{} ({})", cause, failure_.detail)),
           is_answer ? "Correct the name. A Service is called NAME.NAMESPACE."
                     : "Check the name, and that the node reaches the DNS servers in its /etc/resolv.conf.",
           is_problem(3), false};
@@ -186,7 +188,7 @@ observed_reason failure_explainer::request() const {
                           ? field("path")
                           : field("resource") + field("group", ".") + field("subresource", "/") + field("name", " ") +
                                 (is_namespaced ? field("namespace", " in the namespace ") : " at the cluster scope");
-  return {"RequestDenied",
+  return {codes::request_denied,
           fmt::format("the API server denied its request: the ServiceAccount {} may not {} {}",
                       pod_.spec().service_account_name(), field("verb"), wanted),
           fmt::format("Grant the permission with a {0} and a {0}Binding, or correct serviceAccountName.",
@@ -235,7 +237,7 @@ std::optional<observed_reason> failure_explainer::drop() const {
   if (peer && peer.ns() != pod_.ns()) other += fmt::format(" in the namespace {}", peer.ns());
   if (failure_.kind == failure_kind::incoming)
     return observed_reason{
-        "ConnectionDropped",
+        codes::connection_dropped,
         fmt::format("{} dropped a connection from {} to its port {}", policy, other, failure_.detail),
         "If this client needs access, add an ingress rule for it." + mismatch, false};
   if (const auto* servers =
@@ -244,13 +246,14 @@ std::optional<observed_reason> failure_explainer::drop() const {
       if (subset.addresses().find_if([&](auto each) { return each.ip() == failure_.subject; }) &&
           subset.ports().find_if([&](auto each) { return fmt::format("{}/TCP", each.port()) == failure_.detail; }))
         return observed_reason{
-            "ConnectionDropped",
+            codes::connection_dropped,
             fmt::format("{} dropped its connection to port {} of {}, the API server", policy, failure_.detail, other),
             "Add an egress rule for this port, with an ipBlock for each address in 'kubectl get endpoints kubernetes "
             "-n default'.",
             is_problem(2)};
   return observed_reason{
-      "ConnectionDropped", fmt::format("{} dropped its connection to port {} of {}", policy, failure_.detail, other),
+      codes::connection_dropped,
+      fmt::format("{} dropped its connection to port {} of {}", policy, failure_.detail, other),
       (failure_.kind == failure_kind::egress
            ? "Add an egress rule that selects the destination. Policies see the pod's address and port, so a Service's "
              "port or an ipBlock for its address never matches."
@@ -273,7 +276,7 @@ json::object explain_failures(corev1::pod pod, const failure_history& history, n
     if (each.age >= ongoing_failure_age)
       found->text += fmt::format(" ({} minutes ago)", each.age / std::chrono::minutes(1));
     const auto* detail = !found->is_problem                              ? harmless
-                         : found->is_specific && explains_pod(pod, each) ? "Connection"
+                         : found->is_specific && explains_pod(pod, each) ? details::connection
                                                                          : "";
     by_text[found->text] = {
         fmt::format("pod/{}", pod.name()), found->code, found->text, std::string(pod.ns()), {}, found->fix, detail};

@@ -11,11 +11,11 @@ namespace {
 
 /// The kubelet records these in addition to the event that has the cause.
 bool is_retry(corev1::event event) {
-  return event.reason() == "BackOff" || event.message() == "Error: ErrImagePull" ||
+  return event.reason() == codes::back_off || event.message() == "Error: ErrImagePull" ||
          event.message() == "Error: ImagePullBackOff";
 }
 
-bool is_failure(corev1::event event) { return event.reason() == "Failed" && !is_retry(event); }
+bool is_failure(corev1::event event) { return event.reason() == codes::failed && !is_retry(event); }
 
 template <class Predicate> corev1::event newest_warning(const evidence& e, Predicate accepts) {
   corev1::event newest;
@@ -67,21 +67,22 @@ std::string_view cause_of(std::string_view code, std::string_view message) {
     const auto* found = std::ranges::find_if(candidates, [&](const auto& each) { return each.is_in(message); });
     return found == candidates.end() ? std::string_view() : found->id;
   };
-  if ((code == "FailedMount" || code == "Denied" || code == "Failed") && causes::pod_certificate.is_in(message))
+  if ((code == codes::failed_mount || code == codes::denied || code == codes::failed) &&
+      causes::pod_certificate.is_in(message))
     return causes::pod_certificate.id;
   // Devices are checked last, so a node that lacks them satisfies everything else.
-  constexpr causes::cause no_device{"NoDevice", "cannot allocate all claims"};
-  if (code == "Unschedulable" && no_device.is_in(message))
-    return first_of({{"DeviceTaint", "has a taint that is not tolerated"}, no_device});
-  if (code == "Unschedulable")
+  constexpr causes::cause no_device{details::no_device, "cannot allocate all claims"};
+  if (code == codes::unschedulable && no_device.is_in(message))
+    return first_of({{details::device_taint, "has a taint that is not tolerated"}, no_device});
+  if (code == codes::unschedulable)
     return first_of({causes::unbound_claim, causes::unusable_claim, causes::insufficient, causes::host_port,
                      causes::anti_affinity, causes::others_anti_affinity, causes::pod_affinity, causes::topology_spread,
                      causes::volume_affinity, causes::no_volume, causes::node_features, causes::node_affinity,
                      causes::cordoned_nodes, causes::too_many_pods, causes::taint});
-  if (code == "Failed" || code == "CreateContainerConfigError")
+  if (code == codes::failed || code == codes::create_container_config_error)
     return first_of({causes::image_pull, causes::root_user, causes::root_image, causes::device_plugin});
-  if (code == "Killing") return first_of({causes::liveness_kill, causes::startup_kill});
-  if (code == "Unhealthy") return first_of({causes::liveness_probe, causes::startup_probe});
+  if (code == codes::killing) return first_of({causes::liveness_kill, causes::startup_kill});
+  if (code == codes::unhealthy) return first_of({causes::liveness_probe, causes::startup_probe});
   // Any controller can pass on a rejection by the API server.
   return first_of({causes::quota_exceeded, causes::quota_needs_requests, causes::store_full, causes::pod_security,
                    causes::webhook_call, causes::service_account, causes::missing_request});

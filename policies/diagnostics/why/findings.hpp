@@ -12,6 +12,12 @@ public:
   void add(std::string_view code, std::string text, std::optional<log_source> log = {});
   void add_detailed(std::string_view code, std::string_view detail, std::string text,
                     std::optional<log_source> log = {});
+  /// A literal could be misspelled. Use a name from codes.hpp.
+  template <std::size_t N>
+  void add(const char (&code)[N], std::string text, std::optional<log_source> log = {}) = delete;
+  template <std::size_t N>
+  void add_detailed(const char (&code)[N], std::string_view detail, std::string text,
+                    std::optional<log_source> log = {}) = delete;
   void add(metav1::condition condition, std::string_view prefix = {});
   /// Adds the condition if it has this status.
   bool add_condition(std::string_view type, std::string_view status);

@@ -249,7 +249,7 @@ struct reader {
       if (needed.is_ambiguous && hints({find_type("namespaces"), {}, needed.ns, {}, {}}).empty()) continue;
       const auto missing_before = e.missing.size();
       const auto* service =
-          resolve(e, {"backend in " + needed.source, {}, "Service", needed.ns, needed.name, true, "Dependency"});
+          resolve(e, {"backend in " + needed.source, {}, "Service", needed.ns, needed.name, true, details::dependency});
       if (e.missing.size() > missing_before && e.missing.back().elsewhere.empty() && settled(e.object) &&
           (!needed.is_certain || needed.is_ambiguous))
         e.missing.back().detail = harmless;

@@ -1,5 +1,6 @@
 #include "policies/diagnostics/why/health_rules.hpp"
 #include "policies/diagnostics/why/advice.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 
@@ -7,7 +8,7 @@ namespace troupe::policies::inspection {
 
 namespace {
 
-bool is_fault(const health::listed_problem& found) { return found.reason == "FaultInjected"; }
+bool is_fault(const health::listed_problem& found) { return found.reason == health::fault_injected.reason; }
 
 /// Returns an empty string unless the problem is about an object in a namespace.
 std::string namespace_of_problem(const health::listed_problem& found) {
@@ -40,12 +41,13 @@ reason standalone_reason(const health::listed_problem& found, bool is_problem) {
           ns,
           {},
           found.fix,
-          is_problem ? "" : "Unrelated"};
+          is_problem ? "" : details::unrelated};
 }
 
 /// A controller whose pods are rejected also reports that as a health problem of the workload or its ReplicaSet.
 bool repeats_rejection(const reason& found, const reason& known) {
-  if (found.code != "ReconcileFailing" || known.code != "FailedCreate" || found.ns != known.ns) return false;
+  if (found.code != health::reconcile_failing.reason || known.code != codes::failed_create || found.ns != known.ns)
+    return false;
   std::string_view name = found.object, known_name = known.object;
   const auto resource = text::take_until(name, '/'), kind = text::take_until(known_name, '/');
   if (kind == "deployment" && resource == "replicasets.apps") return name.substr(0, name.rfind('-')) == known_name;
@@ -53,7 +55,7 @@ bool repeats_rejection(const reason& found, const reason& known) {
 }
 
 bool repeats_eviction(const reason& found, const reason& known) {
-  return found.code == "PodsKeepFailing" && known.code == "Evicted" && found.ns == known.ns &&
+  return found.code == health::pods_keep_failing.reason && known.code == codes::evicted && found.ns == known.ns &&
          known.object.substr(0, known.object.rfind('-')) == "pod/" + found.object.substr(found.object.find('/') + 1);
 }
 
@@ -76,13 +78,13 @@ void add_health_reasons(std::vector<reason>& reasons, const evidence& e, const h
 void add_health_notices(std::vector<reason>& reasons, const evidence& e, const health_report& report) {
   // A fault elsewhere can cause these through a dependency that the pod's spec does not show.
   const auto* cause = root_cause(reasons);
-  const bool is_unexplained =
-      cause && (cause->code == "Unhealthy" || cause->code == "KilledByProbe" || cause->code == "RepeatedErrors");
+  const bool is_unexplained = cause && (cause->code == codes::unhealthy || cause->code == codes::killed_by_probe ||
+                                        cause->code == codes::repeated_errors);
   for (const auto& each : report.problems) {
     const auto ns = namespace_of_problem(each);
     if (!each.ongoing || (!ns.empty() && ns != api::object_view(e.object).ns()) || is_about_any(each, e)) continue;
     auto found = standalone_reason(each, is_fault(each) && ns.empty());
-    if (found.detail.empty()) found.detail = "ClusterWide";
+    if (found.detail.empty()) found.detail = details::cluster_wide;
     if (is_fault(each) && is_unexplained) found.detail.clear();
     reasons.push_back(std::move(found));
   }

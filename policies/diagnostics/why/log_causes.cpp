@@ -41,7 +41,7 @@ std::string identity_text(const log_context& at) {
 optional_log_cause full_volume(const log_context& at, std::string_view path) {
   const auto holder = mount_holding(at.container, path);
   if (!holder && path.starts_with("/dev/shm"))
-    return log_cause{"VolumeFull", "/dev/shm holds only 64Mi by default",
+    return log_cause{codes::volume_full, "/dev/shm holds only 64Mi by default",
                      "Mount an emptyDir with medium: Memory at /dev/shm."};
   std::vector<std::string> candidates;
   for (const auto mount : at.container.volume_mounts()) {
@@ -54,23 +54,24 @@ optional_log_cause full_volume(const log_context& at, std::string_view path) {
   }
   if (candidates.empty())
     return path.empty() && has_phrase(at.configuration(), "/dev/shm") ? full_volume(at, "/dev/shm") : std::nullopt;
-  return log_cause{"VolumeFull", fmt::format("the volume {} is probably full", text::join(candidates, " or ")),
+  return log_cause{codes::volume_full, fmt::format("the volume {} is probably full", text::join(candidates, " or ")),
                    "Enlarge the volume, or delete files from it."};
 }
 
 optional_log_cause read_only_path(const log_context& at, corev1::volume_mount mount) {
   const auto volume = mounted_volume(at, mount);
   if (volume.config_map() || volume.secret() || volume.projected() || volume.document().contains("downwardAPI"))
-    return log_cause{"ReadOnlyPath",
+    return log_cause{codes::read_only_path,
                      fmt::format("the volume {} at {} is read-only, like all ConfigMap, Secret and projected volumes",
                                  mount.name(), mount.mount_path()),
                      "Write elsewhere, or copy the files to an emptyDir in an init container."};
   if (mount.read_only() || volume.persistent_volume_claim().read_only())
-    return log_cause{"ReadOnlyPath",
+    return log_cause{codes::read_only_path,
                      fmt::format("the volume {} at {} has readOnly: true", mount.name(), mount.mount_path()),
                      "Remove readOnly from the mount and the volume, or write elsewhere."};
   if (mount || !at.container.security_context().read_only_root_filesystem().value_or(false)) return std::nullopt;
-  return log_cause{"ReadOnlyPath", "it has readOnlyRootFilesystem", "Mount an emptyDir where the application writes."};
+  return log_cause{codes::read_only_path, "it has readOnlyRootFilesystem",
+                   "Mount an emptyDir where the application writes."};
 }
 
 optional_log_cause denied_access(const log_context& at, corev1::volume_mount mount, std::string_view path) {
@@ -81,26 +82,26 @@ optional_log_cause denied_access(const log_context& at, corev1::volume_mount mou
   if (const auto dropped = at.container.security_context().capabilities().drop(); !dropped.empty())
     identity += " and drops the capabilities " + text::join(dropped, ", ");
   if (has_phrase(at.error.line, "bind:|bind(|listen "))
-    return log_cause{"MissingCapability", identity + "; a port below 1024 needs NET_BIND_SERVICE",
+    return log_cause{codes::missing_capability, identity + "; a port below 1024 needs NET_BIND_SERVICE",
                      "Use a higher port, or set the sysctl net.ipv4.ip_unprivileged_port_start."};
   if (has_phrase(at.error.line, "not permitted|eperm|are you root"))
-    return log_cause{"MissingCapability", identity,
+    return log_cause{codes::missing_capability, identity,
                      "Add the capability that the operation needs, such as CHOWN, NET_RAW or NET_ADMIN. It takes "
                      "effect only for root.",
                      !is_restricted && !has_phrase(at.configuration(), "ip |iptables|sysctl|mount|chown|ping")};
   if (path.empty()) return std::nullopt;
   if (!mount)
-    return log_cause{"FileAccessDenied", identity + ", and the path belongs to the image",
+    return log_cause{codes::file_access_denied, identity + ", and the path belongs to the image",
                      "Run as the owner of the path, correct its mode, or mount an emptyDir there.", !is_restricted};
   const auto access = fmt::format("{}, the pod has {}, and the path is in the volume {}", identity,
                                   group ? fmt::format("fsGroup {}", *group) : "no fsGroup", mount.name());
   for (const auto* type : {"configMap", "secret", "projected"})
     if (volume.document().contains(type))
-      return log_cause{"FileAccessDenied",
+      return log_cause{codes::file_access_denied,
                        fmt::format("{}, which root owns, with defaultMode {:04o}", access,
                                    api::int_at(volume.document(), {type, "defaultMode"})),
                        "Set fsGroup, or a mode that allows the access. A script needs 0755."};
-  return log_cause{"FileAccessDenied", access,
+  return log_cause{codes::file_access_denied, access,
                    "Set fsGroup, or run as the owner of the files. fsGroup does not apply to a hostPath."};
 }
 
@@ -114,7 +115,7 @@ optional_log_cause windows_script(const log_context& at) {
     const auto key = or_default(mount.sub_path(), path.substr(path.rfind('/') + 1));
     for (const auto& config : at.read("configmaps", name))
       if (has_phrase(api::string_at(config, {"data", key}), "\r\n"))
-        return log_cause{"WindowsLineEndings",
+        return log_cause{codes::windows_line_endings,
                          fmt::format("the key {} of configmap/{} has CRLF line endings", key, name),
                          "Convert the file to LF line endings, and update the ConfigMap."};
   }
@@ -128,7 +129,7 @@ optional_log_cause missing_key(const log_context& at, corev1::volume_mount mount
   const auto source = fmt::format("the volume {} at {} mounts {}/{}", mount.name(), mount.mount_path(), type, name);
   const auto found = at.read(type, name);
   if (found.empty())
-    return log_cause{"FileNotInVolume", source + ", which is missing or which you cannot read",
+    return log_cause{codes::file_not_in_volume, source + ", which is missing or which you cannot read",
                      "Create it, or correct its name. An optional volume is empty without it."};
   const auto key = or_default(mount.sub_path(), path.substr(path.rfind('/') + 1));
   const auto items = volume.secret() ? volume.secret().items() : volume.config_map().items();
@@ -139,18 +140,19 @@ optional_log_cause missing_key(const log_context& at, corev1::volume_mount mount
     for (const auto& [file, content] : api::string_map(api::find(found.front(), {field})))
       if (items.empty()) files.insert(file);
   if (mount.sub_path().empty() && path == mount.mount_path())
-    return log_cause{"FileNotInVolume", source + " as a directory", "To mount one file, set subPath to its key."};
+    return log_cause{codes::file_not_in_volume, source + " as a directory",
+                     "To mount one file, set subPath to its key."};
   if (files.contains(key)) {
     auto script = type == "configmap" ? api::string_at(found.front(), {"data", key}) : "";
     if (!script.starts_with("#!") || !has_phrase(at.error.line, fmt::format("exec |{}: not found", text::lower(key))))
       return std::nullopt;
     return log_cause{
-        "MissingInterpreter",
+        codes::missing_interpreter,
         fmt::format("the script exists, so the image lacks its interpreter, {:.100}", text::take_until(script, '\n')),
         "Name an interpreter that the image has in the script's first line."};
   }
   return log_cause{
-      "FileNotInVolume",
+      codes::file_not_in_volume,
       fmt::format("{}, whose {} are [{:.300}], without {}{}; it hides the image's files there", source,
                   items.empty() ? "keys" : "items", text::join(files, ", "),
                   mount.sub_path().empty() ? "" : "the subPath ", key),
@@ -160,7 +162,8 @@ optional_log_cause missing_key(const log_context& at, corev1::volume_mount mount
 optional_log_cause missing_file(const log_context& at, corev1::volume_mount mount, std::string_view path) {
   if (path.empty() || path.ends_with("/sh") || path.ends_with("/bash")) return std::nullopt;
   if (mount && has_phrase(at.error.line, "resource busy"))
-    return log_cause{"ReadOnlyPath", fmt::format("{} is a mount point, which cannot be replaced", mount.mount_path()),
+    return log_cause{codes::read_only_path,
+                     fmt::format("{} is a mount point, which cannot be replaced", mount.mount_path()),
                      "Copy the file to an emptyDir in an init container."};
   if (const auto volume = mounted_volume(at, mount); volume.config_map() || volume.secret())
     return missing_key(at, mount, path);
@@ -177,7 +180,7 @@ optional_log_cause missing_file(const log_context& at, corev1::volume_mount moun
   }
   if (layout.empty()) return std::nullopt;
   return log_cause{
-      "FileNotInVolume",
+      codes::file_not_in_volume,
       fmt::format("{} ({:.400})",
                   mount ? fmt::format("the volume {} lacks the file and hides the image's files", mount.name())
                         : "none of its mounts holds the path",
@@ -216,19 +219,19 @@ optional_log_cause explain_by_token(const log_context& at) {
     for (const auto mount : at.container.volume_mounts())
       for (const auto source : mounted_volume(at, mount).projected().sources())
         if (const auto audience = source.service_account_token().audience(); !audience.empty())
-          return log_cause{"TokenAudience",
+          return log_cause{codes::token_audience,
                            fmt::format("the token in the volume {} has the audience {}", mount.name(), audience),
                            "Use an audience that the server accepts. For the API server, omit it."};
   if (!mount_holding(at.container, token_directory) &&
       (is_rejected || has_phrase(at.error.line, "secrets/kubernetes.io|in-cluster config")))
     return log_cause{
-        "NoServiceAccountToken", "it has no API token, because automountServiceAccountToken is false",
+        codes::no_service_account_token, "it has no API token, because automountServiceAccountToken is false",
         fmt::format("Set automountServiceAccountToken: true in the pod template. It overrides the ServiceAccount {}.",
                     at.pod.spec().service_account_name())};
   if (is_rejected)
     for (const corev1::service_account account : at.read("serviceaccounts", at.pod.spec().service_account_name()))
       if (account.metadata().creation_timestamp() > at.pod.metadata().creation_timestamp())
-        return log_cause{"StaleToken", "its ServiceAccount was recreated, which invalidates its token",
+        return log_cause{codes::stale_token, "its ServiceAccount was recreated, which invalidates its token",
                          "Recreate the pod."};
   return std::nullopt;
 }
@@ -256,18 +259,18 @@ optional_log_cause explain_by_files(const log_context& at) {
 
 optional_log_cause explain_by_process(const log_context& at) {
   if (has_phrase(at.error.line, "exec format"))
-    return log_cause{"ExecFormat", "the file is a script without a #! line, or a binary for another architecture",
+    return log_cause{codes::exec_format, "the file is a script without a #! line, or a binary for another architecture",
                      "Start the script with #!/bin/sh, or use an image for the node's architecture."};
   const auto memory = api::string_at(at.container.document(), {"resources", "limits", "memory"});
   if (at.error.kind == log_error_kind::limit && !memory.empty() && has_phrase(at.error.line, "memory|killed"))
-    return log_cause{"ProcessLimit", fmt::format("its memory limit is {}", memory),
+    return log_cause{codes::process_limit, fmt::format("its memory limit is {}", memory),
                      "Raise the limit, or use less memory."};
   if (has_phrase(at.error.line, "too many open files|emfile:"))
-    return log_cause{"ProcessLimit", "it has reached its limit of open files",
+    return log_cause{codes::process_limit, "it has reached its limit of open files",
                      "Look for a descriptor leak, or raise 'ulimit -n'."};
   if (at.error.kind != log_error_kind::port_in_use) return std::nullopt;
   if (at.pod.spec().host_network())
-    return log_cause{"PortConflict", "with hostNetwork, it shares its ports with the node and other such pods",
+    return log_cause{codes::port_conflict, "with hostNetwork, it shares its ports with the node and other such pods",
                      "Use a free port, or remove hostNetwork."};
   std::vector<std::string_view> others;
   for (const auto list : {at.pod.status().init_container_statuses(), at.pod.status().container_statuses()})
@@ -275,7 +278,7 @@ optional_log_cause explain_by_process(const log_context& at) {
       if (each.name() != at.container.name() && each.state().running()) others.push_back(each.name());
   if (others.empty()) return std::nullopt;
   const auto taken = text::join(at.subject.listeners.value_or(std::vector<std::string>()), ", ");
-  return log_cause{"PortConflict",
+  return log_cause{codes::port_conflict,
                    fmt::format("it shares its ports with container {}, and the pod already listens on {}",
                                text::join(others, " and "), or_default(taken, "that port")),
                    "Give each container of the pod its own port."};
@@ -295,11 +298,11 @@ optional_log_cause explain_by_variables(const log_context& at) {
     const bool is_logged = std::ranges::count(logged, service.spec().cluster_ip()) > 0;
     if (has_links && has_phrase(at.error.line, "tcp:") &&
         (uses(prefix + "_PORT") || (is_logged && at.error.kind != log_error_kind::connection)))
-      return log_cause{"ServiceLink",
+      return log_cause{codes::service_link,
                        fmt::format("service/{} sets the variable {}_PORT to a tcp:// URL", service.name(), prefix),
                        "Set enableServiceLinks: false, or set the variable yourself."};
     if (prefix != "KUBERNETES" && uses(prefix + "_SERVICE_HOST") && !is_logged && (!has_links || is_newer))
-      return log_cause{"ServiceLink",
+      return log_cause{codes::service_link,
                        fmt::format("{}_SERVICE_HOST is unset or outdated, because {}", prefix,
                                    has_links ? "the Service is newer than the pod" : "enableServiceLinks is false"),
                        "Use the Service's DNS name, or recreate the pod with service links."};
@@ -311,19 +314,19 @@ optional_log_cause explain_by_variables(const log_context& at) {
     const auto source = variable.value_from();
     const auto config = or_default(source.config_map_key_ref().name(), source.secret_key_ref().name());
     if (has_phrase(value, "$(") && has_phrase(at.error.line, "$("))
-      return log_cause{"UnexpandedVariable", fmt::format("a $(NAME) in the variable {} was not expanded", name),
+      return log_cause{codes::unexpanded_variable, fmt::format("a $(NAME) in the variable {} was not expanded", name),
                        "Define NAME earlier in env. Values from ConfigMaps and Secrets are not expanded."};
     const bool is_optional =
         source.config_map_key_ref().optional() == true || source.secret_key_ref().optional() == true;
     if (is_optional && value.empty() && at.subject.unreadable.empty() &&
         (std::ranges::count(words, name) > 0 || has_phrase(at.error.line, text::lower(name))))
-      return log_cause{"SuspectVariable",
+      return log_cause{codes::suspect_variable,
                        fmt::format("the variable {} gets no value from the optional key {} of {}", name,
                                    or_default(source.config_map_key_ref().key(), source.secret_key_ref().key()),
                                    config),
                        "Create the key, or correct the reference."};
     if (!defined.insert(name).second)
-      return log_cause{"SuspectVariable",
+      return log_cause{codes::suspect_variable,
                        fmt::format("the variable {} is defined twice, and the last value applies", name),
                        "Remove one definition."};
   }

@@ -20,7 +20,7 @@ optional_log_cause redirected_traffic(const log_context& at, std::string_view co
     for (const auto host : alias.hostnames())
       if (mentions_host(at.error.line, alias.ip()) || mentions_host(at.error.line, host) ||
           (at.error.kind != log_error_kind::lookup && mentions_host(configuration, host)))
-        return log_cause{"HostAlias",
+        return log_cause{codes::host_alias,
                          fmt::format("its hostAliases map {} to {}, which overrides DNS", host, alias.ip()),
                          "Correct or remove the entry in hostAliases."};
   auto variables = variables_of(at.subject, at.container);
@@ -28,7 +28,7 @@ optional_log_cause redirected_traffic(const log_context& at, std::string_view co
       has_phrase(variables["no_proxy"], ".svc|*") || has_phrase(variables["NO_PROXY"], ".svc|*");
   for (const auto* name : {"http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"})
     if (!variables[name].empty() && (!exempts_cluster || has_phrase(at.error.line, "proxy")))
-      return log_cause{"ProxyVariable", fmt::format("the variable {} sends its requests to a proxy", name),
+      return log_cause{codes::proxy_variable, fmt::format("the variable {} sends its requests to a proxy", name),
                        "Correct or remove the variable, or list the destination in no_proxy."};
   return std::nullopt;
 }
@@ -36,13 +36,13 @@ optional_log_cause redirected_traffic(const log_context& at, std::string_view co
 optional_log_cause resolver_setting(const log_context& at) {
   const auto spec = at.pod.spec();
   if (!uses_cluster_dns(at.pod))
-    return log_cause{"NoClusterDNS",
+    return log_cause{codes::no_cluster_dns,
                      fmt::format("dnsPolicy {}{} uses the node's resolver", spec.dns_policy(),
                                  spec.host_network() ? " with hostNetwork" : ""),
                      {}};
   if (spec.dns_config())
     return log_cause{
-        "CustomResolver",
+        codes::custom_resolver,
         fmt::format("it has dnsPolicy {} and the dnsConfig {}", spec.dns_policy(),
                     api::json::serialize(spec.dns_config().document())),
         "Correct or remove dnsConfig. Short Service names need the cluster's DNS server, search domains and ndots."};
@@ -78,7 +78,7 @@ optional_log_cause failing_service(const log_context& at, std::string_view confi
     auto reasons = why(client.below.front(), at.now);
     findings out(client, at.now, reasons);
     check_dependencies(out);
-    const auto mixed = std::ranges::find(reasons, "SeveralWorkloads", &reason::code);
+    const auto mixed = std::ranges::find(reasons, codes::several_workloads, &reason::code);
     const auto* cause = root_cause(reasons);
     if (!cause && mixed != reasons.end()) cause = &*mixed;
     if (cause) return log_cause{cause->code, fmt::format("{}: {}", cause->object, cause->text), advice_for(*cause).fix};
@@ -97,12 +97,12 @@ std::string open_ports_text(const log_context& at, corev1::pod pod) {
 
 optional_log_cause address_owner(const log_context& at, std::string_view configuration) {
   if (has_phrase(at.error.line, "127.0.0.1|localhost|[::1]"))
-    return log_cause{"WrongAddress", "localhost is the pod itself" + open_ports_text(at, at.pod),
+    return log_cause{codes::wrong_address, "localhost is the pod itself" + open_ports_text(at, at.pod),
                      "Correct the port. To reach another pod, use the name of its Service.",
                      !has_phrase(configuration, "127.0.0.1|localhost|[::1]")};
   for (const corev1::pod each : at.read("pods"))
     if (api::is_active(each) && !each.spec().host_network() && mentions_host(at.error.line, each.status().pod_ip()))
-      return log_cause{"WrongAddress",
+      return log_cause{codes::wrong_address,
                        fmt::format("the address belongs to pod/{}{}", each.name(), open_ports_text(at, each)),
                        "Connect to a port that the pod listens on. A headless Service does not translate ports."};
   for (const corev1::service each : at.read("services")) {
@@ -110,14 +110,14 @@ optional_log_cause address_owner(const log_context& at, std::string_view configu
     std::vector<std::string> ports;
     for (const auto port : each.spec().ports())
       ports.push_back(fmt::format("{}/{}", port.port(), port.protocol()));
-    return log_cause{"RepeatedErrors",
+    return log_cause{codes::repeated_errors,
                      fmt::format("the address belongs to service/{}, which has the ports [{}]", each.name(),
                                  text::join(ports, ", ")),
                      "Check the port that the client uses, and whether the Service's pods respond."};
   }
   for (const auto term : terms_in(configuration, "."))
     if (text::parse_strict_ip(term) && mentions_host(at.error.line, term))
-      return log_cause{"WrongAddress", fmt::format("its configuration has the fixed address {}", term),
+      return log_cause{codes::wrong_address, fmt::format("its configuration has the fixed address {}", term),
                        "Correct the address. For a pod or Service, use a DNS name, because their addresses change."};
   return std::nullopt;
 }

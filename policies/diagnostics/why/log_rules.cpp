@@ -23,7 +23,7 @@ optional_log_cause explain_logged_error(const log_context& at, const std::vector
   for (const auto rule : {explain_by_token, explain_by_files, explain_by_process, explain_by_variables})
     if (auto found = rule(at)) return found;
   auto found = explain_by_network(at);
-  if (found && found->code != "RepeatedErrors") return found;
+  if (found && found->code != codes::repeated_errors) return found;
   for (const auto& each : reasons)
     if (is_reason_of(each, at.pod) && !each.log && casts_doubt(each))
       return log_cause{each.code, each.text, advice_for(each).fix};
@@ -59,7 +59,7 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
   log_source source{std::string(container.name())};
   bool has_crashed = false;
   for (const auto& each : reasons)
-    if (is_reason_of(each, view) && each.detail == "ExitedWithError" && each.log &&
+    if (is_reason_of(each, view) && each.detail == details::exited_with_error && each.log &&
         each.log->container == source.container) {
       source = *each.log;
       has_crashed = true;
@@ -84,7 +84,7 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
   };
   // The firewall's record is better evidence than a guess from the address.
   const bool is_blocked = std::ranges::any_of(reasons, [&](const reason& each) {
-    return is_reason_of(each, view) && each.code == "ConnectionDropped" && !is_notice(each);
+    return is_reason_of(each, view) && each.code == codes::connection_dropped && !is_notice(each);
   });
   // A ready pod may only forward the errors of other processes.
   const auto involves_dependency = [&](const logged_error& error) {
@@ -98,21 +98,25 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
   for (const auto& error : errors) {
     const auto cause = explain_logged_error({pod, view, container, error, notes_, now_}, reasons);
     if (!cause) continue;
-    if (cause->is_guess && !is_suspect) return report(error, {"RepeatedErrors", cause->text, cause->fix}, harmless);
+    if (cause->is_guess && !is_suspect)
+      return report(error, {codes::repeated_errors, cause->text, cause->fix}, harmless);
     const bool has_lookup_record =
-        cause->code == "CustomResolver" && std::ranges::count(reasons, "LookupFailed", &reason::code) > 0;
-    const bool is_weak = is_blocked || has_lookup_record || cause->code == "RepeatedErrors";
+        cause->code == codes::custom_resolver && std::ranges::count(reasons, codes::lookup_failed, &reason::code) > 0;
+    const bool is_weak = is_blocked || has_lookup_record || cause->code == codes::repeated_errors;
     if (has_crashed && (is_weak || std::ranges::count(reasons, cause->code, &reason::code) > 0) &&
-        cause->code != "TrailingNewline")
+        cause->code != codes::trailing_newline)
       return;
-    return report(error, *cause, is_weak ? "LoggedSymptom" : has_crashed ? "LoggedAtExit" : "Logged");
+    return report(error, *cause,
+                  is_weak       ? details::logged_symptom
+                  : has_crashed ? details::logged_at_exit
+                                : details::logged);
   }
   if (!has_crashed && !errors.empty())
     report(errors.front(),
-           {"RepeatedErrors",
+           {codes::repeated_errors,
             {},
             "Check the address, path or credentials that the failing operation uses, and the log of its server."},
-           errors.front().kind == log_error_kind::other || !is_suspect ? harmless : "LoggedSymptom");
+           errors.front().kind == log_error_kind::other || !is_suspect ? harmless : details::logged_symptom);
 }
 
 void log_examiner::examine(const evidence& e, std::vector<reason>& reasons) {
@@ -141,7 +145,8 @@ void add_log_checks(check_scope& scope, const std::set<std::string>& checks) {
 }
 
 bool casts_doubt(const reason& notice) {
-  return notice.code == "ConfigChanged" || notice.code == "TrailingNewline" || notice.code == "RepeatedErrors";
+  return notice.code == codes::config_changed || notice.code == codes::trailing_newline ||
+         notice.code == codes::repeated_errors;
 }
 
 } // namespace troupe::policies::inspection

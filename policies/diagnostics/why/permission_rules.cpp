@@ -13,7 +13,8 @@ void add_permission_reasons(std::vector<reason>& reasons, const evidence& e, not
     add_permission_reasons(reasons, each, notes, now);
   const corev1::pod pod = e.object;
   const auto denied = std::ranges::find_if(reasons, [&](const reason& each) {
-    return each.code == "RequestDenied" && each.object == name_of(e.object) && each.ns == pod.ns() && !is_notice(each);
+    return each.code == codes::request_denied && each.object == name_of(e.object) && each.ns == pod.ns() &&
+           !is_notice(each);
   });
   if (denied == reasons.end()) return;
   const auto* bindings = notes.find({find_type("rolebindings"), denied->ns, {}, {}, {}});

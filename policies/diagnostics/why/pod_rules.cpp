@@ -41,11 +41,11 @@ exit_cause explain_start_error(corev1::container container, std::string_view run
     if (runtime_message.find(fmt::format("\"{}/", mount.mount_path())) == std::string_view::npos) continue;
     // The OCI runtime reports the error number only as text.
     if (text::lower(runtime_message).find("permission denied") != std::string::npos)
-      return {"NotExecutable", fmt::format("; the file in the volume {} is not executable", mount.name())};
-    return {"WrongCommand",
+      return {details::not_executable, fmt::format("; the file in the volume {} is not executable", mount.name())};
+    return {details::wrong_command,
             fmt::format("; the volume {} hides the image's files in {}", mount.name(), mount.mount_path())};
   }
-  return {"WrongCommand"};
+  return {details::wrong_command};
 }
 
 exit_cause explain_exit(corev1::pod pod, std::string_view name, corev1::container_state_terminated terminated) {
@@ -54,15 +54,16 @@ exit_cause explain_exit(corev1::pod pod, std::string_view name, corev1::containe
   const auto container = found == containers.end() ? corev1::container() : *found;
   const auto limit = api::string_at(container.document(), {"resources", "limits", "memory"});
   if (terminated.reason() == "OOMKilled")
-    return {"OutOfMemory", limit.empty() ? "" : fmt::format("; its memory limit is {}", limit)};
+    return {details::out_of_memory, limit.empty() ? "" : fmt::format("; its memory limit is {}", limit)};
   if (terminated.reason() == "StartError") return explain_start_error(container, terminated.message());
-  if (terminated.exit_code() == 0) return {"ExitedSuccessfully"};
+  if (terminated.exit_code() == 0) return {details::exited_successfully};
   const bool is_read_only = container.security_context().read_only_root_filesystem().value_or(false);
-  return {"ExitedWithError", is_read_only ? "; it has readOnlyRootFilesystem" : ""};
+  return {details::exited_with_error, is_read_only ? "; it has readOnlyRootFilesystem" : ""};
 }
 
 bool waits_for_image(corev1::container_status status) {
-  return status.state().waiting().reason() == "ErrImagePull" || status.state().waiting().reason() == "ImagePullBackOff";
+  return status.state().waiting().reason() == codes::err_image_pull ||
+         status.state().waiting().reason() == codes::image_pull_back_off;
 }
 
 corev1::event newest_event(const evidence& pod, std::string_view container, std::string_view code,
@@ -83,16 +84,16 @@ void check_kill(findings& out, corev1::container_state_terminated run, const log
   // Other kubelets limit all events of a pod together, so the latest kill may have none.
   if (run.exit_code() > 128 && run.reason() == "Error") started = std::min(started, out.now - restarts_matter_for);
   for (const auto probe : {causes::liveness_kill.id, causes::startup_kill.id}) {
-    const auto kill = newest_event(out.subject, log.container, "Killing", probe);
+    const auto kill = newest_event(out.subject, log.container, codes::killing, probe);
     if (!kill || last_seen(kill) < started) continue;
-    const auto failure = newest_event(out.subject, log.container, "Unhealthy", probe);
-    out.add_detailed("KilledByProbe", probe,
+    const auto failure = newest_event(out.subject, log.container, codes::unhealthy, probe);
+    out.add_detailed(codes::killed_by_probe, probe,
                      fmt::format("container {}: {}", log.container, (failure ? failure : kill).message()), log);
   }
-  if (const auto hook = newest_event(out.subject, log.container, "FailedPostStartHook", {});
+  if (const auto hook = newest_event(out.subject, log.container, codes::failed_post_start_hook, {});
       hook && last_seen(hook) >= started)
-    out.add_detailed(hook.reason(), "KilledContainer", fmt::format("container {}: {}", log.container, hook.message()),
-                     log);
+    out.add_detailed(hook.reason(), details::killed_container,
+                     fmt::format("container {}: {}", log.container, hook.message()), log);
 }
 
 void report_exit(findings& out, std::string_view code, const std::string& state, corev1::container_state_terminated run,
@@ -124,8 +125,8 @@ void check_restarts(findings& out, corev1::container_status status) {
                         last.finished_at() > last.started_at().value_or(out.now) + std::chrono::minutes(1);
   // One restart is what a reboot of the node leaves behind.
   if (!recovered && !recycles && (status.restart_count() > 1 || last.reason() == "OOMKilled"))
-    return report_exit(out, "Restarting", state, last, log);
-  out.add("Restarted", fmt::format("container {}{} exited with {}", log.container, state, ending(last)));
+    return report_exit(out, codes::restarting, state, last, log);
+  out.add(codes::restarted, fmt::format("container {}{} exited with {}", log.container, state, ending(last)));
   if (!recovered) check_kill(out, last, log);
 }
 
@@ -159,7 +160,7 @@ void check_device_health(findings& out) {
         for (const auto device : allocated.resources())
           if (device.health() == "Unhealthy")
             out.add(
-                "DeviceUnhealthy",
+                codes::device_unhealthy,
                 fmt::format("its device {} ({}) is unhealthy: {}", device.resource_id(), allocated.name(),
                             or_default(api::string_at(device.document(), {"message"}), "the driver gives no reason")));
     }
@@ -173,7 +174,7 @@ void check_probe_ports(findings& out) {
       const auto named = container.ports().find_if([&](auto each) { return each.name() == port.string(); });
       const std::int64_t number = port.is_string() ? named.container_port_() : port.number();
       if (const auto refusal = listener_problem(out.subject, number); refusal && number != 0)
-        out.add("ProbePortClosed",
+        out.add(codes::probe_port_closed,
                 fmt::format("a probe of container {} fails, because {}", container.name(), refusal->text),
                 log_source{std::string(container.name())});
     }
@@ -193,9 +194,9 @@ void check_post_start(findings& out) {
     if (newest_event(out.subject, name, "Pulling", {}) && !newest_event(out.subject, name, "Pulled", {})) return;
     const auto status = pod.status().container_statuses().find_if([&](auto each) { return each.name() == name; });
     const auto state = status.state().waiting().reason();
-    if (container.lifecycle().post_start() && (state == "ContainerCreating" || state == "PodInitializing"))
+    if (container.lifecycle().post_start() && (state == codes::container_creating || state == "PodInitializing"))
       return out.add(
-          "PostStartHookRunning",
+          codes::post_start_hook_running,
           fmt::format("container {} is still starting, probably because its postStart hook has not returned", name));
   }
 }
@@ -211,7 +212,7 @@ bool check_lingering(findings& out) {
   if (pod.spec().restart_policy() == "Always" || !finished || !running) return false;
   const bool listens = out.subject.listeners && !out.subject.listeners.value().empty();
   const bool has_sidecar = listens || has_phrase(running.name(), "proxy|sidecar|helper|agent|envoy|fluent|shipper");
-  out.add_detailed("ContainerStillRunning", has_sidecar ? "" : harmless,
+  out.add_detailed(codes::container_still_running, has_sidecar ? "" : harmless,
                    fmt::format("container {} has completed, but {} is still running", finished.name(), running.name()));
   return std::ranges::all_of(statuses, [&](auto each) { return each.ready() || is_completed(each); });
 }
@@ -220,8 +221,9 @@ bool check_lingering(findings& out) {
 void check_certificate_refresh(findings& out) {
   corev1::event newest;
   for (const corev1::event event : out.subject.events)
-    if (const auto code = event.reason();
-        code == "CertificateExpired" || code == "CertificateOverdueForRefresh" || code == "CertificateRefreshed")
+    if (const auto code = event.reason(); code == codes::certificate_expired ||
+                                          code == codes::certificate_overdue_for_refresh ||
+                                          code == codes::certificate_refreshed)
       if (last_seen(event) >= last_seen(newest)) newest = event;
   if (newest.type() == "Warning" && out.now - last_seen(newest) < std::chrono::minutes(15))
     out.add_detailed(newest.reason(), causes::pod_certificate.id, std::string(newest.message()));
@@ -235,18 +237,18 @@ void check_scheduling(findings& out) {
       if (claim.spec().access_modes().contains("ReadWriteOncePod") && other.spec().volumes().find_if([&](auto each) {
             return each.persistent_volume_claim().claim_name() == claim.name();
           }))
-        out.add("ClaimInUse",
+        out.add(codes::claim_in_use,
                 fmt::format("its PVC {} is ReadWriteOncePod, and pod/{} uses it", claim.name(), other.name()));
   bool waits_for_claim = false;
   for (const auto& entry : dra::claims_of(pod)) {
     if (!entry.claim.empty()) continue;
-    out.add("ClaimNotCreated", fmt::format("its ResourceClaim {} has not been created from the template {}", entry.name,
-                                           entry.from_template));
+    out.add(codes::claim_not_created, fmt::format("its ResourceClaim {} has not been created from the template {}",
+                                                  entry.name, entry.from_template));
     waits_for_claim = true;
   }
   for (const resourcev1::resource_claim claim : out.subject.children)
     if (const auto pending = dra::pending_binding_condition(claim); !pending.empty()) {
-      out.add("BindingConditionsPending",
+      out.add(codes::binding_conditions_pending,
               fmt::format("the DRA driver has not reported {} for its ResourceClaim {}", pending, claim.name()));
       waits_for_claim = true;
     }
@@ -254,7 +256,7 @@ void check_scheduling(findings& out) {
   if (waits_for_claim)
     out.add_warning();
   else if (!attempted)
-    out.add_detailed("NotScheduled", scheduler == "default-scheduler" ? "DefaultScheduler" : "",
+    out.add_detailed(codes::not_scheduled, scheduler == "default-scheduler" ? details::default_scheduler : "",
                      fmt::format("its scheduler, {}, has not processed it yet", scheduler));
 }
 
@@ -269,9 +271,9 @@ void check_pod(findings& out) {
   if (node.empty() && !ready) return check_scheduling(out);
   if (!node.empty() && !out.subject.unreadable.contains("nodes")) {
     if (out.subject.node.empty())
-      out.add("NodeGone", fmt::format("the node {} does not exist", node));
+      out.add(codes::node_gone, fmt::format("the node {} does not exist", node));
     else if (!api::is_node_ready(out.subject.node))
-      out.add("NodeNotReady", fmt::format("the node {} is not ready", node));
+      out.add(codes::node_not_ready, fmt::format("the node {} is not ready", node));
   }
   check_node_faults(out, out.subject.node);
   bool explained = false;
@@ -283,29 +285,30 @@ void check_pod(findings& out) {
   check_certificate_refresh(out);
   check_dependencies(out);
   if (const auto resize = api::find_condition(status.conditions(), "PodResizePending"); resize.status() == "True")
-    out.add("ResizePending", fmt::format("its resize is {}: {}", text::lower(resize.reason()), resize.message()));
+    out.add(codes::resize_pending, fmt::format("its resize is {}: {}", text::lower(resize.reason()), resize.message()));
   if (ready || (status.phase() != "Failed" && check_lingering(out))) return;
   if (status.phase() == "Failed" && (!explained || !status.reason().empty()))
-    out.add(or_default(status.reason(), "Failed"), std::string(status.message()));
+    out.add(or_default(status.reason(), codes::failed), std::string(status.message()));
   if (!explained && !out.add_condition("Initialized", "False")) out.add_condition("ContainersReady", "False");
   if (api::is_condition_true(status.conditions(), "ContainersReady")) out.add_condition("Ready", "False");
   for (const auto container : status.init_container_statuses())
     if (container.state().running() && !container.ready() &&
         !api::is_condition_true(status.conditions(), "Initialized"))
-      out.add("InitContainerRunning", fmt::format("init container {} has not finished", container.name()),
+      out.add(codes::init_container_running, fmt::format("init container {} has not finished", container.name()),
               log_source{std::string(container.name())});
   check_post_start(out);
   for (const corev1::event event : out.subject.events)
-    if ((event.reason() == "FailedToRetrieveImagePullSecret" || event.reason() == "FailedToRetrieveImagePullToken") &&
+    if ((event.reason() == codes::failed_to_retrieve_image_pull_secret ||
+         event.reason() == codes::failed_to_retrieve_image_pull_token) &&
         (status.init_container_statuses().find_if(waits_for_image) ||
          status.container_statuses().find_if(waits_for_image)))
       out.add(event.reason(), std::string(event.message()));
-  std::vector<std::string_view> outdated{"FailedScheduling", "FailedToRetrieveImagePullSecret",
-                                         "FailedToRetrieveImagePullToken", "CertificateExpired",
-                                         "CertificateOverdueForRefresh"};
-  if (pod.deleting()) outdated.emplace_back("Unhealthy");
+  std::vector<std::string_view> outdated{"FailedScheduling", codes::failed_to_retrieve_image_pull_secret,
+                                         codes::failed_to_retrieve_image_pull_token, codes::certificate_expired,
+                                         codes::certificate_overdue_for_refresh};
+  if (pod.deleting()) outdated.emplace_back(codes::unhealthy);
   // These failures are over once a container runs.
-  if (status.phase() == "Running") outdated.insert(outdated.end(), {"FailedMount", "FailedCreatePodSandBox"});
+  if (status.phase() == "Running") outdated.insert(outdated.end(), {codes::failed_mount, "FailedCreatePodSandBox"});
   out.add_warning(outdated);
   if (!explained && status.phase() == "Running") check_probe_ports(out);
 }

@@ -2,6 +2,7 @@
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
+#include "policies/framework/events/causes.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -37,7 +38,7 @@ void add_requests(const setting_context& at, corev1::pod_spec spec) {
 
 void add_scheduling_settings(const setting_context& at, corev1::pod_spec spec) {
   const auto& detail = at.found.detail;
-  if (detail == "InsufficientResources") add_requests(at, spec);
+  if (detail == causes::insufficient.id) add_requests(at, spec);
   add_node_selection(at, spec);
   at.add("it has", quote_fields(spec.affinity(), {"podAffinity", "podAntiAffinity"}));
   at.add("it has", quote_fields(spec, {"topologySpreadConstraints", "runtimeClassName"}));
@@ -45,14 +46,14 @@ void add_scheduling_settings(const setting_context& at, corev1::pod_spec spec) {
     add_node_labels(at, each.topology_key());
   for (const auto each : spec.affinity().pod_affinity().required_during_scheduling_ignored_during_execution())
     add_node_labels(at, each.topology_key());
-  if (detail == "PodAntiAffinity" && !spec.affinity().pod_anti_affinity())
+  if (detail == causes::anti_affinity.id && !spec.affinity().pod_anti_affinity())
     for (const corev1::pod other : at.list("pods"))
       at.add(name_of(other.document()) + " has", quote_fields(other.spec().affinity(), {"podAntiAffinity"}));
-  if (detail == "HostPort")
+  if (detail == causes::host_port.id)
     for (const auto container : spec.containers())
       for (const auto port : container.ports())
         at.add(spec.host_network() ? "with hostNetwork, it needs" : "it needs", quote_fields(port, {"hostPort"}));
-  if (detail == "VolumeAffinity")
+  if (detail == causes::volume_affinity.id)
     for (const auto& claim : at.subject.below)
       for (const corev1::persistent_volume volume : claim.children)
         at.add(name_of(volume.document()) + " has", quote_fields(volume.spec(), {"nodeAffinity"}));
@@ -60,7 +61,8 @@ void add_scheduling_settings(const setting_context& at, corev1::pod_spec spec) {
 }
 
 void add_probe_settings(const setting_context& at, corev1::container container) {
-  const bool is_startup = at.found.detail == "Startup", is_liveness = at.found.detail == "Liveness";
+  const bool is_startup = at.found.detail == causes::startup_kill.id,
+             is_liveness = at.found.detail == causes::liveness_kill.id;
   const auto probe = is_startup    ? container.startup_probe()
                      : is_liveness ? container.liveness_probe()
                                    : container.readiness_probe();
@@ -104,7 +106,7 @@ void add_command_settings(const setting_context& at, corev1::container container
     at.add("its command has no shell, so", "$NAME and && are passed literally, and only $(NAME) is expanded");
   if (container.command().empty() && !words.empty()) at.add("its args replace", "the image's CMD");
   at.add("it has", quote_fields(container, {"workingDir"}));
-  if (at.found.detail != "WrongCommand") return;
+  if (at.found.detail != details::wrong_command) return;
   if (!words.empty() && has_phrase(words[0], " "))
     at.add("the first item of its command has spaces, but", "each argument must be a separate item");
   const auto path = container.env().find_if([](auto each) { return each.name() == "PATH"; });
@@ -140,7 +142,7 @@ void add_memory_settings(const setting_context& at, corev1::container container)
            fmt::format("{} is in {}", limit, limit.ends_with('m') ? "thousandths of a byte" : "bytes"));
     at.found.fix = "Write the memory limit with the unit Mi or Gi.";
   }
-  if (at.found.detail != "OutOfMemory") return;
+  if (at.found.detail != details::out_of_memory) return;
   for (const auto volume : corev1::pod(at.subject.object).spec().volumes())
     if (volume.empty_dir().medium() == "Memory")
       at.add("the limit includes the files in the emptyDir",
@@ -195,31 +197,32 @@ void add_node_selection(const setting_context& at, corev1::pod_spec spec) {
 void add_pod_settings(const setting_context& at) {
   const corev1::pod pod = at.subject.object;
   const auto &code = at.found.code, &detail = at.found.detail;
-  if (code == "Unschedulable") add_scheduling_settings(at, pod.spec());
-  if (code == "CreateContainerConfigError") add_available_keys(at);
-  if (code == "SchedulingGated") at.add("it has", quote_fields(pod.spec(), {"schedulingGates"}));
-  if (code == "DeadlineExceeded") at.add("it has", quote_fields(pod.spec(), {"activeDeadlineSeconds"}));
-  if (detail == "OutOfMemory" || detail == "InsufficientResources")
+  if (code == codes::unschedulable) add_scheduling_settings(at, pod.spec());
+  if (code == codes::create_container_config_error) add_available_keys(at);
+  if (code == codes::scheduling_gated) at.add("it has", quote_fields(pod.spec(), {"schedulingGates"}));
+  if (code == codes::deadline_exceeded) at.add("it has", quote_fields(pod.spec(), {"activeDeadlineSeconds"}));
+  if (detail == details::out_of_memory || detail == causes::insufficient.id)
     at.add("a LimitRange applied defaults:", pod.annotations()["kubernetes.io/limit-ranger"]);
   for (const auto container : api::init_and_regular_containers(pod.spec())) {
     if (at.found.log && at.found.log.value().container != container.name()) continue;
-    if (code == "Unhealthy" || code == "KilledByProbe") {
+    if (code == codes::unhealthy || code == codes::killed_by_probe) {
       add_probe_settings(at, container);
       add_cpu_limit(at, container);
     }
-    if (code == "ContainersNotReady")
+    if (code == codes::containers_not_ready)
       for (const auto probe : {container.startup_probe(), container.readiness_probe()})
         at.add(fmt::format("a probe of container {} has", container.name()),
                quote_fields(probe, {"initialDelaySeconds", "periodSeconds", "successThreshold"}));
-    if (code == "Terminating" && container.lifecycle().pre_stop())
+    if (code == codes::terminating && container.lifecycle().pre_stop())
       at.add("it waits for the preStop hook of container", container.name());
-    if (code == "InitContainerRunning") add_init_settings(at, container);
-    if (detail == "ImagePull" && container.image_pull_policy() == "Always")
+    if (code == codes::init_container_running) add_init_settings(at, container);
+    if (detail == causes::image_pull.id && container.image_pull_policy() == "Always")
       at.add("imagePullPolicy: Always ignores a local copy of", container.image());
-    if (detail == "WrongCommand" || detail.starts_with("Exited")) add_command_settings(at, container);
-    if (detail == "ExitedWithError" || detail.starts_with("Logged") || code == "RepeatedErrors" || code == "NotFound")
+    if (detail == details::wrong_command || detail.starts_with("Exited")) add_command_settings(at, container);
+    if (detail == details::exited_with_error || detail.starts_with(details::logged) || code == codes::repeated_errors ||
+        code == codes::not_found)
       add_shadowed_variables(at, container);
-    if (detail == "OutOfMemory" || detail == "WrongCommand" || code.starts_with("Failed") ||
+    if (detail == details::out_of_memory || detail == details::wrong_command || code.starts_with("Failed") ||
         code.ends_with("ContainerError"))
       add_memory_settings(at, container);
   }

@@ -18,11 +18,11 @@ using object_list = api::list_view<api::view>;
 constexpr std::string_view input_role = "required input";
 
 std::string_view detail_of_role(std::string_view role, std::string_view kind) {
-  if (kind == "StorageClass") return kind;
-  if (role == input_role) return "PodInput";
-  if (role == "backend") return "Backend";
-  if (role == "certificate") return "Certificate";
-  return role == "headless Service" ? "HeadlessService" : "";
+  if (kind == "StorageClass") return details::storage_class;
+  if (role == input_role) return details::pod_input;
+  if (role == "backend") return details::backend;
+  if (role == "certificate") return details::certificate;
+  return role == "headless Service" ? details::headless_service : "";
 }
 
 struct reference_list {

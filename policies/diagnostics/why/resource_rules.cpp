@@ -5,6 +5,7 @@
 #include "policies/diagnostics/inspector/target.hpp"
 #include "policies/diagnostics/why/rules.hpp"
 #include "policies/framework/faults/node_record.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -19,12 +20,12 @@ void check_local_volume(findings& out, corev1::persistent_volume volume) {
   using stage = volumes::volume_move::stage;
   if (const auto move = volumes::move_of(volume)) {
     const bool blocks_pods = move->phase == stage::stopping || move->phase == stage::activating;
-    out.add(blocks_pods ? "VolumeSwitching" : "VolumeMoving",
+    out.add(blocks_pods ? codes::volume_switching : codes::volume_moving,
             fmt::format("its move from node {} to {} is in the phase {}", move->from, move->to, move->phase_name()));
     if (move->decided()) out.add_warning();
   } else if (const corev1::node node(out.subject.node);
              node.spec().unschedulable() && volume.spec().csi().driver() == volumes::local_provisioner) {
-    out.add("VolumeOnCordonedNode", fmt::format("its data is on the node {}, which is cordoned", node.name()));
+    out.add(codes::volume_on_cordoned_node, fmt::format("its data is on the node {}, which is cordoned", node.name()));
   }
 }
 
@@ -34,14 +35,14 @@ void check_bound_claim(findings& out) {
   const auto home =
       e.children.empty() || e.unreadable.contains("nodes") ? std::string_view() : home_of(e.children.front());
   if (!home.empty() && e.node.empty())
-    out.add("NodeGone", fmt::format("its data is on the node {}, which does not exist any more", home));
+    out.add(codes::node_gone, fmt::format("its data is on the node {}, which does not exist any more", home));
   else if (!home.empty() && !api::is_node_ready(e.node))
-    out.add("NodeNotReady", fmt::format("its data is on the node {}, which is not ready", home));
+    out.add(codes::node_not_ready, fmt::format("its data is on the node {}, which is not ready", home));
   const corev1::persistent_volume_claim claim = e.object;
   const auto requested = claim.spec().resources().requests()["storage"],
              capacity = claim.status().capacity()["storage"];
   if (requested <= capacity) return;
-  out.add("Resizing", fmt::format("it requests {}, and its volume has {}", requested.text(), capacity.text()));
+  out.add(codes::resizing, fmt::format("it requests {}, and its volume has {}", requested.text(), capacity.text()));
   out.add_warning();
 }
 
@@ -60,7 +61,7 @@ void check_volume_claim(findings& out) {
   const auto* storage_class = find_referenced(out.subject, "StorageClass", type);
   const bool binds_late =
       storage_class && api::string_at(*storage_class, {"volumeBindingMode"}) == "WaitForFirstConsumer";
-  const bool unused = (binds_late || has_event("WaitForFirstConsumer")) &&
+  const bool unused = (binds_late || has_event(codes::wait_for_first_consumer)) &&
                       !claim.annotations().contains("volume.kubernetes.io/selected-node");
   if (volume.starts_with("restored-") && phase == "Pending")
     out.add_detailed(phase, "Restoring", "the restore of its data has not finished");
@@ -71,10 +72,10 @@ void check_volume_claim(findings& out) {
                      "it has no storage class, so it waits for a manually created PersistentVolume");
   else if (!unused)
     out.add(phase, fmt::format("no volume of the storage class {} is bound to it", type));
-  else if (!has_event("WaitForFirstConsumer"))
-    out.add("WaitForFirstConsumer", "it gets a volume when a pod uses it");
+  else if (!has_event(codes::wait_for_first_consumer))
+    out.add(codes::wait_for_first_consumer, "it gets a volume when a pod uses it");
   for (const corev1::event event : out.subject.events)
-    if (event.reason() == "WaitForFirstConsumer" || event.reason() == "ExternalProvisioning")
+    if (event.reason() == codes::wait_for_first_consumer || event.reason() == codes::external_provisioning)
       out.add(event.reason(), std::string(event.message()));
   out.add_warning();
 }
@@ -84,7 +85,7 @@ void check_volume(findings& out) {
   const corev1::persistent_volume volume = out.subject.object;
   const auto claim = volume.spec().claim_ref();
   if (volume.status().phase() == "Released")
-    out.add("Released",
+    out.add(codes::released,
             fmt::format("its claim {}/{} was deleted, and no other claim can bind to it", claim.ns(), claim.name()));
   else if (!volume.status().message().empty())
     out.add(volume.status().phase(), std::string(volume.status().message()));
@@ -96,7 +97,7 @@ void check_resource_claim(findings& out) {
   for (const auto request : resourcev1::resource_claim(out.subject.object).spec().devices().requests()) {
     const auto alternatives = request.first_available();
     auto type = alternatives.empty() ? request.exactly().device_class_name() : alternatives[0].device_class_name();
-    out.add("NotAllocated",
+    out.add(codes::not_allocated,
             fmt::format("its request {} is allocated devices of class {} when a pod that uses it is scheduled",
                         request.name(), type));
   }
@@ -114,7 +115,7 @@ void check_role(findings& out) {
       if (!type) continue;
       if (const auto& plural = type->resource.resource; plural != resource) {
         if (std::ranges::none_of(rules, [&](auto other) { return other.resources().contains(plural); }))
-          out.add("WrongResourceName",
+          out.add(codes::wrong_resource_name,
                   fmt::format("its rule for {} has no effect; the resource is {}", resource, plural));
         continue;
       }
@@ -123,8 +124,9 @@ void check_role(findings& out) {
         return other.resources().contains(resource) && other.api_groups().contains(type->gvk.group);
       };
       if (std::ranges::none_of(rules, grants))
-        out.add("WrongAPIGroup", fmt::format(R"(its rule for {} has no effect, because they are in the API group "{}")",
-                                             resource, type->gvk.group));
+        out.add(codes::wrong_api_group,
+                fmt::format(R"(its rule for {} has no effect, because they are in the API group "{}")", resource,
+                            type->gvk.group));
     }
   }
 }
@@ -133,7 +135,7 @@ void check_quota(findings& out) {
   const auto status = corev1::resource_quota(out.subject.object).status();
   for (const auto& [name, limit] : status.hard())
     if (const auto used = status.used()[name]; used >= limit && used > api::quantity())
-      out.add("QuotaExhausted", fmt::format("{} is used up: {} of {}", name, used.text(), limit.text()));
+      out.add(codes::quota_exhausted, fmt::format("{} is used up: {} of {}", name, used.text(), limit.text()));
 }
 
 bool is_node_healthy(const api::json::object& node) {
@@ -143,20 +145,21 @@ bool is_node_healthy(const api::json::object& node) {
 
 void check_node_faults(findings& out, const api::json::object& node) {
   for (const auto& record : faults::records_of(node))
-    out.add("FaultInjected", fmt::format("a chaos test applies the fault {} to {} until {}", record.fault,
-                                         name_of(node), api::format_time(record.until)));
+    out.add(health::fault_injected.reason, fmt::format("a chaos test applies the fault {} to {} until {}", record.fault,
+                                                       name_of(node), api::format_time(record.until)));
 }
 
 void check_node(findings& out) {
   const auto& node = out.subject.object;
   check_node_faults(out, node);
   if (!out.add_condition("Ready", "False") && !out.add_condition("Ready", "Unknown") && !api::is_node_ready(node))
-    out.add("NotReady", "its kubelet has never reported");
+    out.add(codes::not_ready, "its kubelet has never reported");
   bool troubled = false;
   for (const auto* type : node_troubles)
     troubled = out.add_condition(type, "True") || troubled;
   if (troubled) out.add_warning();
-  if (corev1::node(node).spec().unschedulable()) out.add_detailed("Unschedulable", "Cordoned", "it is cordoned");
+  if (corev1::node(node).spec().unschedulable())
+    out.add_detailed(codes::unschedulable, details::cordoned, "it is cordoned");
 }
 
 } // namespace troupe::policies::inspection

@@ -6,6 +6,10 @@ namespace troupe::policies::inspection {
 
 // The rules for each kind. checks.cpp tells users what they cover, and advice.cpp ranks what they find.
 
+// checks.cpp
+using kind_rules = void (*)(findings&);
+[[nodiscard]] kind_rules rules_for(const api::json::object& object);
+
 // gather.cpp
 /// Equal for the pods that have the same owner, revision and phase.
 [[nodiscard]] std::string template_key(corev1::pod pod);

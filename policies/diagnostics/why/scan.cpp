@@ -52,8 +52,8 @@ std::set<std::string_view> uids_of_owners(const std::vector<const json::object*>
 void excuse_idle_service(const json::object& object, std::vector<reason>& reasons) {
   const auto type = corev1::service(object).spec().type();
   const auto* cause = root_cause(reasons);
-  if (known_kind(object) != "Service" || type != "ClusterIP" || !cause || cause->code != "ScaledToZero") return;
-  std::erase_if(reasons, [](const reason& each) { return each.code == "NoEndpoints"; });
+  if (known_kind(object) != "Service" || type != "ClusterIP" || !cause || cause->code != codes::scaled_to_zero) return;
+  std::erase_if(reasons, [](const reason& each) { return each.code == codes::no_endpoints; });
   for (auto& each : reasons)
     each.detail = harmless;
 }
@@ -108,9 +108,9 @@ tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& note
     excuse_idle_service(*object, reasons);
     for (auto& each : reasons) {
       // If one of these blocks a workload, the diagnosis of that workload reports it.
-      if ((each.code == "QuotaExhausted" || each.code == "Released") && each.object == name_of(*object))
+      if ((each.code == codes::quota_exhausted || each.code == codes::released) && each.object == name_of(*object))
         each.detail = harmless;
-      if (is_notice(each) && each.code != "Running" && noticed.emplace(each.ns, each.object, each.code).second)
+      if (is_notice(each) && each.code != codes::running && noticed.emplace(each.ns, each.object, each.code).second)
         out.notices.push_back(each);
     }
     const auto* cause = root_cause(reasons);

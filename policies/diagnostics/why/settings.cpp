@@ -8,6 +8,7 @@
 #include "policies/diagnostics/why/failure_rules.hpp"
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/framework/events/causes.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -22,7 +23,7 @@ constexpr std::size_t quoted_bytes_max = 400, refined_bytes_max = 1600, compared
 api::view spec_view(const api::json::object& object) { return corev1::pod(object).spec(); }
 
 void add_admission_settings(const setting_context& at) {
-  if (at.found.detail == "PodSecurity" || !has_phrase(at.found.text, "limit|request|usage per")) return;
+  if (at.found.detail == causes::pod_security.id || !has_phrase(at.found.text, "limit|request|usage per")) return;
   for (const auto& range : at.list("limitranges")) {
     at.add(name_of(range) + " sets defaults and bounds with", quote_fields(spec_view(range), {"limits"}));
     if (at.found.detail.empty())
@@ -42,11 +43,11 @@ void add_claim_settings(const setting_context& at) {
       at.add(prefix, fmt::format(R"(another storageClassName, "{}")", offer.storage_class_name()));
       continue;
     }
-    if (at.found.code == "NotFound" && at.found.detail == "StorageClass" &&
+    if (at.found.code == codes::not_found && at.found.detail == details::storage_class &&
         !each.annotations().contains("pv.kubernetes.io/provisioned-by")) {
       // Manually created volumes need no StorageClass object, so its absence is not the cause.
-      at.found.code = "Pending";
-      at.found.detail = "VolumeMismatch";
+      at.found.code = codes::pending;
+      at.found.detail = details::volume_mismatch;
       at.found.text.replace(0, at.found.text.find(';'), "no PersistentVolume of its class matches it");
     }
     if (offer.capacity()["storage"] < spec.resources().requests()["storage"])
@@ -73,19 +74,22 @@ void add_object_settings(const setting_context& at) {
   const auto quote = [&](std::initializer_list<std::string_view> names) {
     at.add("it has", quote_fields(spec_view(at.subject.object), names));
   };
-  if (code == "FailedCreate") add_admission_settings(at);
-  if (code == "NoNodes") add_node_selection(at, appsv1::daemon_set(at.subject.object).spec().template_().spec());
-  if (kind == "PersistentVolumeClaim" && !settled(at.subject.object) && code != "Finalizer") add_claim_settings(at);
-  if (kind == "CronJob" && code != "NotFound")
+  if (code == codes::failed_create) add_admission_settings(at);
+  if (code == codes::no_nodes) add_node_selection(at, appsv1::daemon_set(at.subject.object).spec().template_().spec());
+  if (kind == "PersistentVolumeClaim" && !settled(at.subject.object) && code != codes::finalizer)
+    add_claim_settings(at);
+  if (kind == "CronJob" && code != codes::not_found)
     quote({"schedule", "timeZone", "concurrencyPolicy", "startingDeadlineSeconds"});
   if (kind == "Job") quote({"activeDeadlineSeconds", "backoffLimit", "podFailurePolicy", "managedBy"});
   if (kind == "PodDisruptionBudget") quote({"minAvailable", "maxUnavailable", "selector"});
   if (kind == "HorizontalPodAutoscaler") quote({"scaleTargetRef", "maxReplicas"});
-  if (code == "NoAddress") quote({"loadBalancerClass", "loadBalancerIP"});
-  if (code == "RollingOut" || code == "ProgressDeadlineExceeded" || code == "MinimumReplicasUnavailable")
+  if (code == codes::no_address) quote({"loadBalancerClass", "loadBalancerIP"});
+  if (code == codes::rolling_out || code == codes::progress_deadline_exceeded ||
+      code == codes::minimum_replicas_unavailable)
     add_availability_delay(at);
-  if (code == "RollingOut" || at.found.detail == "QuotaExceeded") quote({"replicas", "strategy", "updateStrategy"});
-  if (code != "Isolated") return;
+  if (code == codes::rolling_out || at.found.detail == causes::quota_exceeded.id)
+    quote({"replicas", "strategy", "updateStrategy"});
+  if (code != codes::isolated) return;
   const auto message = at.found.text;
   for (const auto& policy : at.subject.policies)
     if (std::ranges::count(terms_in(message, "-."), api::object_view(policy).name()) > 0)
@@ -95,14 +99,14 @@ void add_object_settings(const setting_context& at) {
 /// Whether the reason is about an address that a ready pod would have left a record of, had it tried to use it.
 bool is_unused_address(const reason& found, const evidence& pod, const std::vector<reason>& reasons) {
   const corev1::pod view = pod.object;
-  const bool is_blocked =
-      found.detail == "Connection" && (found.code == "EgressDenied" || found.code == "IngressDenied");
-  return (is_blocked || found.detail == "Dependency") && api::is_pod_ready(view) && uses_cluster_dns(view) &&
+  const bool is_blocked = found.detail == details::connection &&
+                          (found.code == codes::egress_denied || found.code == codes::ingress_denied);
+  return (is_blocked || found.detail == details::dependency) && api::is_pod_ready(view) && uses_cluster_dns(view) &&
          api::string_list(api::member(pod.failures, "checked")).contains(is_blocked ? drops_check : lookups_check) &&
          std::ranges::none_of(reasons, [&](const reason& each) {
            return each.object == found.object && each.ns == found.ns &&
-                  (each.log || each.code == "LookupFailed" || each.code == "ConnectionDropped" ||
-                   each.code == "Restarted");
+                  (each.log || each.code == codes::lookup_failed || each.code == codes::connection_dropped ||
+                   each.code == codes::restarted);
          });
 }
 
@@ -143,7 +147,7 @@ void add_blocked_rollout(const setting_context& at) {
   if (known_kind(at.subject.object) == "Deployment" &&
       workload.status().replicas() > workload.status().updated_replicas() &&
       at.found.object.starts_with(fmt::format("pod/{}-", workload.name())) &&
-      (detail == "HostPort" || detail == "PodAntiAffinity" || detail == "InsufficientResources"))
+      (detail == causes::host_port.id || detail == causes::anti_affinity.id || detail == causes::insufficient.id))
     at.add("the rollout keeps the old pods until this one is ready, because of its",
            quote_fields(workload.spec(), {"strategy"}));
 }
@@ -183,17 +187,19 @@ void refine_reasons(std::vector<reason>& reasons, const evidence& e, notebook& n
   const auto name = name_of(e.object);
   for (auto& each : reasons) {
     const setting_context at{e, each, notes};
-    if (each.code == "Tainted" && !e.tainted.empty())
+    if (each.code == codes::tainted && !e.tainted.empty())
       for (const auto toleration : corev1::pod(e.object).spec().tolerations())
         if (!toleration.key().starts_with("node.kubernetes.io/"))
           at.add("the pod tolerates", quote_fields(toleration, {"key", "operator", "value", "effect"}));
     if (each.ns != api::object_view(e.object).ns()) continue;
     add_blocked_rollout(at);
     if (each.object != name) continue;
-    if (each.detail == "NoSelector" && each.ns == "kube-system" && name == "service/kube-dns") refine_cluster_dns(at);
-    if (each.code == "NoPods") excuse_idle_budget(at);
+    if (each.detail == details::no_selector && each.ns == "kube-system" && name == "service/kube-dns")
+      refine_cluster_dns(at);
+    if (each.code == codes::no_pods) excuse_idle_budget(at);
     if (known_kind(e.object) != "Pod") {
-      if (!is_notice(each) || each.code == "NoNodes" || each.code == "WaitForFirstConsumer") add_object_settings(at);
+      if (!is_notice(each) || each.code == codes::no_nodes || each.code == codes::wait_for_first_consumer)
+        add_object_settings(at);
     } else if (is_unused_address(each, e, reasons)) {
       each.fix = advice_for(each).fix;
       each.detail = harmless;

@@ -62,7 +62,8 @@ bool check_listeners(findings& out, corev1::service_port port) {
     });
     // A headless Service often exists only for its DNS records.
     const bool is_for_dns = corev1::service(out.subject.object).spec().cluster_ip() == "None" && pod.listeners->empty();
-    out.add((serves_another || is_for_dns) && problem->code == "NotListening" ? "UnusedPort" : problem->code,
+    out.add((serves_another || is_for_dns) && problem->code == codes::not_listening ? codes::unused_port
+                                                                                    : problem->code,
             problem->text);
     break;
   }
@@ -85,13 +86,14 @@ void check_target_port(findings& out, corev1::service_port port) {
   };
   if (protocol != "TCP" && corev1::service(out.subject.object).spec().ports().size() == 1 &&
       std::ranges::any_of(out.subject.below, listens_on_tcp))
-    out.add("WrongProtocol", fmt::format("its port {} uses {}, but its pods listen on TCP and declare no such {} port",
-                                         port.port(), protocol, protocol));
+    out.add(codes::wrong_protocol,
+            fmt::format("its port {} uses {}, but its pods listen on TCP and declare no such {} port", port.port(),
+                        protocol, protocol));
   else if (port.target_port().is_string())
-    out.add("NoTargetPort", fmt::format("none of the pods that it selects has a {} port named {}", protocol,
-                                        port.target_port().string()));
+    out.add(codes::no_target_port, fmt::format("none of the pods that it selects has a {} port named {}", protocol,
+                                               port.target_port().string()));
   else if (!declared.empty())
-    out.add("UndeclaredTargetPort",
+    out.add(codes::undeclared_target_port,
             fmt::format("its port {} forwards to {}/{}, but its pods declare only {}", port.port(),
                         target_port_of(port, {}).value_or(0), protocol, text::join(declared, ", ")));
 }
@@ -104,8 +106,9 @@ void check_isolation(findings& out, corev1::service_port port) {
     const auto denying =
         network_policy::policies_denying_all({pod, transport, *target}, out.subject.policies, out.subject.pods);
     if (denying.empty()) continue;
-    return out.add("Isolated", fmt::format("no pod may connect to port {} of pod/{}, because of the NetworkPolicy {}",
-                                           *target, pod.name(), text::join(denying, ", ")));
+    return out.add(codes::isolated,
+                   fmt::format("no pod may connect to port {} of pod/{}, because of the NetworkPolicy {}", *target,
+                               pod.name(), text::join(denying, ", ")));
   }
 }
 
@@ -113,7 +116,7 @@ void check_manual_endpoints(findings& out) {
   const auto& slices = out.subject.children;
   if (out.subject.unreadable.contains("endpointslices")) return;
   if (std::ranges::all_of(slices, [](discoveryv1::endpoint_slice slice) { return slice.endpoints().empty(); }))
-    return out.add_detailed("NoEndpoints", "NoSelector",
+    return out.add_detailed(codes::no_endpoints, details::no_selector,
                             "it has no selector, and no endpoints have been created for it");
   const auto spec = corev1::service(out.subject.object).spec();
   std::set<std::string_view> names;
@@ -122,7 +125,8 @@ void check_manual_endpoints(findings& out) {
       names.insert(api::string_at(port.document(), {"name"}));
   if (spec.cluster_ip() != "None" && !spec.ports().empty() &&
       std::ranges::none_of(spec.ports(), [&](auto port) { return names.contains(port.name()); }))
-    out.add("EndpointPortMismatch", fmt::format(R"(its endpoints have no port named "{}")", spec.ports()[0].name()));
+    out.add(codes::endpoint_port_mismatch,
+            fmt::format(R"(its endpoints have no port named "{}")", spec.ports()[0].name()));
 }
 
 void report_unmatched_selector(findings& out) {
@@ -132,7 +136,8 @@ void report_unmatched_selector(findings& out) {
   const auto& elsewhere = out.subject.referenced;
   if (!elsewhere.empty())
     message += fmt::format("; {} in the namespace {} has them", name_of(elsewhere[0]), corev1::pod(elsewhere[0]).ns());
-  out.add_detailed("NoEndpoints", elsewhere.empty() ? "NoMatchingPod" : "OtherNamespace", std::move(message));
+  out.add_detailed(codes::no_endpoints, elsewhere.empty() ? details::no_matching_pod : details::other_namespace,
+                   std::move(message));
 }
 
 void check_owners(findings& out) {
@@ -144,7 +149,7 @@ void check_owners(findings& out) {
       if (api::is_pod_ready(pod)) owners.emplace(owner.name().substr(0, end));
     }
   if (owners.size() > 1)
-    out.add("SeveralWorkloads", "it selects the pods of several workloads: " + text::join(owners, ", "));
+    out.add(codes::several_workloads, "it selects the pods of several workloads: " + text::join(owners, ", "));
 }
 
 /// The built-in proxy runs on the nodes' own network, which no selector matches.
@@ -161,7 +166,7 @@ void check_proxy_access(findings& out, networkingv1::ingress_service_backend bac
       if (!port || !target || !api::is_pod_ready(pod)) continue;
       const auto denying = network_policy::policies_denying_nodes({.pod = pod, .number = *target}, each.policies);
       if (denying.empty()) continue;
-      return out.add("ProxyDenied",
+      return out.add(codes::proxy_denied,
                      fmt::format("the NetworkPolicy {} blocks the proxies on other nodes from port {} of pod/{}",
                                  text::join(denying, ", "), *target, pod.name()));
     }
@@ -177,9 +182,10 @@ void check_path_types(findings& out) {
     for (const auto each : rule.http().paths()) {
       const auto type = api::string_at(each.document(), {"pathType"});
       if (type != "ImplementationSpecific" && each.path().find_first_of("*(") != std::string_view::npos)
-        out.add("LiteralPath", fmt::format("pathType {} does not treat its path {} as a pattern", type, each.path()));
+        out.add(codes::literal_path,
+                fmt::format("pathType {} does not treat its path {} as a pattern", type, each.path()));
       else if (type == "Exact" && rule.http().paths().size() == 1)
-        out.add_detailed("LiteralPath", harmless,
+        out.add_detailed(codes::literal_path, harmless,
                          fmt::format("pathType Exact matches only {}, and no path below it", each.path()));
     }
 }
@@ -203,13 +209,13 @@ std::optional<std::int64_t> target_port_of(corev1::service_port port, corev1::po
 std::optional<reason> listener_problem(const evidence& pod, std::int64_t port) {
   if (!pod.listeners) return std::nullopt;
   const auto name = name_of(pod.object);
-  std::optional<reason> out = reason{name, "NotListening",
+  std::optional<reason> out = reason{name, codes::not_listening,
                                      fmt::format("{} does not listen on port {}; it listens on {}", name, port,
                                                  or_default(text::join(*pod.listeners, ", "), "no TCP port"))};
   for (const auto& address : *pod.listeners) {
     if (!address.ends_with(fmt::format(":{}", port))) continue;
     if (!address.starts_with("127.") && !address.starts_with("[::1]")) return std::nullopt;
-    out = reason{name, "ListensOnLoopback", fmt::format("{} listens only on {}", name, address)};
+    out = reason{name, codes::listens_on_loopback, fmt::format("{} listens only on {}", name, address)};
   }
   return out;
 }
@@ -233,7 +239,7 @@ void check_service_port(findings& out, const evidence& service, std::string_view
     for (const auto port : spec.ports())
       ports.push_back(port.name().empty() ? std::to_string(port.port())
                                           : fmt::format("{} ({})", port.port(), port.name()));
-    return out.add_detailed("ServicePortNotFound", detail,
+    return out.add_detailed(codes::service_port_not_found, detail,
                             fmt::format("{}{} has no port {}; it has {}", prefix, name_of(service.object),
                                         name.empty() ? std::to_string(number) : std::string(name),
                                         or_default(text::join(ports, ", "), "none")));
@@ -252,7 +258,7 @@ void check_service(findings& out) {
   const auto& backends = out.subject.children;
   if (spec.type() == "ExternalName") {
     if (text::parse_ip(spec.external_name()))
-      out.add("ExternalNameIsAddress", fmt::format("clients look up {} as a DNS name", spec.external_name()));
+      out.add(codes::external_name_is_address, fmt::format("clients look up {} as a DNS name", spec.external_name()));
     return;
   }
   if (spec.selector().empty()) {
@@ -261,7 +267,7 @@ void check_service(findings& out) {
     if (!out.subject.unreadable.contains("pods")) report_unmatched_selector(out);
   } else {
     if (!spec.publish_not_ready_addresses() && std::ranges::none_of(backends, api::is_pod_ready))
-      out.add("NoEndpoints", fmt::format("none of the {} pods that it selects is ready", backends.size()));
+      out.add(codes::no_endpoints, fmt::format("none of the {} pods that it selects is ready", backends.size()));
     for (const auto port : spec.ports()) {
       check_target_port(out, port);
       check_isolation(out, port);
@@ -269,8 +275,8 @@ void check_service(findings& out) {
     check_owners(out);
   }
   if (spec.type() == "LoadBalancer" && service.status().load_balancer().ingress().empty())
-    out.add("NoAddress", "no load balancer has assigned it an address; 'troupe component list' shows whether the "
-                         "built-in one is disabled");
+    out.add(codes::no_address, "no load balancer has assigned it an address; 'troupe component list' shows whether the "
+                               "built-in one is disabled");
   if (out.has_problem()) out.add_warning();
 }
 
@@ -278,7 +284,7 @@ void check_ingress(findings& out) {
   const networkingv1::ingress ingress = out.subject.object;
   const auto name = ingress.spec().ingress_class_name().value_or(ingress.annotations()["kubernetes.io/ingress.class"]);
   if (ingress.status().load_balancer().ingress().empty())
-    out.add("NoAddress",
+    out.add(codes::no_address,
             fmt::format("no controller for {} has given it an address; 'kubectl get ingressclass' lists the classes",
                         name.empty() ? "the default class" : fmt::format("the class {}", name)));
   check_path_types(out);
@@ -291,21 +297,22 @@ void check_ingress(findings& out) {
   }
   // The rules have checked the current state of these, and an event outlives its cause.
   std::vector<std::string_view> checked;
-  if (!out.subject.unreadable.contains("services")) checked = {"ServiceNotFound", "ServicePortNotFound"};
+  if (!out.subject.unreadable.contains("services")) checked = {"ServiceNotFound", codes::service_port_not_found};
   if (!out.subject.unreadable.contains("secrets")) checked.emplace_back("SecretNotFound");
   const auto rejects_current_secret = [&](corev1::event event) {
-    return event.reason() == "InvalidCertificate" && std::ranges::all_of(out.subject.referenced, [&](const auto& each) {
-             return last_write(each) <= last_seen(event);
-           });
+    return event.reason() == codes::invalid_certificate &&
+           std::ranges::all_of(out.subject.referenced,
+                               [&](const auto& each) { return last_write(each) <= last_seen(event); });
   };
-  if (std::ranges::none_of(out.subject.events, rejects_current_secret)) checked.emplace_back("InvalidCertificate");
+  if (std::ranges::none_of(out.subject.events, rejects_current_secret))
+    checked.emplace_back(codes::invalid_certificate);
   out.add_warning(checked);
 }
 
 void check_route(findings& out) {
   const auto& route = out.subject.object;
   const api::list_view<api::view> parents = api::find(route, {"status", "parents"});
-  if (parents.empty()) out.add("NotAttached", "no Gateway controller has accepted it");
+  if (parents.empty()) out.add(codes::not_attached, "no Gateway controller has accepted it");
   for (const auto parent : parents)
     check_nested_conditions(out, parent.document(), "parent", api::string_at(parent.document(), {"parentRef", "name"}));
   for (const auto* backend : backends_of_route(route))
@@ -329,7 +336,8 @@ void check_network_policy(findings& out) {
       api::label_selector::from(networkingv1::network_policy(out.subject.object).spec().pod_selector());
   if (!selector || selector->requirements().empty() || out.subject.unreadable.contains("pods")) return;
   if (std::ranges::none_of(out.subject.pods, [&](corev1::pod pod) { return selector->matches(pod.labels()); }))
-    out.add("SelectsNoPod", fmt::format("its podSelector, {}, matches no pod, so it has no effect", selector->text()));
+    out.add(codes::selects_no_pod,
+            fmt::format("its podSelector, {}, matches no pod, so it has no effect", selector->text()));
 }
 
 } // namespace troupe::policies::inspection

@@ -37,7 +37,7 @@ bool runs_pods_of(const api::json::object& workload, const api::json::object& se
 
 reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook) {
   if (runs_pods_of(object, webhook.service))
-    return {webhook.configuration, "WebhookBlocksItself",
+    return {webhook.configuration, codes::webhook_blocks_itself,
             fmt::format("the webhook {} must admit its own pods; exclude the namespace {} with its namespaceSelector, "
                         "or set its failurePolicy to Ignore until they run",
                         webhook.name, api::object_view(object).ns())};
@@ -45,7 +45,7 @@ reason webhook_reason(const api::json::object& object, const webhook_evidence& w
                           ? std::string()
                           : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
                                         name_of(webhook.service), api::object_view(webhook.service).ns());
-  return {webhook.configuration, "WebhookFails",
+  return {webhook.configuration, codes::webhook_fails,
           fmt::format("the webhook {} does not respond{}", webhook.name, behind)};
 }
 

@@ -16,37 +16,6 @@ namespace troupe::policies::inspection {
 namespace {
 
 namespace json = api::json;
-using rules = void (*)(findings&);
-
-constexpr std::pair<std::string_view, rules> rules_by_kind[] = {
-    {"Pod", check_pod},
-    {"Deployment", check_replicas},
-    {"ReplicaSet", check_replicas},
-    {"ReplicationController", check_replicas},
-    {"StatefulSet", check_replicas},
-    {"DaemonSet", check_replicas},
-    {"Job", check_job},
-    {"CronJob", check_cron_job},
-    {"HorizontalPodAutoscaler", check_autoscaler},
-    {"PodDisruptionBudget", check_disruption_budget},
-    {"Service", check_service},
-    {"Ingress", check_ingress},
-    {"Gateway", check_gateway},
-    {"NetworkPolicy", check_network_policy},
-    {"PersistentVolumeClaim", check_volume_claim},
-    {"PersistentVolume", check_volume},
-    {"ResourceClaim", check_resource_claim},
-    {"Role", check_role},
-    {"ClusterRole", check_role},
-    {"ResourceQuota", check_quota},
-    {"Node", check_node},
-};
-
-rules rules_for(const json::object& object) {
-  for (const auto& [kind, check] : rules_by_kind)
-    if (kind == known_kind(object)) return check;
-  return is_route(object) ? check_route : check_status;
-}
 
 /// Whether a dependent is only a record of the past, such as an evicted pod that has been replaced.
 bool is_history(const json::object& dependent, const evidence& owner, bool owner_is_healthy, api::time_point now) {
@@ -54,7 +23,7 @@ bool is_history(const json::object& dependent, const evidence& owner, bool owner
     return known_kind(owner.object) == "CronJob" && is_superseded(dependent, owner.children);
   // A pod that is evicted again and again looks healthy in between.
   const auto is_recent_eviction = [&](corev1::pod pod) {
-    return pod.status().reason() == "Evicted" && pod.status().start_time() >= now - std::chrono::minutes(10);
+    return pod.status().reason() == codes::evicted && pod.status().start_time() >= now - std::chrono::minutes(10);
   };
   if (is_recent_eviction(dependent) && std::ranges::count_if(owner.children, is_recent_eviction) > 1) return false;
   return owner_is_healthy && known_kind(dependent) == "Pod" && !api::is_active(dependent);
@@ -74,7 +43,7 @@ void examine(const evidence& e, api::time_point now, std::vector<reason>& all) {
     out.add(e.outage->code, e.outage->text);
   for (const auto& node : e.tainted) {
     for (const auto& taint : taints_against(e.object, node.object))
-      findings(node, now, all).add("Tainted", fmt::format("it accepts only pods that tolerate {}", taint));
+      findings(node, now, all).add(codes::tainted, fmt::format("it accepts only pods that tolerate {}", taint));
     examine(node, now, all);
   }
   for (const auto& dependent : e.below)
@@ -151,15 +120,16 @@ std::vector<reason> why(const evidence& e, api::time_point now) {
   std::vector<reason> out;
   if (!api::object_view(e.object).deleting())
     for (const auto& field : coverage::missing_for(known_kind(e.object), e.object))
-      findings(e, now, out).add("NotSupported", field.text());
+      findings(e, now, out).add(codes::not_supported, field.text());
   examine(e, now, out);
   // A cordon does not affect a pod that runs already.
-  if (std::ranges::count(out, "Unschedulable", &reason::code) == 0)
-    std::erase_if(out, [](const reason& each) { return each.code == "VolumeOnCordonedNode"; });
+  if (std::ranges::count(out, codes::unschedulable, &reason::code) == 0)
+    std::erase_if(out, [](const reason& each) { return each.code == codes::volume_on_cordoned_node; });
   // A workload without pods is a problem only if another object needs them.
-  const bool lacks_endpoints = std::ranges::count(out, "NoEndpoints", &reason::code) > 0;
+  const bool lacks_endpoints = std::ranges::count(out, codes::no_endpoints, &reason::code) > 0;
   for (auto& each : out)
-    if (each.code == "NoNodes" ? !lacks_endpoints : each.code == "ScaledToZero" && each.object == name_of(e.object))
+    if (each.code == codes::no_nodes ? !lacks_endpoints
+                                     : each.code == codes::scaled_to_zero && each.object == name_of(e.object))
       each.detail = harmless;
   return out;
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/meta_v1.hpp"
+#include "policies/diagnostics/why/codes.hpp"
 #include <optional>
 #include <set>
 #include <string>

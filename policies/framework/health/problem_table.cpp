@@ -20,8 +20,8 @@ bool problem_table::is_expired(const entry& each, queueing::instant now) {
   return (!each.value.ongoing || !each.listed) && now - each.last >= incident_retention;
 }
 
-std::optional<problem> problem_table::raise(const owner& actor, problem found, std::chrono::seconds grace,
-                                            queueing::instant now) {
+std::optional<problem_text> problem_table::raise(const owner& actor, problem_text found, std::chrono::seconds grace,
+                                                 queueing::instant now) {
   for (auto* field : {&found.subject, &found.cause, &found.fix})
     *field = bounded_line(*field);
   auto& entries = by_reason_[found.reason];
@@ -37,23 +37,23 @@ std::optional<problem> problem_table::raise(const owner& actor, problem found, s
     }
     known = entries.insert(known, {{{}, {}, actor.name, actor.id != 0, 0}, actor.id, now, now});
   }
-  static_cast<problem&>(known->value) = std::move(found);
+  static_cast<problem_text&>(known->value) = std::move(found);
   ++known->value.count;
   known->last = now;
   if (known->listed || now - known->first < grace) return std::nullopt;
   const bool is_duplicate = actor.id != 0 && is_ongoing(known->value);
   known->listed = true;
-  return is_duplicate ? std::nullopt : std::optional<problem>(known->value);
+  return is_duplicate ? std::nullopt : std::optional<problem_text>(known->value);
 }
 
-std::optional<problem> problem_table::record(const owner& actor, problem found, queueing::instant now) {
+std::optional<problem_text> problem_table::record(const owner& actor, problem_text found, queueing::instant now) {
   return raise({0, actor.name}, std::move(found), {}, now);
 }
 
-std::vector<problem> problem_table::clear(std::uint64_t actor, std::optional<std::string_view> reason,
-                                          std::optional<std::string_view> subject) {
+std::vector<problem_text> problem_table::clear(std::uint64_t actor, std::optional<std::string_view> reason,
+                                               std::optional<std::string_view> subject) {
   const auto stored_subject = bounded_line(subject.value_or(""));
-  std::vector<problem> cleared;
+  std::vector<problem_text> cleared;
   for (auto& [name, entries] : by_reason_) {
     if (reason && *reason != name) continue;
     std::erase_if(entries, [&](const entry& each) {
@@ -62,11 +62,11 @@ std::vector<problem> problem_table::clear(std::uint64_t actor, std::optional<std
       return matches;
     });
   }
-  std::erase_if(cleared, [this](const problem& each) { return is_ongoing(each); });
+  std::erase_if(cleared, [this](const problem_text& each) { return is_ongoing(each); });
   return cleared;
 }
 
-bool problem_table::is_ongoing(const problem& found) const {
+bool problem_table::is_ongoing(const problem_text& found) const {
   return std::ranges::any_of(by_reason_.at(found.reason), [&](const entry& each) {
     return each.listed && each.value.ongoing && each.value.subject == found.subject;
   });

@@ -23,11 +23,12 @@ public:
   };
 
   /// These return the entry if it is new in the list.
-  std::optional<problem> raise(const owner& actor, problem found, std::chrono::seconds grace, queueing::instant now);
-  std::optional<problem> record(const owner& actor, problem found, queueing::instant now);
+  std::optional<problem_text> raise(const owner& actor, problem_text found, std::chrono::seconds grace,
+                                    queueing::instant now);
+  std::optional<problem_text> record(const owner& actor, problem_text found, queueing::instant now);
   /// Removes the actor's problems, and returns those that leave the list. An unset filter matches everything.
-  std::vector<problem> clear(std::uint64_t actor, std::optional<std::string_view> reason = {},
-                             std::optional<std::string_view> subject = {});
+  std::vector<problem_text> clear(std::uint64_t actor, std::optional<std::string_view> reason = {},
+                                  std::optional<std::string_view> subject = {});
 
   /// Includes the problems that are in their grace period.
   [[nodiscard]] bool has_raised(std::uint64_t actor) const;
@@ -42,7 +43,7 @@ private:
     bool listed = false;
   };
   static bool is_expired(const entry& each, queueing::instant now);
-  [[nodiscard]] bool is_ongoing(const problem& found) const;
+  [[nodiscard]] bool is_ongoing(const problem_text& found) const;
 
   std::map<std::string, std::vector<entry>, std::less<>> by_reason_;
 };

@@ -1,35 +1,36 @@
 #include "policies/diagnostics/chaos/app/defects.hpp"
+#include "policies/diagnostics/why/codes.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::chaos::app {
 
 bool is_defect_reason(std::string_view reason) {
-  static constexpr std::string_view reasons[] = {"CertificateExpired",
-                                                 "CertificateNameMismatch",
-                                                 "CertificateNotYetValid",
-                                                 "CreateContainerConfigError",
-                                                 "EgressDenied",
-                                                 "EndpointPortMismatch",
-                                                 "ErrImageNeverPull",
-                                                 "ExternalNameIsAddress",
-                                                 "HeadlessPort",
-                                                 "ImagePullBackOff",
-                                                 "IngressDenied",
-                                                 "InvalidCertificate",
-                                                 "InvalidImageName",
-                                                 "InvalidSchedule",
-                                                 "Isolated",
-                                                 "ListensOnLoopback",
-                                                 "NoClusterDNS",
-                                                 "NoEndpoints",
-                                                 "NoTargetPort",
-                                                 "NotFound",
-                                                 "NotListening",
-                                                 "ProxyDenied",
-                                                 "RouteConflict",
-                                                 "ServicePortNotFound",
-                                                 "WrongProtocol"};
+  static constexpr std::string_view reasons[] = {inspection::codes::certificate_expired,
+                                                 inspection::codes::certificate_name_mismatch,
+                                                 inspection::codes::certificate_not_yet_valid,
+                                                 inspection::codes::create_container_config_error,
+                                                 inspection::codes::egress_denied,
+                                                 inspection::codes::endpoint_port_mismatch,
+                                                 inspection::codes::err_image_never_pull,
+                                                 inspection::codes::external_name_is_address,
+                                                 inspection::codes::headless_port,
+                                                 inspection::codes::image_pull_back_off,
+                                                 inspection::codes::ingress_denied,
+                                                 inspection::codes::invalid_certificate,
+                                                 inspection::codes::invalid_image_name,
+                                                 inspection::codes::invalid_schedule,
+                                                 inspection::codes::isolated,
+                                                 inspection::codes::listens_on_loopback,
+                                                 inspection::codes::no_cluster_dns,
+                                                 inspection::codes::no_endpoints,
+                                                 inspection::codes::no_target_port,
+                                                 inspection::codes::not_found,
+                                                 inspection::codes::not_listening,
+                                                 inspection::codes::proxy_denied,
+                                                 inspection::codes::route_conflict,
+                                                 inspection::codes::service_port_not_found,
+                                                 inspection::codes::wrong_protocol};
   return std::ranges::count(reasons, reason) > 0;
 }
 
@@ -37,7 +38,7 @@ bool is_defect(const api::json::value& problem) {
   const auto detail = api::string_at(problem, {"detail"});
   // Many StatefulSets name a Service that they do not need.
   return is_defect_reason(api::string_at(problem, {"reason"})) && !api::bool_at(problem, {"notice"}) &&
-         detail != "HeadlessService" && !detail.starts_with("Logged");
+         detail != inspection::details::headless_service && !detail.starts_with(inspection::details::logged);
 }
 
 bool is_accepted(const api::json::value& problem, const std::vector<std::string>& accepted) {

@@ -16,8 +16,8 @@ struct fragile_state {
 };
 
 caf::behavior fragile(stateful<fragile_state>* self) {
-  return {[self](run_atom) { reporter(*self).raise({"DiskFull", "/data", "no space", "Free some space."}); },
-          [self](cancel_atom) { reporter(*self).clear("DiskFull", "/data"); },
+  return {[self](run_atom) { reporter(*self).raise(store_disk_full, "/data", "no space"); },
+          [self](cancel_atom) { reporter(*self).clear(store_disk_full, "/data"); },
           [](tick_atom) { invariant(false, "revisions increase"); }};
 }
 
@@ -47,10 +47,10 @@ TEST_F(health_reporter_test, a_problem_is_listed_and_counted_until_it_is_cleared
   send(run_atom::value);
   send(run_atom::value);
   EXPECT_EQ(problems_of(sys).at(0).actor, "fragile");
-  EXPECT_THAT(metrics_page(), HasSubstr("troupe_health_problems{reason=\"DiskFull\"} 1"));
+  EXPECT_THAT(metrics_page(), HasSubstr("troupe_health_problems{reason=\"StoreDiskFull\"} 1"));
   send(cancel_atom::value);
   EXPECT_TRUE(problems_of(sys).empty());
-  EXPECT_THAT(metrics_page(), HasSubstr("troupe_health_problems{reason=\"DiskFull\"} 0"));
+  EXPECT_THAT(metrics_page(), HasSubstr("troupe_health_problems{reason=\"StoreDiskFull\"} 0"));
 }
 
 TEST_F(health_reporter_test, a_violated_invariant_restarts_the_actor_and_stays_listed) {

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 struct problem_table_test : testing::Test {
   problem_table table;
   const problem_table::owner first{1, "first"}, second{2, "second"};
-  const problem full{"DiskFull", "/data", "no space", "Free some space."};
+  const problem_text full{"DiskFull", "/data", "no space", "Free some space."};
   const queueing::instant start{};
 };
 
@@ -59,6 +59,12 @@ TEST_F(problem_table_test, outside_text_becomes_one_short_valid_line) {
   EXPECT_TRUE(cause.starts_with("Ger\uFFFDt  x"));
   EXPECT_LT(cause.size(), 2 * problem_table::text_bytes_max);
   EXPECT_EQ(table.clear(first.id, "Odd", odd).size(), 1U);
+}
+
+TEST(problem_catalog, a_fix_names_the_subject) {
+  EXPECT_EQ(problem(node_not_removed, "nodes/a", "").fix, "Run 'troupe node remove a'.");
+  EXPECT_EQ(problem(component_unavailable, "dns", "").fix,
+            "Start its host, or run 'troupe component add dns --to HOST'.");
 }
 
 } // namespace
