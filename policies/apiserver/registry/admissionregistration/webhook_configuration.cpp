@@ -1,8 +1,9 @@
+#include "policies/api/views/admissionregistration_v1.hpp"
+#include "policies/apiserver/fields/admissionregistration_v1.hpp"
 #include "policies/apiserver/registry/admissionregistration/admission_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
 #include <algorithm>
-#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::kinds {
@@ -31,49 +32,46 @@ void set_webhook_defaults(json::object& body) {
   });
 }
 
-void check_webhook(report& out, const field_path& at, const json::object& hook) {
-  if (const auto name = api::string_at(hook, {"name"}); name.empty())
-    out.required(at / "name");
-  else if (auto wrong = is_dns_subdomain(name); !wrong.empty())
-    out.invalid(at / "name", name, wrong);
-  else if (std::ranges::count(name, '.') < 2)
-    out.invalid(at / "name", name, "should be a domain with at least three segments separated by dots");
-  for (const auto& [rule_at, rule] : objects_in(at, hook, "rules"))
-    check_admission_rule(out, rule_at, rule);
-  check_optional_one_of(out, at, hook, "failurePolicy", {"Fail", "Ignore"});
-  check_optional_one_of(out, at, hook, "reinvocationPolicy", {"IfNeeded", "Never"});
-  if (absent(hook, "sideEffects")) out.required(at / "sideEffects", "must specify one of None, NoneOnDryRun");
-  check_optional_one_of(out, at, hook, "sideEffects", {"None", "NoneOnDryRun"});
-  if (auto seconds = api::int_at(hook, {"timeoutSeconds"}); seconds < 1 || seconds > webhook_seconds_max)
-    out.invalid(at / "timeoutSeconds", seconds, "the timeout value must be between 1 and 30 seconds");
-  check_match(out, at, hook);
-  if (auto* client = api::object_at(hook, {"clientConfig"})) check_webhook_client(out, at / "clientConfig", *client);
-  check_review_versions(out, at / "admissionReviewVersions", api::array_at(hook, {"admissionReviewVersions"}));
-  check_match_conditions(out, at / "matchConditions", api::array_at(hook, {"matchConditions"}),
-                         webhooks::request_variables());
+void check_webhook(report& out, const admissionregistrationv1::mutating_webhook_field& hook) {
+  if (const auto name = hook.name(); name.empty())
+    out.required(name);
+  else if (auto errors = is_dns_subdomain(*name); !errors.empty())
+    out.invalid(name, errors);
+  else if (std::ranges::count(*name, '.') < 2)
+    out.invalid(name, "should be a domain with at least three segments separated by dots");
+  for (const auto& rule : hook.rules())
+    check_admission_rule(out, rule, rule.document());
+  check_optional_one_of(out, hook.failure_policy(), {"Fail", "Ignore"});
+  check_optional_one_of(out, hook.reinvocation_policy(), {"IfNeeded", "Never"});
+  if (!hook.side_effects().is_set()) out.required(hook.side_effects(), "must specify one of None, NoneOnDryRun");
+  check_optional_one_of(out, hook.side_effects(), {"None", "NoneOnDryRun"});
+  if (const auto seconds = hook.timeout_seconds(); *seconds < 1 || *seconds > webhook_seconds_max)
+    out.invalid(seconds, "the timeout value must be between 1 and 30 seconds");
+  check_match(out, hook, hook.document());
+  if (const auto client = hook.client_config()) check_webhook_client(out, client, client.document());
+  check_review_versions(out, hook.admission_review_versions(), hook.admission_review_versions().if_array());
+  const auto conditions = hook.match_conditions();
+  check_match_conditions(out, conditions, conditions.if_array(), webhooks::request_variables());
 }
 
 void check_webhooks(report& out, const json::object& body) {
-  constexpr field_path at("webhooks");
   std::set<std::string_view> names;
-  for (const auto& [one_at, hook] : objects_in(at, api::array_at(body, {"webhooks"}))) {
-    check_webhook(out, one_at, hook);
-    if (auto name = api::string_at(hook, {"name"}); !names.insert(name).second) out.duplicate(one_at / "name", name);
+  // A mutating webhook has every field of a validating one.
+  for (const auto& hook : admissionregistrationv1::mutating_webhook_configuration_field(body).webhooks()) {
+    check_webhook(out, hook);
+    if (!names.insert(*hook.name()).second) out.duplicate(hook.name());
   }
 }
 
 void warn_of_review_rules(warnings::texts& out, const warnings::change& c) {
-  const auto names_review = [](const json::value& rule) {
-    return std::ranges::any_of(
-               api::strings_at(rule, {"apiGroups"}),
-               [](const auto& group) { return group == "authentication.k8s.io" || group == "authorization.k8s.io"; }) &&
-           std::ranges::any_of(api::strings_at(rule, {"resources"}),
-                               [](const auto& resource) { return resource.ends_with("reviews"); });
+  const auto names_review = [](admissionregistrationv1::rule_with_operations rule) {
+    const auto groups = rule.api_groups();
+    return (groups.contains("authentication.k8s.io") || groups.contains("authorization.k8s.io")) &&
+           std::ranges::any_of(rule.resources(), [](std::string_view name) { return name.ends_with("reviews"); });
   };
-  const auto& hooks = api::list_at(c.body, {"webhooks"});
-  for (std::size_t i = 0; i < hooks.size(); ++i)
-    if (std::ranges::any_of(api::list_at(hooks[i], {"rules"}), names_review))
-      out.push_back(fmt::format("webhooks[{}].rules: webhooks are not called for token, access and self reviews", i));
+  for (const auto& hook : admissionregistrationv1::mutating_webhook_configuration_field(c.body).webhooks())
+    if (std::ranges::any_of(admissionregistrationv1::mutating_webhook(hook.document()).rules(), names_review))
+      say(out, hook.rules(), "webhooks are not called for token, access and self reviews");
 }
 
 } // namespace

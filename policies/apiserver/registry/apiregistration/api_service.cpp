@@ -1,4 +1,6 @@
 #include "policies/api/list_index.hpp"
+#include "policies/api/views/apiregistration_v1.hpp"
+#include "policies/apiserver/fields/apiregistration_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
@@ -10,16 +12,14 @@ namespace troupe::policies::kinds {
 namespace {
 
 json::value service_of(const row& r) {
-  auto* service = object_at(r.body, {"spec", "service"});
-  if (!service) return "Local";
-  return json::value(fmt::format("{}/{}", string_at(*service, {"namespace"}), string_at(*service, {"name"})));
+  const auto service = apiregistrationv1::api_service(r.body).spec().service();
+  return json::value(service ? fmt::format("{}/{}", service.ns(), service.name()) : "Local");
 }
 
 json::value available(const row& r) {
-  auto* c = condition(r.body, "Available");
-  if (!c) return "Unknown";
-  auto status = string_at(*c, {"status"});
-  return json::value(status == "True" ? "True" : fmt::format("{} ({})", status, string_at(*c, {"reason"})));
+  const apiregistrationv1::api_service_condition found(condition(r.body, "Available"));
+  if (!found) return "Unknown";
+  return json::value(found.status() == "True" ? "True" : fmt::format("{} ({})", found.status(), found.reason()));
 }
 
 constexpr column api_service_columns[] = {
@@ -34,43 +34,42 @@ void set_api_service_defaults(json::object& body) {
 }
 
 void create_api_service(json::object& body, const context& ctx) {
-  if (api::object_at(body, {"spec", "service"})) return;
+  if (apiregistrationv1::api_service(body).spec().service()) return;
   controllers::set_condition(api::ensure_object(body, {"status"}),
                              {"Available", "True", "Local", "Local APIServices are always available"}, ctx.now);
 }
 
 /// Earlier releases stored any value, so an unchanged condition passes.
 void check_api_service_status(report& out, const json::object& body, const json::object& old) {
-  const api::list_index stored(array_at(old, {"status", "conditions"}), {"type"});
-  for (const auto& [at, entry] : objects_in(status_at, object_or_empty(body, {"status"}), "conditions"))
-    if (const auto* before = stored.find(string_at(entry, {"type"})); !before || !same(entry, *before, "status"))
-      check_supported(out, at / "status", string_at(entry, {"status"}), {"True", "False", "Unknown"});
+  const api::list_index stored(apiregistrationv1::api_service_field(old).status().conditions().if_array(), {"type"});
+  for (const auto& entry : apiregistrationv1::api_service_field(body).status().conditions())
+    if (const auto* before = stored.find(*entry.type()); !before || !same(entry.document(), *before, "status"))
+      check_supported(out, entry.status(), {"True", "False", "Unknown"});
 }
 
 void check_api_service(report& out, const json::object& body) {
   constexpr std::int64_t group_priority_max = 20000, version_priority_max = 1000;
-  const auto name = api::string_at(body, {"metadata", "name"}), group = api::string_at(body, {"spec", "group"}),
-             version = api::string_at(body, {"spec", "version"});
-  if (auto wanted = fmt::format("{}.{}", version, group); name != wanted)
-    out.invalid(field_path("metadata.name"), name,
-                fmt::format(R"(must be `spec.version+"."+spec.group`: "{}")", wanted));
-  auto* service = api::object_at(body, {"spec", "service"});
-  if (!group.empty())
-    out.invalid(spec_at / "group", group, is_dns_subdomain(group));
-  else if (version != "v1" || service)
-    out.required(spec_at / "group", "only v1 may have an empty group and it better be legacy kube");
-  out.invalid(spec_at / "version", version, is_dns_1035_label(version));
-  for (auto [member, most] :
-       {std::pair("groupPriorityMinimum", group_priority_max), {"versionPriority", version_priority_max}})
-    if (auto priority = api::int_at(body, {"spec", member}); priority <= 0 || priority > most)
-      out.invalid(spec_at / member, priority, fmt::format("must be positive and less than {}", most));
-  const bool has_authorities = !api::string_at(body, {"spec", "caBundle"}).empty();
+  const auto root = apiregistrationv1::api_service_field(body);
+  const auto spec = root.spec();
+  const auto name = root.metadata().name(), group = spec.group(), version = spec.version();
+  if (auto expected = fmt::format("{}.{}", *version, *group); *name != expected)
+    out.invalid(name, fmt::format(R"(must be `spec.version+"."+spec.group`: "{}")", expected));
+  const auto service = spec.service();
+  check_name_unless_empty(out, group, is_dns_subdomain);
+  if (group.empty() && (version != "v1" || service))
+    out.required(group, "only v1 may have an empty group and it better be legacy kube");
+  check_format(out, version, is_dns_1035_label);
+  for (const auto& [priority, limit] :
+       {std::pair(spec.group_priority_minimum(), group_priority_max), {spec.version_priority(), version_priority_max}})
+    if (*priority <= 0 || *priority > limit)
+      out.invalid(priority, fmt::format("must be positive and less than {}", limit));
+  const bool has_authorities = !spec.ca_bundle().empty();
   if (service)
-    check_service_reference(out, spec_at / "service", *service);
+    check_service_reference(out, service, service.document());
   else if (has_authorities)
-    out.invalid_shown(spec_at / "caBundle", {}, "local APIServices may not have a caBundle");
-  if (api::bool_at(body, {"spec", "insecureSkipTLSVerify"}) && (!service || has_authorities))
-    out.invalid_shown(spec_at / "insecureSkipTLSVerify", "true",
+    out.invalid_shown(spec.ca_bundle(), {}, "local APIServices may not have a caBundle");
+  if (*spec.insecure_skip_tls_verify() && (!service || has_authorities))
+    out.invalid_shown(spec.insecure_skip_tls_verify(), "true",
                       service ? "may not be true if caBundle is present"
                               : "local APIServices may not have insecureSkipTLSVerify");
 }

@@ -1,4 +1,6 @@
 #include "policies/api/trust_anchors.hpp"
+#include "policies/api/views/certificates_v1.hpp"
+#include "policies/apiserver/fields/certificates_v1.hpp"
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <fmt/format.h>
@@ -9,9 +11,9 @@ namespace troupe::policies::kinds {
 
 namespace {
 
-void check_anchors(report& out, std::string_view pem) {
+void check_anchors(report& out, const string_field& at) {
   constexpr std::size_t bytes_max = 1 << 20;
-  constexpr field_path at("spec.trustBundle");
+  const auto pem = *at;
   if (pem.size() > bytes_max) return out.too_long(at, bytes_max);
   const auto reject = [&](const std::string& reason) { out.invalid(at, "<value omitted>", reason); };
   const auto blocks = trust::parse_pem(pem);
@@ -28,17 +30,18 @@ void check_anchors(report& out, std::string_view pem) {
 }
 
 void check_trust_bundle(report& out, const json::object& body) {
-  const auto name = string_at(body, {"metadata", "name"}), signer = string_at(body, {"spec", "signerName"});
-  if (!name.empty()) out.invalid(field_path("metadata.name"), name, is_trust_bundle_name(name, signer));
-  if (!signer.empty()) check_signer(out, spec_at / "signerName", signer);
+  const auto bundle = certificatesv1::cluster_trust_bundle_field(body);
+  const auto name = bundle.metadata().name(), signer = bundle.spec().signer_name(), pem = bundle.spec().trust_bundle();
+  if (!name.empty()) out.invalid(name, is_trust_bundle_name(*name, *signer));
+  if (!signer.empty()) check_signer(out, signer, *signer);
   // A stored bundle stays valid if a later parser is stricter.
-  const auto pem = string_at(body, {"spec", "trustBundle"});
-  if (!out.updates() || pem != string_at(*out.before(), {"spec", "trustBundle"})) check_anchors(out, pem);
+  if (!out.updates() || pem != certificatesv1::cluster_trust_bundle(out.before()).spec().trust_bundle())
+    check_anchors(out, pem);
 }
 
 void check_trust_bundle_update(report& out, const json::object& body, const json::object& old) {
-  const auto signer = string_at(body, {"spec", "signerName"});
-  if (signer != string_at(old, {"spec", "signerName"})) out.invalid(spec_at / "signerName", signer, immutable);
+  const auto signer = certificatesv1::cluster_trust_bundle_field(body).spec().signer_name();
+  if (signer != certificatesv1::cluster_trust_bundle(old).spec().signer_name()) out.invalid(signer, immutable);
 }
 
 constexpr column trust_bundle_columns[] = {

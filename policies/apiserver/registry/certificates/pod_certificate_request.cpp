@@ -1,6 +1,7 @@
 #include "policies/api/pod_certificates.hpp"
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/trust_anchors.hpp"
+#include "policies/apiserver/fields/certificates_v1.hpp"
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
@@ -20,28 +21,28 @@ void default_pod_request(json::object& body) {
 }
 
 std::string stub_request_of(const json::object& body) {
-  return troupe::text::decode_base64(string_at(body, {"spec", "stubPKCS10Request"})).value_or("");
+  return troupe::text::decode_base64(*certificatesv1::pod_certificate_request_field(body).spec().stub_pkcs10_request())
+      .value_or("");
 }
 
 void check_new_pod_request(report& out, const json::object& body) {
   constexpr std::size_t uid_bytes_max = 128, stub_bytes_max = 10 << 10;
-  const auto& spec = spec_of(body);
-  const auto signer = string_at(spec, {"signerName"});
-  check_signer(out, spec_at / "signerName", signer);
-  check_signer_annotations(out, spec_at / "unverifiedUserAnnotations", object_at(spec, {"unverifiedUserAnnotations"}));
-  for (const auto* field : {"podName", "serviceAccountName", "nodeName"})
-    out.invalid(spec_at / field, string_at(spec, {field}), is_dns_subdomain(string_at(spec, {field})));
-  for (const auto* field : {"podUID", "serviceAccountUID", "nodeUID"}) {
-    const auto uid = string_at(spec, {field});
-    if (uid.empty()) out.invalid(spec_at / field, uid, "must not be empty");
-    if (uid.size() > uid_bytes_max) out.too_long(spec_at / field, uid_bytes_max);
+  const auto spec = certificatesv1::pod_certificate_request_field(body).spec();
+  const auto signer = spec.signer_name();
+  check_signer(out, signer, *signer);
+  check_signer_annotations(out, spec.unverified_user_annotations(), spec.unverified_user_annotations().if_object());
+  for (const auto& name : {spec.pod_name(), spec.service_account_name(), spec.node_name()})
+    check_format(out, name, is_dns_subdomain);
+  for (const auto& uid : {spec.pod_uid(), spec.service_account_uid(), spec.node_uid()}) {
+    if (uid.empty()) out.invalid(uid, "must not be empty");
+    if ((*uid).size() > uid_bytes_max) out.too_long(uid, uid_bytes_max);
   }
-  const auto seconds = int_at(spec, {"maxExpirationSeconds"}), seconds_max = pod_certificate_seconds_max(signer);
-  if (seconds < pod_certificate_seconds_min || seconds > seconds_max)
-    out.invalid(spec_at / "maxExpirationSeconds", seconds,
-                fmt::format("must be in the range [{}, {}]", pod_certificate_seconds_min, seconds_max));
+  const auto seconds = spec.max_expiration_seconds();
+  const auto seconds_max = pod_certificate_seconds_max(*signer);
+  if (*seconds < pod_certificate_seconds_min || *seconds > seconds_max)
+    out.invalid(seconds, fmt::format("must be in the range [{}, {}]", pod_certificate_seconds_min, seconds_max));
   const auto stub = stub_request_of(body);
-  const auto at = spec_at / "stubPKCS10Request";
+  const auto at = spec.stub_pkcs10_request();
   if (stub.empty()) return out.required(at);
   if (stub.size() > stub_bytes_max) return out.too_long(at, stub_bytes_max);
   if (const auto error = trust::stub_request_error(stub); !error.empty()) out.invalid_shown(at, "", error);
@@ -67,29 +68,30 @@ void check_leaf_names(report& out, const trust::certificate_facts& leaf) {
 
 /// Admission compares `notBefore` with the current time.
 void check_issued_times(report& out, const json::object& body, const trust::certificate_facts& leaf) {
-  const auto require = [&](const char* field, api::time_point first, api::time_point last, const char* detail) {
-    const auto value = string_at(body, {"status", field});
-    const auto parsed = api::parse_time(value);
-    if (!parsed) return out.required(status_at / field, detail);
-    if (*parsed < first || *parsed > last) out.invalid(status_at / field, value, detail);
+  const auto request = certificatesv1::pod_certificate_request_field(body);
+  const auto status = request.status();
+  const auto require = [&](const string_field& field, api::time_point first, api::time_point last, const char* detail) {
+    const auto parsed = api::parse_time(*field);
+    if (!parsed) return out.required(field, detail);
+    if (*parsed < first || *parsed > last) out.invalid(field, detail);
   };
   const auto from = leaf.not_before, until = leaf.not_after;
   const std::chrono::minutes margin(10);
-  require("notBefore", from, from, "must be set to the NotBefore time encoded in the leaf certificate");
-  require("notAfter", until, until, "must be set to the NotAfter time encoded in the leaf certificate");
-  require("beginRefreshAt", from + margin, until - margin,
+  require(status.not_before(), from, from, "must be set to the NotBefore time encoded in the leaf certificate");
+  require(status.not_after(), until, until, "must be set to the NotAfter time encoded in the leaf certificate");
+  require(status.begin_refresh_at(), from + margin, until - margin,
           "must be at least 10 minutes after status.notBefore and at least 10 minutes before status.notAfter");
   const std::int64_t seconds = std::chrono::floor<std::chrono::seconds>(until - from).count();
   if (seconds < pod_certificate_seconds_min)
     out.invalid(issued_chain_at, seconds, "leaf certificate lifetime must be >= 1 hour");
-  if (const auto seconds_max = int_at(body, {"spec", "maxExpirationSeconds"}); seconds > seconds_max)
+  if (const auto seconds_max = *request.spec().max_expiration_seconds(); seconds > seconds_max)
     out.invalid(issued_chain_at, seconds,
                 fmt::format("leaf certificate lifetime must be <= spec.maxExpirationSeconds ({})", seconds_max));
 }
 
 void check_issued_chain(report& out, const json::object& body) {
   constexpr std::size_t bytes_max = 100 << 10;
-  const auto pem = string_at(body, {"status", "certificateChain"});
+  const auto pem = *certificatesv1::pod_certificate_request_field(body).status().certificate_chain();
   if (pem.size() > bytes_max) return out.too_long(issued_chain_at, bytes_max);
   const auto reject = [&](std::string_view reason) { out.invalid_shown(issued_chain_at, "", reason); };
   const auto blocks = trust::parse_pem(pem);
@@ -112,22 +114,21 @@ void check_pod_request_status(report& out, const json::object& body, const json:
   const auto reject = [&](std::string_view reason) { out.invalid_shown(status_at, "", reason); };
   if (trust::request_state(old) != "Pending")
     return reject("immutable after PodCertificateRequest is issued, denied, or failed");
-  const auto list = status_at / "conditions";
-  const auto* conditions = array_at(body, {"status", "conditions"});
-  if (!conditions || conditions->empty())
-    return reject(R"(status is immutable unless transitioning to "Issued", "Denied", or "Failed")");
-  if (conditions->size() > 1)
+  const auto status = certificatesv1::pod_certificate_request_field(body).status();
+  const auto list = status.conditions();
+  if (list.empty()) return reject(R"(status is immutable unless transitioning to "Issued", "Denied", or "Failed")");
+  if (list.size() > 1)
     return out.invalid_shown(list, "",
                              R"(There may be at most one condition with type "Issued", "Denied", or "Failed")");
-  const auto at = list[0];
   const auto state = trust::request_state(body);
-  check_supported(out, at / "type", state, {"Issued", "Denied", "Failed"});
-  check_supported(out, at / "status", string_at(conditions->front(), {"status"}), {"True"});
-  check_conditions(out, list, conditions);
+  check_supported(out, list[0].type(), state, {"Issued", "Denied", "Failed"});
+  check_supported(out, list[0].status(), {"True"});
+  check_conditions(out, list, list.if_array());
   if (!out.empty()) return;
   if (state == "Issued") return check_issued_chain(out, body);
-  for (const auto* field : {"certificateChain", "notBefore", "beginRefreshAt", "notAfter"})
-    if (!string_at(body, {"status", field}).empty())
+  for (const auto& field :
+       {status.certificate_chain(), status.not_before(), status.begin_refresh_at(), status.not_after()})
+    if (!field.empty())
       return reject("non-condition status fields must be empty when denying or failing the PodCertificateRequest");
 }
 

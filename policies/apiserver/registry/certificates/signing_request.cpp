@@ -1,5 +1,6 @@
 #include "policies/api/list_index.hpp"
 #include "policies/api/views/certificates_v1.hpp"
+#include "policies/apiserver/fields/certificates_v1.hpp"
 #include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/base64.hpp"
@@ -78,49 +79,49 @@ void check_signing_request(report& out, const json::object& body) {
   // What a request asks for never changes; one that is there already stays.
   if (out.updates()) return;
   constexpr std::int64_t seconds_min = 600;
-  auto& spec = spec_of(body);
-  auto pem = troupe::text::decode_base64(api::string_at(spec, {"request"}));
+  const auto spec = certificatesv1::certificate_signing_request_field(body).spec();
+  auto pem = troupe::text::decode_base64(*spec.request());
   if (!pem || !holds_request(*pem))
-    out.invalid(spec_at / "request", spec.if_contains("request"), "PEM block type must be CERTIFICATE REQUEST");
-  auto list = spec_at / "usages";
-  auto* wanted = api::array_at(spec, {"usages"});
-  if (!wanted || wanted->empty()) out.required(list);
-  for (const auto& [at, usage] : strings_in(list, wanted))
-    if (!contains(usages, usage)) out.not_supported(at, usage, usages);
+    out.invalid(spec.request(), spec.request().raw(), "PEM block type must be CERTIFICATE REQUEST");
+  if (spec.usages().empty()) out.required(spec.usages());
+  for (const auto& usage : spec.usages())
+    if (!contains(usages, *usage)) out.not_supported(usage, *usage, usages);
   std::set<std::string_view> seen;
-  for (const auto& [usage_at, usage] : strings_in(list, wanted))
-    if (!seen.insert(usage).second) out.duplicate(usage_at, usage);
-  auto signer = api::string_at(spec, {"signerName"});
-  if (signer == "kubernetes.io/legacy-unknown")
-    out.invalid(spec_at / "signerName", signer, "the legacy signerName is not allowed via this API version");
+  for (const auto& usage : spec.usages())
+    if (!seen.insert(*usage).second) out.duplicate(usage);
+  if (const auto signer = spec.signer_name(); signer == "kubernetes.io/legacy-unknown")
+    out.invalid(signer, "the legacy signerName is not allowed via this API version");
   else
-    check_signer(out, spec_at / "signerName", signer);
-  if (auto seconds = api::int_at(spec, {"expirationSeconds"}, seconds_min); seconds < seconds_min)
-    out.invalid(spec_at / "expirationSeconds", seconds,
-                "may not specify a duration less than 600 seconds (10 minutes)");
+    check_signer(out, signer, *signer);
+  if (spec.expiration_seconds().value_or(seconds_min) < seconds_min)
+    out.invalid(spec.expiration_seconds(), "may not specify a duration less than 600 seconds (10 minutes)");
+}
+
+string_field issued_certificate(const json::object& body) {
+  return certificatesv1::certificate_signing_request_field(body).status().certificate();
 }
 
 void check_signing_conditions(report& out, const json::object& body, const json::object& old) {
-  auto list = status_at / "conditions";
+  auto list = certificatesv1::certificate_signing_request_field(body).status().conditions();
   std::set<std::string_view> seen;
   const bool was_both = condition(old, "Approved") && condition(old, "Denied");
-  for (const auto& [at, condition] : objects_in(list, api::array_at(body, {"status", "conditions"}))) {
-    auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
-    check_required(out, at, condition, "type");
+  for (const auto& entry : list) {
+    const auto type = *entry.type();
+    check_required(out, entry.type());
     if (type == "Approved" || type == "Denied" || type == "Failed")
-      check_one_of(out, at / "status", status, {"True"});
+      check_one_of(out, entry.status(), {"True"});
     else
-      check_one_of(out, at / "status", status, {"False", "True", "Unknown"});
+      check_one_of(out, entry.status(), {"False", "True", "Unknown"});
     auto other = type == "Approved" ? "Denied" : type == "Denied" ? "Approved" : "";
     if (!was_both && *other != '\0' && seen.contains(other))
       out.invalid(list, type, "Approved and Denied conditions are mutually exclusive");
-    if (!seen.insert(type).second) out.duplicate(at / "type", type);
+    if (!seen.insert(type).second) out.duplicate(entry.type());
   }
-  auto issued = api::string_at(body, {"status", "certificate"});
-  if (issued.empty() || issued == api::string_at(old, {"status", "certificate"})) return;
-  auto pem = troupe::text::decode_base64(issued);
+  const auto issued = issued_certificate(body);
+  if (issued.empty() || *issued == *issued_certificate(old)) return;
+  auto pem = troupe::text::decode_base64(*issued);
   if (!pem || pem->find("-----BEGIN CERTIFICATE-----") == std::string::npos)
-    out.invalid(status_at / "certificate", "<certificate data>", "must contain at least one CERTIFICATE PEM block");
+    out.invalid(issued, "<certificate data>", "must contain at least one CERTIFICATE PEM block");
 }
 
 void check_signing_update(report& out, const json::object& body, const json::object& old) {
@@ -135,22 +136,20 @@ void check_signing_status(report& out, const json::object& body, const json::obj
   for (const std::string_view type : {"Approved", "Denied"})
     if (!condition(old, type) && condition(body, type))
       out.forbidden(status_at / "conditions", "updates may not add a condition of type " + shown(type));
-  const auto issued = string_at(old, {"status", "certificate"});
-  if (!issued.empty() && issued != string_at(body, {"status", "certificate"}))
-    out.forbidden(status_at / "certificate", "updates may not modify existing certificate content");
+  if (const auto issued = issued_certificate(old); !issued.empty() && *issued != *issued_certificate(body))
+    out.forbidden(issued, "updates may not modify existing certificate content");
 }
 
 json::value request_condition(const row& r) {
   std::string out = condition(r.body, "Denied") ? "Denied" : condition(r.body, "Approved") ? "Approved" : "Pending";
   if (condition(r.body, "Failed")) out += ",Failed";
-  if (!string_at(r.body, {"status", "certificate"}).empty()) out += ",Issued";
+  if (!issued_certificate(r.body).empty()) out += ",Issued";
   return json::value(out);
 }
 
 json::value requested_duration(const row& r) {
-  auto* seconds = find(r.body, {"spec", "expirationSeconds"});
-  if (!seconds || !seconds->is_number()) return "<none>";
-  return json::value(api::human_duration(std::chrono::seconds(int_at(r.body, {"spec", "expirationSeconds"}))));
+  const auto seconds = certificatesv1::certificate_signing_request(r.body).spec().expiration_seconds();
+  return json::value(seconds ? api::human_duration(std::chrono::seconds(*seconds)) : "<none>");
 }
 
 constexpr column request_columns[] = {

@@ -1,4 +1,5 @@
 #include "policies/api/views/flowcontrol_v1.hpp"
+#include "policies/apiserver/fields/flowcontrol_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/flowcontrol/conditions.hpp"
@@ -28,66 +29,53 @@ void set_priority_level(json::object& body) {
   fill_zero(*queuing, "queueLengthLimit", 50);
 }
 
-void check_share(report& out, const field_path& at, const json::object& level) {
-  if (auto shares = api::int_at(level, {"nominalConcurrencyShares"}); shares < 0)
-    out.invalid(at / "nominalConcurrencyShares", shares, "must be a non-negative integer");
-  if (auto percent = api::int_at(level, {"lendablePercent"}); percent < 0 || percent > 100)
-    out.invalid(at / "lendablePercent", percent, "must be between 0 and 100, inclusive");
+void check_share(report& out, const int_field& shares, const int_field& lendable) {
+  if (*shares < 0) out.invalid(shares, "must be a non-negative integer");
+  if (*lendable < 0 || *lendable > 100) out.invalid(lendable, "must be between 0 and 100, inclusive");
 }
 
-void check_queues(report& out, const field_path& at, const json::object& queuing) {
+void check_queues(report& out, const flowcontrolv1::queuing_configuration_field& queuing) {
   constexpr std::int64_t queues_max = 10'000'000, hash_bits = 60;
-  auto length = api::int_at(queuing, {"queueLengthLimit"}), queues = api::int_at(queuing, {"queues"}),
-       hand = api::int_at(queuing, {"handSize"});
-  if (length <= 0) out.invalid(at / "queueLengthLimit", length, "must be positive");
-  if (queues <= 0)
-    out.invalid(at / "queues", queues, "must be positive");
-  else if (queues > queues_max)
-    out.invalid(at / "queues", queues, fmt::format("must not be greater than {}", queues_max));
-  if (hand <= 0) return out.invalid(at / "handSize", hand, "must be positive");
-  if (hand > queues)
-    return out.invalid(at / "handSize", hand, fmt::format("should not be greater than queues ({})", queues));
+  const auto length = queuing.queue_length_limit(), queues = queuing.queues(), hand = queuing.hand_size();
+  if (*length <= 0) out.invalid(length, "must be positive");
+  if (*queues <= 0) out.invalid(queues, "must be positive");
+  if (*queues > queues_max) out.invalid(queues, fmt::format("must not be greater than {}", queues_max));
+  if (*hand <= 0) return out.invalid(hand, "must be positive");
+  if (*hand > *queues) return out.invalid(hand, fmt::format("should not be greater than queues ({})", *queues));
   // A flow is dealt its queues by the bits of one hash.
-  if (std::ceil(std::log2(static_cast<double>(queues)) * static_cast<double>(hand)) > hash_bits)
-    out.invalid(at / "handSize", hand,
-                fmt::format("required entropy bits of deckSize {} and handSize {} should not be greater than {}",
-                            queues, hand, hash_bits));
+  if (std::ceil(std::log2(static_cast<double>(*queues)) * static_cast<double>(*hand)) > hash_bits)
+    out.invalid(hand, fmt::format("required entropy bits of deckSize {} and handSize {} should not be greater than {}",
+                                  *queues, *hand, hash_bits));
 }
 
-void check_limited(report& out, const field_path& at, const json::object& level) {
-  check_share(out, at, level);
-  if (auto percent = api::int_at(level, {"borrowingLimitPercent"}); percent < 0)
-    out.invalid(at / "borrowingLimitPercent", percent, "if specified, must be a non-negative integer");
-  auto response_at = at / "limitResponse";
-  auto queuing_at = response_at / "queuing";
-  auto type = api::string_at(level, {"limitResponse", "type"});
-  auto* queuing = api::object_at(level, {"limitResponse", "queuing"});
-  check_one_of(out, response_at / "type", type, {"Queue", "Reject"});
-  if (type == "Reject" && queuing)
-    out.forbidden(queuing_at, "must be nil if limited.limitResponse.type is not Limited");
+void check_limited(report& out, const flowcontrolv1::limited_priority_level_configuration_field& level) {
+  if (!level) return out.required(level, "must not be empty when type is Limited");
+  check_share(out, level.nominal_concurrency_shares(), level.lendable_percent());
+  if (const auto percent = level.borrowing_limit_percent(); *percent < 0)
+    out.invalid(percent, "if specified, must be a non-negative integer");
+  const auto type = level.limit_response().type();
+  const auto queuing = level.limit_response().queuing();
+  check_one_of(out, type, {"Queue", "Reject"});
+  if (type == "Reject" && queuing) out.forbidden(queuing, "must be nil if limited.limitResponse.type is not Limited");
   if (type != "Queue") return;
-  if (queuing)
-    check_queues(out, queuing_at, *queuing);
-  else
-    out.required(queuing_at, "must not be empty if limited.limitResponse.type is Limited");
+  if (!queuing) return out.required(queuing, "must not be empty if limited.limitResponse.type is Limited");
+  check_queues(out, queuing);
 }
 
 void check_priority_level(report& out, const json::object& body) {
-  auto type = api::string_at(body, {"spec", "type"});
-  auto *exempt = api::object_at(body, {"spec", "exempt"}), *limited = api::object_at(body, {"spec", "limited"});
-  auto exempt_at = spec_at / "exempt", limited_at = spec_at / "limited";
-  if ((api::string_at(body, {"metadata", "name"}) == "exempt") != (type == "Exempt"))
-    out.invalid(spec_at / "type", type, "must be 'Exempt' if and only if `name` is 'exempt'");
-  check_one_of(out, spec_at / "type", type, {"Exempt", "Limited"});
+  const auto level = flowcontrolv1::priority_level_configuration_field(body);
+  const auto type = level.spec().type();
+  const auto exempt = level.spec().exempt();
+  const auto limited = level.spec().limited();
+  if ((level.metadata().name() == "exempt") != (type == "Exempt"))
+    out.invalid(type, "must be 'Exempt' if and only if `name` is 'exempt'");
+  check_one_of(out, type, {"Exempt", "Limited"});
   if (type == "Exempt") {
-    if (limited) out.forbidden(limited_at, "must be nil if the type is not Limited");
-    if (exempt) check_share(out, exempt_at, *exempt);
+    if (limited) out.forbidden(limited, "must be nil if the type is not Limited");
+    check_share(out, exempt.nominal_concurrency_shares(), exempt.lendable_percent());
   } else if (type == "Limited") {
-    if (exempt) out.forbidden(exempt_at, "must be nil if the type is Limited");
-    if (limited)
-      check_limited(out, limited_at, *limited);
-    else
-      out.required(limited_at, "must not be empty when type is Limited");
+    if (exempt) out.forbidden(exempt, "must be nil if the type is Limited");
+    check_limited(out, limited);
   }
 }
 

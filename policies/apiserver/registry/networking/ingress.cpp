@@ -1,4 +1,5 @@
 #include "policies/api/views/networking_v1.hpp"
+#include "policies/apiserver/fields/networking_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/networking/object_reference.hpp"
 #include "policies/text/strings.hpp"
@@ -11,88 +12,78 @@ namespace {
 
 constexpr std::string_view nothing;
 
-void check_service_backend(report& out, const field_path& at, const json::object& service) {
-  auto service_at = at / "service";
-  auto port_at = service_at / "port";
-  auto port = api::string_at(service, {"port", "name"});
-  auto number = api::int_at(service, {"port", "number"});
-  check_required_name(out, service_at / "name", api::string_at(service, {"name"}), is_dns_label);
-  if (!port.empty() && number != 0)
-    out.invalid(at, nothing, "cannot set both port name & port number");
-  else if (!port.empty())
-    out.invalid(port_at / "name", port, is_port_name(port));
-  else if (number != 0)
-    out.invalid(port_at / "number", number, is_port_number(number));
+void check_service_backend(report& out, const networkingv1::ingress_backend_field& backend) {
+  const auto port = backend.service().port();
+  check_required_name(out, backend.service().name(), is_dns_label);
+  if (!port.name().empty() && port.number() != 0)
+    out.invalid(backend, nothing, "cannot set both port name & port number");
+  else if (!port.name().empty())
+    check_format(out, port.name(), is_port_name);
+  else if (port.number() != 0)
+    out.invalid(port.number(), is_port_number(*port.number()));
   else
-    out.required(at, "port name or number is required");
+    out.required(backend, "port name or number is required");
 }
 
-void check_backend(report& out, const field_path& at, const json::object& backend) {
-  auto *service = api::object_at(backend, {"service"}), *resource = api::object_at(backend, {"resource"});
-  if (service && resource)
-    out.invalid(at, nothing, "cannot set both resource and service backends");
-  else if (resource)
-    check_reference(out, at / "resource", *resource);
-  else if (service)
-    check_service_backend(out, at, *service);
+void check_backend(report& out, const networkingv1::ingress_backend_field& backend) {
+  if (backend.service() && backend.resource())
+    out.invalid(backend, nothing, "cannot set both resource and service backends");
+  else if (backend.resource())
+    check_reference(out, backend.resource());
+  else if (backend.service())
+    check_service_backend(out, backend);
   else
-    out.invalid(at, nothing, "resource or service backend is required");
+    out.invalid(backend, nothing, "resource or service backend is required");
 }
 
-void check_path(report& out, const field_path& at, const json::object& path) {
-  auto type = api::string_at(path, {"pathType"}), text = api::string_at(path, {"path"});
-  if (absent(path, "pathType")) return out.required(at / "pathType", "pathType must be specified");
+void check_path(report& out, const networkingv1::http_ingress_path_field& entry) {
+  const auto type = entry.path_type(), path = entry.path();
+  const auto text = *path;
+  if (!type.is_set()) return out.required(type, "pathType must be specified");
   if (type == "Exact" || type == "Prefix") {
-    if (!text.starts_with('/')) out.invalid(at / "path", text, "must be an absolute path");
-    if (!text.empty()) {
-      for (std::string_view part : {"//", "/./", "/../", "%2f", "%2F"})
-        if (text.find(part) != std::string_view::npos)
-          out.invalid(at / "path", text, fmt::format("must not contain '{}'", part));
-      for (std::string_view end : {"/..", "/."})
-        if (text.ends_with(end)) out.invalid(at / "path", text, fmt::format("cannot end with '{}'", end));
-    }
+    if (!text.starts_with('/')) out.invalid(path, "must be an absolute path");
+    for (const std::string_view part : {"//", "/./", "/../", "%2f", "%2F"})
+      if (text.find(part) != text.npos) out.invalid(path, fmt::format("must not contain '{}'", part));
+    for (const std::string_view end : {"/..", "/."})
+      if (text.ends_with(end)) out.invalid(path, fmt::format("cannot end with '{}'", end));
   } else if (type == "ImplementationSpecific") {
-    if (!text.empty() && !text.starts_with('/')) out.invalid(at / "path", text, "must be an absolute path");
+    if (!text.empty() && !text.starts_with('/')) out.invalid(path, "must be an absolute path");
   } else {
-    out.not_supported(at / "pathType", type, {"Exact", "ImplementationSpecific", "Prefix"});
+    out.not_supported(type, *type, {"Exact", "ImplementationSpecific", "Prefix"});
   }
-  check_backend(out, at / "backend", object_or_empty(path, {"backend"}));
+  check_backend(out, entry.backend());
 }
 
 messages host_messages(std::string_view host) {
   return host.find('*') != std::string_view::npos ? is_wildcard_subdomain(host) : is_dns_subdomain(host);
 }
 
-void check_rules(report& out, const json::object& spec) {
-  for (const auto& [at, rule] : objects_in(spec_at, spec, "rules")) {
-    auto host = api::string_at(rule, {"host"});
-    if (!host.empty()) {
-      if (parse_ip(host)) out.invalid(at / "host", host, "must be a DNS name, not an IP address");
-      out.invalid(at / "host", host, host_messages(host));
+void check_rules(report& out, const networkingv1::ingress_spec_field& spec) {
+  for (const auto& rule : spec.rules()) {
+    if (const auto host = rule.host(); !host.empty()) {
+      if (parse_ip(*host)) out.invalid(host, "must be a DNS name, not an IP address");
+      check_format(out, host, host_messages);
     }
-    auto* http = api::object_at(rule, {"http"});
-    if (!http) continue;
-    auto paths_at = at / "http.paths";
-    auto* paths = api::array_at(*http, {"paths"});
-    if (!paths || paths->empty()) out.required(paths_at);
-    for (const auto& [path_at, path] : objects_in(paths_at, paths))
-      check_path(out, path_at, path);
+    const auto paths = rule.http().paths();
+    if (rule.http() && paths.empty()) out.required(paths);
+    for (const auto& path : paths)
+      check_path(out, path);
   }
 }
 
 void check_ingress(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  auto* backend = api::object_at(spec, {"defaultBackend"});
-  if (!has_items(spec, {"rules"}) && !backend)
-    out.invalid(spec_at, spec.if_contains("rules"), "either `defaultBackend` or `rules` must be specified");
-  if (backend) check_backend(out, spec_at / "defaultBackend", *backend);
+  const auto spec = networkingv1::ingress_field(body).spec();
+  const auto backend = spec.default_backend();
+  if (spec.rules().empty() && !backend)
+    out.invalid(spec, spec.rules().raw(), "either `defaultBackend` or `rules` must be specified");
+  if (backend) check_backend(out, backend);
   check_rules(out, spec);
-  for (const auto& [at, entry] : objects_in(spec_at, spec, "tls")) {
-    for (const auto& [host_at, host] : strings_in(at, entry, "hosts"))
-      out.invalid(host_at, host, host_messages(host));
-    check_name_unless_empty(out, at, entry, "secretName", is_dns_subdomain);
+  for (const auto& entry : spec.tls()) {
+    for (const auto& host : entry.hosts())
+      check_format(out, host, host_messages);
+    check_name_unless_empty(out, entry.secret_name(), is_dns_subdomain);
   }
-  check_name_if_present(out, spec_at, spec, "ingressClassName", is_dns_subdomain);
+  check_name_if_present(out, spec.ingress_class_name(), is_dns_subdomain);
 }
 
 void check_ingress_create(report& out, const json::object& body) {
@@ -105,13 +96,12 @@ void check_ingress_create(report& out, const json::object& body) {
 }
 
 void check_ingress_status(report& out, const json::object& body, const json::object&) {
-  constexpr field_path list("status.loadBalancer.ingress");
-  for (const auto& [at, entry] : objects_in(list, api::array_at(body, {"status", "loadBalancer", "ingress"}))) {
-    auto ip = api::string_at(entry, {"ip"}), host = api::string_at(entry, {"hostname"});
-    if (!ip.empty()) out.invalid_if_new(at / "ip", ip, is_ip(ip));
+  for (const auto& entry : networkingv1::ingress_field(body).status().load_balancer().ingress()) {
+    const auto ip = entry.ip(), host = entry.hostname();
+    if (!ip.empty()) out.invalid_if_new(ip, *ip, is_ip(*ip));
     if (host.empty()) continue;
-    out.invalid(at / "hostname", host, is_dns_subdomain(host));
-    if (parse_ip(host)) out.invalid(at / "hostname", host, "must be a DNS name, not an IP address");
+    check_format(out, host, is_dns_subdomain);
+    if (parse_ip(*host)) out.invalid(host, "must be a DNS name, not an IP address");
   }
 }
 
@@ -143,7 +133,7 @@ constexpr column ingress_columns[] = {
     {"Hosts", "string", "", 0, "Hostnames that the rules match.", ingress_hosts},
     {"Address", "string", "", 0, "Addresses for clients.", ingress_addresses},
     {"Ports", "string", "", 0, "Ports for clients.",
-     [](const row& r) -> json::value { return count_at(r.body, {"spec", "tls"}) > 0 ? "80, 443" : "80"; }},
+     cell([](networkingv1::ingress ingress) { return ingress.spec().tls().empty() ? "80" : "80, 443"; })},
     age_column,
 };
 

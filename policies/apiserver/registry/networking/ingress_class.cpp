@@ -1,4 +1,5 @@
 #include "policies/api/views/networking_v1.hpp"
+#include "policies/apiserver/fields/networking_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/networking/object_reference.hpp"
 #include <fmt/format.h>
@@ -14,39 +15,33 @@ void set_ingress_class(json::object& body) {
 
 void check_ingress_class(report& out, const json::object& body) {
   constexpr std::size_t controller_max = 250;
-  auto controller = api::string_at(body, {"spec", "controller"});
-  auto at = spec_at / "controller";
-  if (controller.size() > controller_max) out.too_long(at, controller_max);
-  check_required_name(out, at, controller, is_domain_prefixed_path);
-  auto* parameters = api::object_at(body, {"spec", "parameters"});
+  const auto spec = networkingv1::ingress_class_field(body).spec();
+  if ((*spec.controller()).size() > controller_max) out.too_long(spec.controller(), controller_max);
+  check_required_name(out, spec.controller(), is_domain_prefixed_path);
+  const auto parameters = spec.parameters();
   if (!parameters) return;
-  auto parameters_at = spec_at / "parameters";
-  check_reference(out, parameters_at, *parameters);
-  auto where = api::string_at(*parameters, {"scope"});
-  check_one_of(out, parameters_at / "scope", where, {"Cluster", "Namespace"});
-  if (where == "Namespace") {
-    check_required_name(out, parameters_at / "namespace", api::string_at(*parameters, {"namespace"}), is_dns_label,
-                        "`parameters.scope` is set to 'Namespace'");
-  } else if (where == "Cluster" && !absent(*parameters, "namespace")) {
-    out.forbidden(parameters_at / "namespace", "`parameters.scope` is set to 'Cluster'");
-  }
+  check_reference(out, parameters);
+  check_one_of(out, parameters.scope(), {"Cluster", "Namespace"});
+  if (parameters.scope() == "Namespace")
+    check_required_name(out, parameters.ns(), is_dns_label, "`parameters.scope` is set to 'Namespace'");
+  else if (parameters.scope() == "Cluster" && parameters.ns().is_set())
+    out.forbidden(parameters.ns(), "`parameters.scope` is set to 'Cluster'");
 }
 
 void check_ingress_class_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, spec_at / "controller", api::find(body, {"spec", "controller"}),
-                  api::find(old, {"spec", "controller"}));
+  check_immutable(out, networkingv1::ingress_class_field(body).spec().controller(),
+                  networkingv1::ingress_class_field(old).spec().controller());
 }
 
 json::value parameters(const row& r) {
-  auto* p = object_at(r.body, {"spec", "parameters"});
-  if (!p) return "<none>";
-  auto group = string_at(*p, {"apiGroup"});
-  return json::value(
-      fmt::format("{}{}{}/{}", string_at(*p, {"kind"}), group.empty() ? "" : ".", group, string_at(*p, {"name"})));
+  const auto reference = networkingv1::ingress_class(r.body).spec().parameters();
+  if (!reference) return "<none>";
+  const auto group = reference.api_group().value_or("");
+  return json::value(fmt::format("{}{}{}/{}", reference.kind(), group.empty() ? "" : ".", group, reference.name()));
 }
 
 json::value ingress_class_name(const row& r) {
-  std::string out(string_at(r.body, {"metadata", "name"}));
+  std::string out(networkingv1::ingress_class(r.body).name());
   constexpr std::string_view key = "ingressclass.kubernetes.io/is-default-class";
   if (string_at(r.body, {"metadata", "annotations", key}) == "true") out += " (default)";
   return json::value(out);

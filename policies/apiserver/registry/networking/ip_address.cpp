@@ -1,3 +1,5 @@
+#include "policies/api/views/networking_v1.hpp"
+#include "policies/apiserver/fields/networking_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <fmt/format.h>
 
@@ -14,32 +16,26 @@ messages is_canonical_ip(std::string_view text) {
 }
 
 void check_address(report& out, const json::object& body) {
-  constexpr field_path at("spec.parentRef");
-  auto* parent = api::object_at(body, {"spec", "parentRef"});
-  if (!parent) return out.required(at);
-  check_name_unless_empty(out, at, *parent, "group", is_dns_subdomain);
-  for (std::string_view name : {"resource", "name", "namespace"}) {
-    auto value = api::string_at(*parent, {name});
-    if (!value.empty())
-      out.invalid(at / name, value, is_path_segment(value));
-    else if (name != "namespace")
-      out.required(at / name);
-  }
+  const auto parent = networkingv1::ip_address_field(body).spec().parent_ref();
+  if (!parent) return out.required(parent);
+  check_name_unless_empty(out, parent.group(), is_dns_subdomain);
+  check_required_name(out, parent.resource(), is_path_segment);
+  check_required_name(out, parent.name(), is_path_segment);
+  check_name_unless_empty(out, parent.ns(), is_path_segment);
 }
 
 void check_address_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, field_path("spec.parentRef"), api::find(body, {"spec", "parentRef"}),
-                  api::find(old, {"spec", "parentRef"}));
+  check_immutable(out, networkingv1::ip_address_field(body).spec().parent_ref(),
+                  networkingv1::ip_address_field(old).spec().parent_ref());
 }
 
 json::value address_parent(const row& r) {
-  auto* parent = object_at(r.body, {"spec", "parentRef"});
+  const auto parent = networkingv1::ip_address(r.body).spec().parent_ref();
   if (!parent) return "<none>";
-  auto group = string_at(*parent, {"group"}), space = string_at(*parent, {"namespace"});
-  std::string out(string_at(*parent, {"resource"}));
-  if (!group.empty()) out.append(1, '.').append(group);
-  if (!space.empty()) out.append(1, '/').append(space);
-  return json::value(out.append(1, '/').append(string_at(*parent, {"name"})));
+  std::string out(parent.resource());
+  if (!parent.group().empty()) out.append(1, '.').append(parent.group());
+  if (!parent.ns().empty()) out.append(1, '/').append(parent.ns());
+  return json::value(out.append(1, '/').append(parent.name()));
 }
 
 constexpr column address_columns[] = {

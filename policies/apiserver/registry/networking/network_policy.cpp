@@ -1,3 +1,4 @@
+#include "policies/apiserver/fields/networking_v1.hpp"
 #include "policies/apiserver/registry/common/network_limits.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
@@ -17,92 +18,85 @@ void set_network_policy(json::object& body) {
   (*spec)["policyTypes"] = has_items(*spec, {"egress"}) ? json::array{"Ingress", "Egress"} : json::array{"Ingress"};
 }
 
-void check_port(report& out, const field_path& at, const json::object& port) {
-  check_optional_one_of(out, at, port, "protocol", {"TCP", "UDP", "SCTP"});
-  auto* number = port.if_contains("port");
-  auto last = api::int_at(port, {"endPort"});
-  bool ranged = !absent(port, "endPort");
-  if (!number || number->is_null()) {
-    if (ranged) out.invalid(at / "endPort", last, "may not be specified when `port` is not specified");
-  } else if (number->is_string()) {
-    if (ranged) out.invalid(at / "endPort", last, "may not be specified when `port` is non-numeric");
-    out.invalid(at / "port", std::string_view(number->get_string()), is_port_name(number->get_string()));
+void check_port(report& out, const networkingv1::network_policy_port_field& entry) {
+  check_optional_one_of(out, entry.protocol(), {"TCP", "UDP", "SCTP"});
+  const auto last = entry.end_port();
+  if (const auto port = entry.port(); !port.is_set()) {
+    if (last.is_set()) out.invalid(last, "may not be specified when `port` is not specified");
+  } else if (port.raw()->is_string()) {
+    if (last.is_set()) out.invalid(last, "may not be specified when `port` is non-numeric");
+    check_format(out, field_cast<string_field>(port), is_port_name);
   } else {
-    auto first = number_of(number);
-    out.invalid(at / "port", first, is_port_number(first));
-    if (!ranged) return;
-    if (last < first) out.invalid(at / "endPort", first, "must be greater than or equal to `port`");
-    out.invalid(at / "endPort", last, is_port_number(last));
+    const auto first = number_of(port.raw());
+    out.invalid(port, first, is_port_number(first));
+    if (!last.is_set()) return;
+    if (*last < first) out.invalid(last, first, "must be greater than or equal to `port`");
+    out.invalid(last, is_port_number(*last));
   }
 }
 
-void check_block(report& out, const field_path& at, const json::object& block) {
-  auto cidr = api::string_at(block, {"cidr"});
-  if (cidr.empty()) return out.required(at / "cidr");
-  out.invalid_if_new(at / "cidr", cidr, is_cidr(cidr));
-  auto range = parse_cidr(cidr);
+void check_block(report& out, const networkingv1::ip_block_field& block) {
+  const auto cidr = block.cidr();
+  if (cidr.empty()) return out.required(cidr);
+  out.invalid_if_new(cidr, *cidr, is_cidr(*cidr));
+  auto range = parse_cidr(*cidr);
   if (!range) return;
-  for (const auto& [text_at, text] : strings_in(at, block, "except")) {
-    out.invalid_if_new(text_at, text, is_cidr(text));
-    auto hole = parse_cidr(text);
+  for (const auto& except : block.except()) {
+    out.invalid_if_new(except, *except, is_cidr(*except));
+    auto hole = parse_cidr(*except);
     if (hole && (!range->contains(hole->base) || range->prefix >= hole->prefix))
-      out.invalid(text_at, text, "must be a strict subset of `cidr`");
+      out.invalid(except, "must be a strict subset of `cidr`");
   }
 }
 
-void check_peer(report& out, const field_path& at, const json::object& peer) {
-  int peers = 0;
-  for (auto name : {"podSelector", "namespaceSelector"})
-    if (auto* selector = api::object_at(peer, {name})) {
-      ++peers;
-      check_label_selector(out, at / name, selector);
-    }
-  auto* block = api::object_at(peer, {"ipBlock"});
-  if (block) {
-    ++peers;
-    check_block(out, at / "ipBlock", *block);
-  }
-  if (peers == 0)
-    out.required(at, "must specify a peer");
-  else if (peers > 1 && block)
-    out.forbidden(at, "may not specify both ipBlock and another peer");
+void check_peer(report& out, const networkingv1::network_policy_peer_field& peer) {
+  check_label_selector(out, peer.pod_selector());
+  check_label_selector(out, peer.namespace_selector());
+  const bool has_selector = peer.pod_selector() || peer.namespace_selector();
+  const auto block = peer.ip_block();
+  if (block) check_block(out, block);
+  if (!block && !has_selector) out.required(peer, "must specify a peer");
+  if (block && has_selector) out.forbidden(peer, "may not specify both ipBlock and another peer");
 }
 
-void check_rules(report& out, const json::object& spec, std::string_view direction, std::string_view peers) {
-  for (const auto& [at, rule] : objects_in(spec_at, spec, direction)) {
-    for (const auto& [port_at, port] : objects_in(at, rule, "ports"))
-      check_port(out, port_at, port);
-    for (const auto& [peer_at, peer] : objects_in(at, rule, peers))
-      check_peer(out, peer_at, peer);
-  }
+void check_traffic_rule(report& out, const list_field<networkingv1::network_policy_port_field>& ports,
+                        const list_field<networkingv1::network_policy_peer_field>& peers) {
+  for (const auto& port : ports)
+    check_port(out, port);
+  for (const auto& peer : peers)
+    check_peer(out, peer);
 }
 
 void check_network_policy(report& out, const json::object& body) {
-  auto* spec = api::object_at(body, {"spec"});
+  const auto spec = networkingv1::network_policy_field(body).spec();
   if (!spec) return;
-  check_label_selector(out, spec_at / "podSelector", api::object_at(*spec, {"podSelector"}));
-  check_rules(out, *spec, "ingress", "from");
-  check_rules(out, *spec, "egress", "to");
+  check_label_selector(out, spec.pod_selector());
+  for (const auto& rule : spec.ingress())
+    check_traffic_rule(out, rule.ports(), rule.from());
+  for (const auto& rule : spec.egress())
+    check_traffic_rule(out, rule.ports(), rule.to());
   check_network_policy_size(out, body);
-  auto at = spec_at / "policyTypes";
-  auto* types = api::array_at(*spec, {"policyTypes"});
-  if (types && types->size() > 2)
-    return out.invalid_shown(at, json::serialize(*types), "may not specify more than two policyTypes");
-  for (const auto& [type_at, type] : strings_in(at, types))
-    check_supported(out, type_at, type, {"Ingress", "Egress"});
+  const auto types = spec.policy_types();
+  if (types.size() > 2)
+    return out.invalid_shown(types, json::serialize(*types.raw()), "may not specify more than two policyTypes");
+  for (const auto& type : types)
+    check_supported(out, type, {"Ingress", "Egress"});
 }
 
 void warn_network_policy(texts& out, const change& c) {
-  for (auto [direction, peers] : {std::pair<std::string_view, std::string_view>{"ingress", "from"}, {"egress", "to"}})
-    for (const auto& [one, rule] : objects_in(spec_at / direction, api::array_at(c.body, {"spec", direction})))
-      for (const auto& [peer_at, peer] : objects_in(one, rule, peers)) {
-        auto* block = api::object_at(peer, {"ipBlock"});
-        if (!block) continue;
-        auto at = peer_at / "ipBlock";
-        about_cidr(out, at / "cidr", api::string_at(*block, {"cidr"}));
-        for (const auto& [cidr_at, cidr] : strings_in(at, *block, "except"))
-          about_cidr(out, cidr_at, cidr);
+  const auto warn_peers = [&](const list_field<networkingv1::network_policy_peer_field>& peers) {
+    for (const auto& peer : peers)
+      if (const auto block = peer.ip_block()) {
+        about_cidr(out, block.cidr(), *block.cidr());
+        for (const auto& cidr : block.except())
+          about_cidr(out, cidr, *cidr);
       }
+  };
+  const auto spec = networkingv1::network_policy_field(c.body).spec();
+  for (const auto& rule : spec.ingress())
+    warn_peers(rule.from());
+  for (const auto& rule : spec.egress())
+    warn_peers(rule.to());
 }
 
 constexpr column network_policy_columns[] = {

@@ -4,10 +4,10 @@
 namespace troupe::policies::kinds {
 
 /// A reference to another kind of backend: a group that is a domain, a kind and a name.
-inline void check_reference(report& out, const field_path& at, const json::object& reference) {
-  check_name_unless_empty(out, at, reference, "apiGroup", is_dns_subdomain);
-  for (auto member : {"kind", "name"})
-    check_required_name(out, at / member, api::string_at(reference, {member}), is_path_segment);
+inline void check_reference(report& out, const auto& reference) {
+  check_name_unless_empty(out, reference.api_group(), is_dns_subdomain);
+  check_required_name(out, reference.kind(), is_path_segment);
+  check_required_name(out, reference.name(), is_path_segment);
 }
 
 } // namespace troupe::policies::kinds

@@ -1,3 +1,4 @@
+#include "policies/apiserver/fields/rbac_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -5,22 +6,18 @@ namespace troupe::policies::kinds {
 namespace {
 
 void check_rules(report& out, const json::object& body, scope where) {
-  constexpr field_path root("rules");
-  for (const auto& [at, rule] : objects_in(root, api::array_at(body, {"rules"}))) {
-    if (!has_items(rule, {"verbs"})) out.required(at / "verbs", "verbs must contain at least one value");
-    if (has_items(rule, {"nonResourceURLs"})) {
-      auto text = shown(rule.if_contains("nonResourceURLs"));
+  for (const auto& rule : rbacv1::role_field(body).rules()) {
+    if (rule.verbs().empty()) out.required(rule.verbs(), "verbs must contain at least one value");
+    if (const auto urls = rule.non_resource_urls(); !urls.empty()) {
+      const auto text = shown(urls.raw());
       if (where == scope::namespaced)
-        out.invalid_shown(at / "nonResourceURLs", text, "namespaced rules cannot apply to non-resource URLs");
-      if (has_items(rule, {"apiGroups"}) || has_items(rule, {"resources"}) || has_items(rule, {"resourceNames"}))
-        out.invalid_shown(at / "nonResourceURLs", text,
-                          "rules cannot apply to both regular resources and non-resource URLs");
+        out.invalid_shown(urls, text, "namespaced rules cannot apply to non-resource URLs");
+      if (!rule.api_groups().empty() || !rule.resources().empty() || !rule.resource_names().empty())
+        out.invalid_shown(urls, text, "rules cannot apply to both regular resources and non-resource URLs");
       continue;
     }
-    if (!has_items(rule, {"apiGroups"}))
-      out.required(at / "apiGroups", "resource rules must supply at least one api group");
-    if (!has_items(rule, {"resources"}))
-      out.required(at / "resources", "resource rules must supply at least one resource");
+    if (rule.api_groups().empty()) out.required(rule.api_groups(), "resource rules must supply at least one api group");
+    if (rule.resources().empty()) out.required(rule.resources(), "resource rules must supply at least one resource");
   }
 }
 
@@ -28,15 +25,14 @@ void check_role(report& out, const json::object& body) { check_rules(out, body, 
 
 void check_cluster_role(report& out, const json::object& body) {
   check_rules(out, body, scope::cluster);
-  auto* aggregation = api::object_at(body, {"aggregationRule"});
-  if (!aggregation) return;
-  constexpr field_path at("aggregationRule.clusterRoleSelectors");
-  if (!has_items(*aggregation, {"clusterRoleSelectors"}))
-    return out.required(at, "at least one clusterRoleSelector required if aggregationRule is non-nil");
-  for (const auto& [selector_at, selector] : objects_in(at, api::array_at(*aggregation, {"clusterRoleSelectors"}))) {
-    check_label_selector(out, selector_at, &selector);
-    if (!api::label_selector::from_document(&selector))
-      out.invalid_shown(selector_at, "null", "invalid label selector.");
+  const auto aggregation = rbacv1::cluster_role_field(body).aggregation_rule();
+  const auto selectors = aggregation.cluster_role_selectors();
+  if (aggregation && selectors.empty())
+    out.required(selectors, "at least one clusterRoleSelector required if aggregationRule is non-nil");
+  for (const auto& selector : selectors) {
+    check_label_selector(out, selector);
+    if (!api::label_selector::from_document(selector.if_object()))
+      out.invalid_shown(selector, "null", "invalid label selector.");
   }
 }
 

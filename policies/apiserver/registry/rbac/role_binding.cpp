@@ -1,3 +1,5 @@
+#include "policies/api/views/rbac_v1.hpp"
+#include "policies/apiserver/fields/rbac_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <fmt/format.h>
 
@@ -10,37 +12,35 @@ constexpr std::string_view rbac_group = "rbac.authorization.k8s.io";
 void set_role_binding(json::object& body) {
   if (auto* role = object_in(body, "roleRef")) fill_blank(*role, "apiGroup", rbac_group);
   each(body, "subjects", [](json::object& subject) {
-    auto kind = api::string_at(subject, {"kind"});
+    auto kind = rbacv1::subject(subject).kind();
     if (kind == "User" || kind == "Group") fill_blank(subject, "apiGroup", rbac_group);
   });
 }
 
-void check_subject(report& out, const field_path& at, const json::object& subject, scope where) {
-  auto name = api::string_at(subject, {"name"}), kind = api::string_at(subject, {"kind"}),
-       subject_group = api::string_at(subject, {"apiGroup"});
-  if (name.empty()) out.required(at / "name");
-  if (kind == "ServiceAccount") {
-    if (!name.empty()) out.invalid(at / "name", name, is_dns_subdomain(name));
-    if (!subject_group.empty()) out.not_supported(at / "apiGroup", subject_group, {""});
-    if (where == scope::cluster && api::string_at(subject, {"namespace"}).empty()) out.required(at / "namespace");
+void check_subject(report& out, const rbacv1::subject_field& subject, scope where) {
+  check_required(out, subject.name());
+  if (const auto kind = subject.kind(); kind == "ServiceAccount") {
+    check_name_unless_empty(out, subject.name(), is_dns_subdomain);
+    check_supported(out, subject.api_group(), {""});
+    if (where == scope::cluster) check_required(out, subject.ns());
   } else if (kind == "User" || kind == "Group") {
-    check_supported(out, at / "apiGroup", subject_group, {rbac_group});
+    check_supported(out, subject.api_group(), {rbac_group});
   } else {
-    out.not_supported(at / "kind", kind, {"ServiceAccount", "User", "Group"});
+    out.not_supported(kind, *kind, {"ServiceAccount", "User", "Group"});
   }
 }
 
 void check_binding(report& out, const json::object& body, scope where) {
-  constexpr field_path role("roleRef"), subjects("subjects");
-  auto kind = api::string_at(body, {"roleRef", "kind"});
-  check_supported(out, role / "apiGroup", api::string_at(body, {"roleRef", "apiGroup"}), {rbac_group});
+  const auto binding = rbacv1::role_binding_field(body);
+  const auto role = binding.role_ref();
+  check_supported(out, role.api_group(), {rbac_group});
   if (where == scope::cluster)
-    check_supported(out, role / "kind", kind, {"ClusterRole"});
+    check_supported(out, role.kind(), {"ClusterRole"});
   else
-    check_supported(out, role / "kind", kind, {"Role", "ClusterRole"});
-  check_required_name(out, role / "name", api::string_at(body, {"roleRef", "name"}), is_path_segment);
-  for (const auto& [at, subject] : objects_in(subjects, api::array_at(body, {"subjects"})))
-    check_subject(out, at, subject, where);
+    check_supported(out, role.kind(), {"Role", "ClusterRole"});
+  check_required_name(out, role.name(), is_path_segment);
+  for (const auto& subject : binding.subjects())
+    check_subject(out, subject, where);
 }
 
 void check_role_binding(report& out, const json::object& body) { check_binding(out, body, scope::namespaced); }
@@ -55,12 +55,9 @@ void check_role_binding_update(report& out, const json::object& body, const json
 
 std::string subjects(const json::object& body, std::string_view kind) {
   std::vector<std::string> out;
-  for (auto& s : objects_in(array_at(body, {"subjects"}))) {
-    if (string_at(s, {"kind"}) != kind) continue;
-    auto name = string_at(s, {"name"});
-    out.push_back(kind == "ServiceAccount" ? fmt::format("{}/{}", string_at(s, {"namespace"}), name)
-                                           : std::string(name));
-  }
+  for (const auto s : rbacv1::role_binding(body).subjects())
+    if (s.kind() == kind)
+      out.push_back(kind == "ServiceAccount" ? fmt::format("{}/{}", s.ns(), s.name()) : std::string(s.name()));
   return fmt::format("{}", fmt::join(out, ", "));
 }
 
@@ -68,8 +65,8 @@ constexpr column binding_columns[] = {
     name_column,
     {"Role", "string", "", 0, "Role that is granted.",
      [](const row& r) {
-       return json::value(
-           fmt::format("{}/{}", string_at(r.body, {"roleRef", "kind"}), string_at(r.body, {"roleRef", "name"})));
+       const auto role = rbacv1::role_binding(r.body).role_ref();
+       return json::value(fmt::format("{}/{}", role.kind(), role.name()));
      }},
     age_column,
     {"Users", "string", "", 1, "Users who have the role.",

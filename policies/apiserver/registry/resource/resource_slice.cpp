@@ -1,4 +1,5 @@
 #include "policies/api/views/resource_v1.hpp"
+#include "policies/apiserver/fields/resource_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -103,116 +104,102 @@ std::size_t count_values(const json::object* attributes) {
   return count;
 }
 
-void check_counters(report& out, const field_path& at, const json::object& holder) {
-  auto* counters = api::object_at(holder, {"counters"});
-  if (!counters || counters->empty()) return out.required(at);
-  if (counters->size() > counters_max) return out.too_many(at, counters->size(), counters_max);
-  for (auto& member : *counters)
-    check_device_label(out, at, member.key());
+void check_counters(report& out, const object_field& field) {
+  const auto& counters = field.document();
+  if (counters.empty()) return out.required(field);
+  if (counters.size() > counters_max) return out.too_many(field, counters.size(), counters_max);
+  for (const auto& member : counters)
+    check_device_label(out, field, member.key());
 }
 
 /// Where something can be used: exactly one of these members says it. `names` is how the text lists them.
-void check_places(report& out, const field_path& at, const json::object& in, std::string_view required,
+void check_places(report& out, const auto& in, std::string_view required,
                   std::initializer_list<std::string_view> flags) {
   std::vector<std::string> set;
-  if (!absent(in, "nodeName")) {
-    auto name = api::string_at(in, {"nodeName"});
-    if (name.empty())
-      out.invalid(at / "nodeName", name, "must be either unset or set to a non-empty string");
-    else {
-      set.emplace_back("`nodeName`");
-      out.invalid(at / "nodeName", name, is_dns_subdomain(name));
-    }
+  if (const auto name = in.node_name(); !name.empty()) {
+    set.emplace_back("`nodeName`");
+    check_format(out, name, is_dns_subdomain);
+  } else if (name.is_set()) {
+    out.invalid(name, "must be either unset or set to a non-empty string");
   }
-  if (auto* selector = api::object_at(in, {"nodeSelector"})) {
-    auto where = at / "nodeSelector";
+  if (const auto selector = in.node_selector()) {
     set.emplace_back("`nodeSelector`");
-    check_node_selector(out, where, *selector);
+    check_node_selector(out, selector, selector.document());
     // Selectors of whole slices are merged with each other.
-    auto* terms = api::array_at(*selector, {"nodeSelectorTerms"});
-    if (terms && terms->size() > 1 && flags.size() > 1)
-      out.invalid(where / "nodeSelectorTerms", selector->if_contains("nodeSelectorTerms"),
-                  "must have exactly one node selector term");
+    const auto terms = selector.node_selector_terms();
+    if (terms.size() > 1 && flags.size() > 1)
+      out.invalid(terms, terms.raw(), "must have exactly one node selector term");
   }
-  for (auto flag : flags) {
-    if (absent(in, flag)) continue;
-    if (api::bool_at(in, {flag}))
-      set.push_back(fmt::format("`{}`", flag));
-    else
-      out.invalid(at / flag, in.if_contains(flag), "must be either unset or set to true");
+  for (const auto name : flags) {
+    if (const bool_field flag(in / name, in.document().if_contains(name)); *flag)
+      set.push_back(fmt::format("`{}`", name));
+    else if (flag.is_set())
+      out.invalid(flag, flag.raw(), "must be either unset or set to true");
   }
-  if (set.empty()) out.required(at, required);
+  if (set.empty()) out.required(in, required);
   if (set.size() > 1)
-    out.invalid(at, fmt::format("{{{}}}", fmt::join(set, ", ")),
+    out.invalid(in, fmt::format("{{{}}}", fmt::join(set, ", ")),
                 fmt::format("{}, but multiple fields are set", required));
 }
 
-void check_mappings(report& out, const field_path& at, const json::object& device) {
-  for (auto& member : api::object_or_empty(device, {"nodeAllocatableResourceMappings"})) {
-    auto where = at.key(member.key());
-    auto* mapping = member.value().if_object();
-    if (!is_native_resource(member.key())) out.invalid(where, member.key(), "must be a node allocatable resource name");
-    if (!mapping || (absent(*mapping, "allocationMultiplier") && absent(*mapping, "capacityKey"))) {
-      out.invalid(where, "", "at least one of allocationMultiplier or capacityKey must be set");
+void check_mappings(report& out, const resourcev1::device_field& device) {
+  const auto mappings = device.node_allocatable_resource_mappings();
+  for (const auto& member : mappings.document()) {
+    const auto mapping =
+        resourcev1::node_allocatable_resource_mapping_field(mappings.key(member.key()), &member.value());
+    const auto multiplier = mapping.allocation_multiplier(), key = mapping.capacity_key();
+    if (!is_native_resource(member.key()))
+      out.invalid(mapping, member.key(), "must be a node allocatable resource name");
+    if (!multiplier.is_set() && !key.is_set()) {
+      out.invalid(mapping, "", "at least one of allocationMultiplier or capacityKey must be set");
       continue;
     }
-    auto multiplier = api::string_at(*mapping, {"allocationMultiplier"});
-    if (auto amount = api::quantity::parse(multiplier); amount && amount->milli() <= 0)
-      out.invalid(where / "allocationMultiplier", multiplier, "must be positive");
-    auto key = api::string_at(*mapping, {"capacityKey"});
-    if (!absent(*mapping, "capacityKey") && !api::find(device, {"capacity", key}))
-      out.not_found(where / "capacityKey", key);
+    if (auto amount = api::quantity::parse(*multiplier); amount && amount->milli() <= 0)
+      out.invalid(multiplier, "must be positive");
+    if (key.is_set() && !device.capacity().document().contains(*key)) out.not_found(key);
   }
 }
 
-void check_device(report& out, const field_path& at, const json::object& device, bool has_place) {
-  check_device_label(out, at / "name", api::string_at(device, {"name"}));
-  auto *attributes = api::object_at(device, {"attributes"}), *capacity = api::object_at(device, {"capacity"});
-  auto facts = (attributes ? attributes->size() : 0) + (capacity ? capacity->size() : 0);
-  if (facts > facts_max)
-    out.invalid(at, static_cast<std::int64_t>(facts),
+void check_device(report& out, const resourcev1::device_field& device, bool has_place) {
+  check_required_name(out, device.name(), is_dns_label);
+  const auto attributes = device.attributes(), capacity = device.capacity();
+  if (const auto facts = attributes.document().size() + capacity.document().size(); facts > facts_max)
+    out.invalid(device, static_cast<std::int64_t>(facts),
                 fmt::format("the total number of attributes and capacities must not exceed {}", facts_max));
-  if (auto values = count_values(attributes); values > attribute_values_max)
-    out.invalid(at, static_cast<std::int64_t>(values),
+  if (auto values = count_values(attributes.if_object()); values > attribute_values_max)
+    out.invalid(device, static_cast<std::int64_t>(values),
                 fmt::format("the total number of attribute values must not exceed {}", attribute_values_max));
-  auto attributes_at = at / "attributes", capacity_at = at / "capacity", taints_at = at / "taints",
-       consumes_at = at / "consumesCounters";
-  if (attributes)
-    for (auto& member : *attributes) {
-      check_attribute_name(out, attributes_at, member.key());
-      if (auto* attribute = member.value().if_object())
-        check_attribute(out, attributes_at.key(member.key()), *attribute);
+  for (const auto& member : attributes.document()) {
+    check_attribute_name(out, attributes, member.key());
+    if (auto* attribute = member.value().if_object()) check_attribute(out, attributes.key(member.key()), *attribute);
+  }
+  for (const auto& member : capacity.document()) {
+    check_attribute_name(out, capacity, member.key());
+    if (auto* own = member.value().if_object())
+      check_device_capacity(out, capacity.key(member.key()), *own, *device.allow_multiple_allocations());
+  }
+  if (fits(out, device.taints(), taints_max))
+    for (const auto& taint : device.taints())
+      check_device_taint(out, taint, taint.document());
+  if (const auto consumes = device.consumes_counters(); fits(out, consumes, consumptions_max)) {
+    for (const auto& entry : consumes) {
+      check_required_name(out, entry.counter_set(), is_dns_label);
+      check_counters(out, entry.counters());
     }
-  bool shared = api::bool_at(device, {"allowMultipleAllocations"});
-  if (capacity)
-    for (auto& member : *capacity) {
-      check_attribute_name(out, capacity_at, member.key());
-      if (auto* own = member.value().if_object())
-        check_device_capacity(out, capacity_at.key(member.key()), *own, shared);
-    }
-  if (auto* taints = api::array_at(device, {"taints"}); fits(out, taints_at, taints, taints_max))
-    for (const auto& [taint_at, taint] : objects_in(taints_at, taints))
-      check_device_taint(out, taint_at, taint);
-  auto* consumes = api::array_at(device, {"consumesCounters"});
-  if (fits(out, consumes_at, consumes, consumptions_max)) {
-    for (const auto& [where, one] : objects_in(consumes_at, consumes)) {
-      check_device_label(out, where / "counterSet", api::string_at(one, {"counterSet"}));
-      check_counters(out, where / "counters", one);
-    }
-    check_distinct(out, consumes_at, consumes, "counterSet");
+    check_distinct(out, consumes, consumes.if_array(), "counterSet");
   }
   if (has_place)
     check_places(
-        out, at, device,
+        out, device,
         "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when `perDeviceNodeSelection` is "
         "set to true in the ResourceSlice spec",
         {"allNodes"});
-  else if (!absent(device, "nodeName") || !absent(device, "nodeSelector") || !absent(device, "allNodes"))
-    out.invalid(at, nullptr,
+  else if (device.node_name().is_set() || device.node_selector().is_set() || device.all_nodes().is_set())
+    out.invalid(device, nullptr,
                 "`nodeName`, `nodeSelector` and `allNodes` can only be set if `perDeviceNodeSelection` is set to true "
                 "in the ResourceSlice spec");
-  check_binding_conditions(out, at, device);
-  check_mappings(out, at / "nodeAllocatableResourceMappings", device);
+  check_binding_conditions(out, device, device.document());
+  check_mappings(out, device);
 }
 
 /// Devices that take more work to allocate: a slice holds fewer of them.
@@ -226,41 +213,39 @@ bool is_demanding(const json::value& device) {
 }
 
 void check_resource_slice(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  constexpr field_path pool_at("spec.pool"), devices_at("spec.devices"), shared_at("spec.sharedCounters");
-  check_driver_name(out, spec_at / "driver", api::string_at(spec, {"driver"}));
-  check_pool_name(out, pool_at / "name", api::string_at(spec, {"pool", "name"}));
-  if (auto count = api::int_at(spec, {"pool", "resourceSliceCount"}); count <= 0)
-    out.invalid(pool_at / "resourceSliceCount", count, "must be greater than zero");
-  if (auto generation = api::int_at(spec, {"pool", "generation"}); generation < 0)
-    out.invalid(pool_at / "generation", generation, "must be greater than or equal to zero");
-  check_places(out, spec_at, spec,
-               "exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required",
+  const auto spec = resourcev1::resource_slice_field(body).spec();
+  const auto pool = spec.pool();
+  check_driver_name(out, spec.driver(), *spec.driver());
+  check_pool_name(out, pool.name(), *pool.name());
+  if (*pool.resource_slice_count() <= 0) out.invalid(pool.resource_slice_count(), "must be greater than zero");
+  if (*pool.generation() < 0) out.invalid(pool.generation(), "must be greater than or equal to zero");
+  check_places(out, spec, "exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required",
                {"allNodes", "perDeviceNodeSelection"});
 
-  auto *devices = api::array_at(spec, {"devices"}), *shared = api::array_at(spec, {"sharedCounters"});
-  if (devices && shared) out.invalid(spec_at, "", "only one of `sharedCounters` or `devices` is allowed");
-  bool demanding = devices && std::any_of(devices->begin(), devices->end(), is_demanding);
-  if (fits(out, devices_at, devices, demanding ? demanding_devices_max : devices_max)) {
-    bool by_device = api::bool_at(spec, {"perDeviceNodeSelection"});
-    for (const auto& [at, one] : objects_in(devices_at, devices))
-      check_device(out, at, one, by_device);
-    check_distinct(out, devices_at, devices, "name");
+  const auto devices = spec.devices();
+  const auto shared = spec.shared_counters();
+  if (devices.if_array() && shared.if_array())
+    out.invalid(spec, "", "only one of `sharedCounters` or `devices` is allowed");
+  const bool demanding = !devices.empty() && std::ranges::any_of(*devices.if_array(), is_demanding);
+  if (fits(out, devices, demanding ? demanding_devices_max : devices_max)) {
+    for (const auto& device : devices)
+      check_device(out, device, *spec.per_device_node_selection());
+    check_distinct(out, devices, devices.if_array(), "name");
   }
-  if (!fits(out, shared_at, shared, counter_sets_max)) return;
-  for (const auto& [where, set] : objects_in(shared_at, shared)) {
-    check_device_label(out, where / "name", api::string_at(set, {"name"}));
-    check_counters(out, where / "counters", set);
+  if (!fits(out, shared, counter_sets_max)) return;
+  for (const auto& set : shared) {
+    check_required_name(out, set.name(), is_dns_label);
+    check_counters(out, set.counters());
   }
-  check_distinct(out, shared_at, shared, "name");
+  check_distinct(out, shared, shared.if_array(), "name");
 }
 
 void check_resource_slice_update(report& out, const json::object& body, const json::object& old) {
-  constexpr field_path pool_at("spec.pool");
-  check_immutable(out, pool_at / "name", api::find(body, {"spec", "pool", "name"}),
-                  api::find(old, {"spec", "pool", "name"}));
-  for (std::string_view name : {"driver", "nodeName"})
-    check_immutable(out, spec_at / name, api::find(body, {"spec", name}), api::find(old, {"spec", name}));
+  const auto spec = resourcev1::resource_slice_field(body).spec(),
+             before = resourcev1::resource_slice_field(old).spec();
+  check_immutable(out, spec.pool().name(), before.pool().name());
+  check_immutable(out, spec.driver(), before.driver());
+  check_immutable(out, spec.node_name(), before.node_name());
 }
 
 constexpr column device_slice_columns[] = {

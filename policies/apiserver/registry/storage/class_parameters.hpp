@@ -6,10 +6,10 @@
 namespace troupe::policies::kinds {
 
 /// A driver or a provisioner: a qualified name in any case.
-inline void check_driver(report& out, const field_path& at, std::string_view name) {
-  if (name.empty()) return out.required(at);
-  const auto lower = text::lower(name);
-  out.invalid(at, lower, is_qualified_name(lower));
+inline void check_driver(report& out, const string_field& name) {
+  if (name.empty()) return out.required(name);
+  const auto lower = text::lower(*name);
+  out.invalid(name, lower, is_qualified_name(lower));
 }
 
 inline void check_parameters(report& out, const json::object* parameters) {

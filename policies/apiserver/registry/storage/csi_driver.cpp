@@ -1,4 +1,5 @@
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/apiserver/fields/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -18,40 +19,36 @@ void set_csi_driver(json::object& body) {
   if (!has_items(*spec, {"volumeLifecycleModes"})) (*spec)["volumeLifecycleModes"] = json::array{"Persistent"};
 }
 
-void check_token_requests(report& out, const json::object& spec) {
+void check_token_requests(report& out, const storagev1::csi_driver_spec_field& spec) {
   std::set<std::string_view> audiences;
-  for (const auto& [at, request] : objects_in(spec_at, spec, "tokenRequests")) {
-    auto audience = api::string_at(request, {"audience"});
-    if (!audiences.insert(audience).second)
-      out.duplicate(at / "audience", audience);
-    else if (!absent(request, "expirationSeconds"))
-      check_token_lifetime(out, at / "expirationSeconds", api::int_at(request, {"expirationSeconds"}));
+  for (const auto& request : spec.token_requests()) {
+    if (!audiences.insert(*request.audience()).second)
+      out.duplicate(request.audience());
+    else if (const auto seconds = request.expiration_seconds(); seconds.is_set())
+      check_token_lifetime(out, seconds, *seconds);
   }
 }
 
 void check_csi_driver(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  if (absent(spec, "attachRequired")) out.required(spec_at / "attachedRequired");
-  for (auto name : {"podInfoOnMount", "storageCapacity"})
-    if (absent(spec, name)) out.required(spec_at / name);
-  check_optional_one_of(out, spec_at, spec, "fsGroupPolicy", {"File", "None", "ReadWriteOnceWithFSType"});
+  const auto spec = storagev1::csi_driver_field(body).spec();
+  if (!spec.attach_required().is_set()) out.required(spec / "attachedRequired");
+  for (const auto& field : {spec.pod_info_on_mount(), spec.storage_capacity()})
+    if (!field.is_set()) out.required(field);
+  check_optional_one_of(out, spec.fs_group_policy(), {"File", "None", "ReadWriteOnceWithFSType"});
   check_token_requests(out, spec);
-  for (const auto mode : strings_in(api::array_at(spec, {"volumeLifecycleModes"})))
-    check_supported(out, spec_at / "volumeLifecycleModes", mode, {"Persistent", "Ephemeral"});
-  if (absent(spec, "seLinuxMount")) out.required(spec_at / "seLinuxMount");
-  if (auto period = api::int_at(spec, {"nodeAllocatableUpdatePeriodSeconds"}, 10); period < 10)
-    out.invalid(spec_at / "nodeAllocatableUpdatePeriodSeconds", period, "must be greater than or equal to 10 seconds");
-  if (!absent(spec, "serviceAccountTokenInSecrets") && !has_items(spec, {"tokenRequests"}))
-    out.invalid(spec_at / "serviceAccountTokenInSecrets", spec.if_contains("serviceAccountTokenInSecrets"),
-                "serviceAccountTokenInSecrets is set but no tokenRequests are specified");
+  for (const auto& mode : spec.volume_lifecycle_modes())
+    check_supported(out, spec.volume_lifecycle_modes(), *mode, {"Persistent", "Ephemeral"});
+  if (!spec.se_linux_mount().is_set()) out.required(spec.se_linux_mount());
+  if (const auto period = spec.node_allocatable_update_period_seconds(); period.value_or(10) < 10)
+    out.invalid(period, "must be greater than or equal to 10 seconds");
+  if (const auto field = spec.service_account_token_in_secrets(); field.is_set() && spec.token_requests().empty())
+    out.invalid(field, field.raw(), "serviceAccountTokenInSecrets is set but no tokenRequests are specified");
 }
 
 void check_csi_driver_update(report& out, const json::object& body, const json::object& old) {
-  auto &spec = spec_of(body), &before = spec_of(old);
-  check_immutable(out, spec_at / "attachedRequired", spec.if_contains("attachRequired"),
-                  before.if_contains("attachRequired"));
-  check_immutable(out, spec_at / "volumeLifecycleModes", spec.if_contains("volumeLifecycleModes"),
-                  before.if_contains("volumeLifecycleModes"));
+  const auto spec = storagev1::csi_driver_field(body).spec(), before = storagev1::csi_driver_field(old).spec();
+  check_immutable(out, spec / "attachedRequired", spec.attach_required().raw(), before.attach_required().raw());
+  check_immutable(out, spec.volume_lifecycle_modes(), before.volume_lifecycle_modes());
 }
 
 json::value audiences(const row& r) {

@@ -1,4 +1,5 @@
 #include "policies/api/list_index.hpp"
+#include "policies/apiserver/fields/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 #include <set>
@@ -7,28 +8,26 @@ namespace troupe::policies::kinds {
 
 namespace {
 
-void check_node_driver(report& out, const field_path& at, const json::object& driver,
-                       std::set<std::string_view>& names) {
+void check_node_driver(report& out, const storagev1::csi_node_driver_field& driver, std::set<std::string_view>& names) {
   constexpr std::size_t id_bytes_max = 256;
-  auto name = api::string_at(driver, {"name"}), id = api::string_at(driver, {"nodeID"});
-  check_driver_name(out, at / "name", name);
-  check_required(out, at, driver, "nodeID");
-  if (id.size() > id_bytes_max) out.invalid(at / "nodeID", id, "must be 256 characters or less");
-  if (auto* limits = api::object_at(driver, {"allocatable"}))
-    check_not_negative(out, at / "allocatable", *limits, "count");
-  if (!names.insert(name).second) out.duplicate(at / "name", name);
+  const auto name = driver.name(), id = driver.node_id();
+  check_driver_name(out, name, *name);
+  check_required(out, id);
+  if ((*id).size() > id_bytes_max) out.invalid(id, "must be 256 characters or less");
+  check_not_negative(out, driver.allocatable().count());
+  if (!names.insert(*name).second) out.duplicate(name);
   std::set<std::string_view> keys;
-  for (const auto key : strings_in(api::array_at(driver, {"topologyKeys"}))) {
-    if (key.empty()) out.required(at);
-    if (!keys.insert(key).second) out.duplicate(at, key);
-    out.invalid(at, key, is_qualified_name(key));
+  for (const auto& key : driver.topology_keys()) {
+    if (key.empty()) out.required(driver);
+    if (!keys.insert(*key).second) out.duplicate(driver, *key);
+    out.invalid(driver, *key, is_qualified_name(*key));
   }
 }
 
 void check_csi_node(report& out, const json::object& body) {
   std::set<std::string_view> names;
-  for (const auto& [at, driver] : objects_in(spec_at / "drivers", api::array_at(spec_of(body), {"drivers"})))
-    check_node_driver(out, at, driver, names);
+  for (const auto& driver : storagev1::csi_node_field(body).spec().drivers())
+    check_node_driver(out, driver, names);
 }
 
 void check_csi_node_update(report& out, const json::object& body, const json::object& old) {
@@ -38,12 +37,13 @@ void check_csi_node_update(report& out, const json::object& body, const json::ob
     rest.erase("allocatable");
     return json::value(std::move(rest));
   };
-  const api::list_index drivers(api::array_at(spec_of(body), {"drivers"}), {"name"});
-  for (const auto& before : objects_in(api::array_at(spec_of(old), {"drivers"}))) {
-    auto* driver = drivers.find(api::string_at(before, {"name"}));
+  const auto list = storagev1::csi_node_field(body).spec().drivers();
+  const api::list_index drivers(list.if_array(), {"name"});
+  for (const auto& before : storagev1::csi_node_field(old).spec().drivers()) {
+    auto* driver = drivers.find(*before.name());
     if (!driver || out.full()) continue;
-    auto now = lasting(*driver), was = lasting(before);
-    check_immutable(out, spec_at / "drivers", &now, &was);
+    auto now = lasting(*driver), was = lasting(before.document());
+    check_immutable(out, list, &now, &was);
   }
 }
 

@@ -1,4 +1,5 @@
 #include "policies/api/schema/equality.hpp"
+#include "policies/apiserver/fields/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <fmt/format.h>
 
@@ -7,11 +8,11 @@ namespace troupe::policies::kinds {
 namespace {
 
 void check_storage_capacity(report& out, const json::object& body) {
-  check_label_selector(out, field_path("nodeTopology"), api::object_at(body, {"nodeTopology"}));
-  auto name = api::string_at(body, {"storageClassName"});
-  out.invalid(field_path("storageClassName"), name, is_dns_subdomain(name));
-  if (auto amount = api::quantity::parse(api::string_at(body, {"capacity"}, "0")); amount && amount->negative())
-    out.invalid(field_path("capacity"), amount->text(), not_negative);
+  const auto root = storagev1::csi_storage_capacity_field(body);
+  check_label_selector(out, root.node_topology());
+  check_format(out, root.storage_class_name(), is_dns_subdomain);
+  if (auto amount = api::quantity::parse(root.capacity().value_or("0")); amount && amount->negative())
+    out.invalid(root.capacity(), amount->text(), not_negative);
 }
 
 void check_storage_capacity_update(report& out, const json::object& body, const json::object& old) {
@@ -21,11 +22,10 @@ void check_storage_capacity_update(report& out, const json::object& body, const 
 }
 
 void warn_storage_capacity(texts& out, const change& c) {
-  constexpr field_path at("nodeTopology");
-  auto* selector = api::object_at(c.body, {"nodeTopology"});
+  const auto selector = storagev1::csi_storage_capacity_field(c.body).node_topology();
   if (!selector) return;
-  about_node_term(out, at, *selector, term_values::taken);
-  for (auto& m : api::object_or_empty(*selector, {"matchLabels"}))
+  about_node_term(out, selector, selector.document(), term_values::taken);
+  for (const auto& m : selector.match_labels().document())
     if (auto advice = label_advice(m.key()); !advice.empty())
       out.push_back(fmt::format("nodeTopology.matchLabels.{}: {}", std::string_view(m.key()), advice));
 }

@@ -1,4 +1,5 @@
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/apiserver/fields/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/storage/class_parameters.hpp"
 #include <set>
@@ -13,23 +14,18 @@ void set_storage_class(json::object& body) {
 }
 
 void check_storage_class(report& out, const json::object& body) {
-  constexpr field_path root;
-  check_driver(out, field_path("provisioner"), api::string_at(body, {"provisioner"}));
-  check_parameters(out, api::object_at(body, {"parameters"}));
-  check_optional_one_of(out, root, body, "reclaimPolicy", {"Delete", "Retain"});
-  check_one_of(out, field_path("volumeBindingMode"), api::string_at(body, {"volumeBindingMode"}),
-               {"Immediate", "WaitForFirstConsumer"});
-  constexpr field_path list("allowedTopologies");
-  for (const auto& [at, term] : objects_in(list, api::array_at(body, {"allowedTopologies"})))
-    for (const auto& [entry, expression] : objects_in(at, term, "matchLabelExpressions")) {
-      auto values_at = entry / "values";
-      auto key = api::string_at(expression, {"key"});
-      auto* values = api::array_at(expression, {"values"});
-      if (!values || values->empty()) out.required(values_at);
+  const auto root = storagev1::storage_class_field(body);
+  check_driver(out, root.provisioner());
+  check_parameters(out, root.parameters().if_object());
+  check_optional_one_of(out, root.reclaim_policy(), {"Delete", "Retain"});
+  check_one_of(out, root.volume_binding_mode(), {"Immediate", "WaitForFirstConsumer"});
+  for (const auto& term : root.allowed_topologies())
+    for (const auto& expression : term.match_label_expressions()) {
+      if (expression.values().empty()) out.required(expression.values());
       std::set<std::string_view> seen;
-      for (const auto& [value_at, value] : strings_in(values_at, values))
-        if (!seen.insert(value).second) out.duplicate(value_at, value);
-      out.invalid(entry / "key", key, is_qualified_name(key));
+      for (const auto& value : expression.values())
+        if (!seen.insert(*value).second) out.duplicate(value);
+      check_format(out, expression.key(), is_qualified_name);
     }
 }
 
@@ -39,14 +35,13 @@ void check_storage_class_update(report& out, const json::object& body, const jso
 }
 
 void warn_storage_class(texts& out, const change& c) {
-  constexpr field_path all("allowedTopologies");
-  for (const auto& [one, term] : objects_in(all, api::array_at(c.body, {"allowedTopologies"})))
-    for (const auto& [at, e] : objects_in(one, term, "matchLabelExpressions"))
-      if (auto advice = label_advice(api::string_at(e, {"key"})); !advice.empty()) say(out, at / "key", advice);
+  for (const auto& term : storagev1::storage_class_field(c.body).allowed_topologies())
+    for (const auto& expression : term.match_label_expressions())
+      if (auto advice = label_advice(*expression.key()); !advice.empty()) say(out, expression.key(), advice);
 }
 
 json::value class_name(const row& r) {
-  std::string out(string_at(r.body, {"metadata", "name"}));
+  std::string out(storagev1::storage_class(r.body).name());
   for (auto key : {"storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"})
     if (string_at(r.body, {"metadata", "annotations", key}) == "true") return json::value(out + " (default)");
   return json::value(out);

@@ -1,5 +1,6 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/apiserver/fields/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
@@ -8,31 +9,23 @@ namespace troupe::policies::kinds {
 
 namespace {
 
-void check_volume_error(report& out, const field_path& at, const json::object& status, std::string_view name) {
-  constexpr std::size_t bytes_max = 1024, bytes_told = std::size_t{256} * 1024;
-  auto* error = api::object_at(status, {name});
-  if (!error) return;
-  auto error_at = at / name;
-  if (api::string_at(*error, {"message"}).size() > bytes_max) out.too_long(error_at / "message", bytes_told);
-  if (auto code = api::int_at(*error, {"errorCode"}); code < 0)
-    out.invalid(error_at / "errorCode", code, "must be between 0 and 2147483647, inclusive");
+void check_volume_error(report& out, const storagev1::volume_error_field& error) {
+  constexpr std::size_t bytes_max = 1024, bytes_reported = std::size_t{256} * 1024;
+  if ((*error.message()).size() > bytes_max) out.too_long(error.message(), bytes_reported);
+  if (*error.error_code() < 0) out.invalid(error.error_code(), "must be between 0 and 2147483647, inclusive");
 }
 
 void check_volume_attachment(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  auto at = spec_at / "source";
-  check_driver_name(out, spec_at / "attacher", api::string_at(spec, {"attacher"}));
-  auto* volume = api::find(spec, {"source", "persistentVolumeName"});
-  const bool named = volume && volume->is_string(), inlined = api::object_at(spec, {"source", "inlineVolumeSpec"});
+  const auto spec = storagev1::volume_attachment_field(body).spec();
+  check_driver_name(out, spec.attacher(), *spec.attacher());
+  const auto name = spec.source().persistent_volume_name();
+  const bool named = name.raw() && name.raw()->is_string(), inlined = spec.source().inline_volume_spec().if_object();
   constexpr std::string_view one = "must specify exactly one of inlineVolumeSpec and persistentVolumeName";
-  if (!named && !inlined) out.required(at, one);
-  if (named && inlined) out.forbidden(at, one);
-  auto name = api::string_at(spec, {"source", "persistentVolumeName"});
-  if (named && !inlined && name.empty())
-    out.required(at / "persistentVolumeName", "must specify non empty persistentVolumeName");
-  auto node = api::string_at(spec, {"nodeName"});
-  out.invalid(spec_at / "nodeName", node, is_dns_subdomain(node));
-  if (named) out.invalid(at / "persistentVolumeName", name, is_dns_subdomain(name));
+  if (!named && !inlined) out.required(spec.source(), one);
+  if (named && inlined) out.forbidden(spec.source(), one);
+  if (named && !inlined) check_required(out, name, "must specify non empty persistentVolumeName");
+  check_format(out, spec.node_name(), is_dns_subdomain);
+  if (named) check_format(out, name, is_dns_subdomain);
 }
 
 void check_volume_attachment_update(report& out, const json::object& body, const json::object& old) {
@@ -42,14 +35,13 @@ void check_volume_attachment_update(report& out, const json::object& body, const
 
 void check_volume_attachment_status(report& out, const json::object& body, const json::object&) {
   constexpr std::size_t bytes_max = std::size_t{256} * 1024;
-  auto* status = api::object_at(body, {"status"});
-  if (!status) return;
+  const auto status = storagev1::volume_attachment_field(body).status();
   std::size_t bytes = 0;
-  for (const auto [key, value] : api::string_map(api::object_at(*status, {"attachmentMetadata"})))
+  for (const auto [key, value] : api::string_map(status.attachment_metadata().if_object()))
     bytes += key.size() + value.size();
-  if (bytes > bytes_max) out.too_long(status_at / "attachmentMetadata", bytes_max);
-  for (auto name : {"attachError", "detachError"})
-    check_volume_error(out, status_at, *status, name);
+  if (bytes > bytes_max) out.too_long(status.attachment_metadata(), bytes_max);
+  check_volume_error(out, status.attach_error());
+  check_volume_error(out, status.detach_error());
 }
 
 constexpr column attachment_columns[] = {

@@ -1,4 +1,5 @@
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/apiserver/fields/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/storage/class_parameters.hpp"
 
@@ -7,11 +8,10 @@ namespace troupe::policies::kinds {
 namespace {
 
 void check_volume_attributes_class(report& out, const json::object& body) {
-  auto* parameters = api::object_at(body, {"parameters"});
-  check_driver(out, field_path("driverName"), api::string_at(body, {"driverName"}));
-  if (!parameters || parameters->empty())
-    out.required(field_path("parameters"), "must contain at least one key/value pair");
-  check_parameters(out, parameters);
+  const auto root = storagev1::volume_attributes_class_field(body);
+  check_driver(out, root.driver_name());
+  if (root.parameters().document().empty()) out.required(root.parameters(), "must contain at least one key/value pair");
+  check_parameters(out, root.parameters().if_object());
 }
 
 void check_volume_attributes_class_update(report& out, const json::object& body, const json::object& old) {

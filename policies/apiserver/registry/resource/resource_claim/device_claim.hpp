@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/apiserver/fields/resource_v1.hpp"
 #include "policies/apiserver/validation/report.hpp"
 #include <functional>
 #include <set>
@@ -9,19 +10,19 @@ namespace troupe::policies::validation {
 /// The requests of a claim, by which its other parts refer to them: "name", or "name/alternative".
 class device_request_names {
 public:
-  explicit device_request_names(const json::object& devices);
+  explicit device_request_names(const resourcev1::device_claim_field& devices);
 
   /// Complains if the claim has no such request.
-  void check(report& out, const field_path& at, std::string_view name) const;
-  void check(report& out, const field_path& at, const json::array* names) const;
+  void check(report& out, const string_field& name) const;
+  void check(report& out, const list_field<string_field>& names) const;
 
 private:
   std::set<std::string, std::less<>> known_;
 };
 
-void check_device_selectors(report& out, const field_path& at, const json::array* selectors);
+void check_device_selectors(report& out, const list_field<resourcev1::device_selector_field>& selectors);
 /// Parameters for the driver of a device.
-void check_device_config(report& out, const field_path& at, const json::object& config);
+void check_device_config(report& out, const resourcev1::opaque_device_configuration_field& opaque);
 
 void check_device_class(report& out, const json::object& body);
 void check_resource_claim(report& out, const json::object& body);

@@ -1,3 +1,5 @@
+#include "policies/api/views/resource_v1.hpp"
+#include "policies/apiserver/fields/resource_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/subresource_metadata.hpp"
 #include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
@@ -10,7 +12,7 @@ namespace {
 /// One device is enough for who does not say how many.
 void set_wanted_devices(json::object& request) {
   fill_blank(request, "allocationMode", "ExactCount");
-  if (api::string_at(request, {"allocationMode"}) == "ExactCount") fill_zero(request, "count", 1);
+  if (resourcev1::exact_device_request(request).allocation_mode() == "ExactCount") fill_zero(request, "count", 1);
   each(request, "tolerations", [](json::object& toleration) { fill_blank(toleration, "operator", "Equal"); });
 }
 
@@ -28,27 +30,26 @@ void set_resource_claim_template(json::object& body) {
   if (auto* spec = object_in(body, "spec")) set_resource_claim(*spec);
 }
 
-auto device_identity(const json::value& device) {
-  return std::tuple(api::string_at(device, {"driver"}), api::string_at(device, {"pool"}),
-                    api::string_at(device, {"device"}), api::string_at(device, {"shareID"}));
+auto device_identity(const auto& device) {
+  return std::tuple(device.driver(), device.pool(), device.device(), device.share_id().value_or(""));
 }
 
 void update_resource_claim(std::string_view subresource, json::object& body, const json::object& old,
                            const context& ctx) {
   if (subresource != "status") return;
   keep_metadata_in_subresource(subresource, body, old, ctx);
-  auto* status = api::object_at(body, {"status"});
-  auto* devices = status ? api::array_at(*status, {"devices"}) : nullptr;
+  auto* devices = resourcev1::resource_claim_field(body).status().devices().if_array();
   if (!devices) return;
   // Drop the status of devices that this update releases. Validation rejects that of other unallocated devices.
-  std::set<decltype(device_identity({}))> released;
-  for (auto& result : api::list_at(old, {"status", "allocation", "devices", "results"}))
+  std::set<decltype(device_identity(resourcev1::allocated_device_status()))> released;
+  for (const auto result : resourcev1::resource_claim(old).status().allocation().devices().results())
     released.insert(device_identity(result));
-  for (auto& result : api::list_at(*status, {"allocation", "devices", "results"}))
+  for (const auto result : resourcev1::resource_claim(body).status().allocation().devices().results())
     released.erase(device_identity(result));
   json::array kept;
   for (auto& device : *devices)
-    if (!released.contains(device_identity(device))) kept.push_back(device);
+    if (!released.contains(device_identity(resourcev1::allocated_device_status(device.if_object()))))
+      kept.push_back(device);
   if (kept.size() == devices->size()) return;
   auto& own = body["status"].get_object();
   if (kept.empty())
@@ -60,7 +61,7 @@ void update_resource_claim(std::string_view subresource, json::object& body, con
 json::value claim_state(const row& r) {
   bool deleted = find(r.body, {"metadata", "deletionTimestamp"});
   std::string out = deleted ? "deleted" : "";
-  if (!api::object_at(r.body, {"status", "allocation"})) return json::value(deleted ? out : "pending");
+  if (!resourcev1::resource_claim(r.body).status().allocation()) return json::value(deleted ? out : "pending");
   out += deleted ? ",allocated" : "allocated";
   if (has_items(r.body, {"status", "reservedFor"})) out += ",reserved";
   return json::value(out);
