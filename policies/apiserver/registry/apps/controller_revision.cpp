@@ -1,5 +1,6 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -9,15 +10,15 @@ namespace troupe::policies::kinds {
 namespace {
 
 void check_controller_revision(report& out, const json::object& body) {
-  if (auto revision = api::int_at(body, {"revision"}); revision < 0)
-    out.invalid(field_path("revision"), revision, not_negative);
-  auto* data = body.if_contains("data");
-  if (!data || data->is_null()) out.required(field_path("data"), "data is mandatory");
+  const appsv1::controller_revision_field object(body);
+  check_not_negative(out, object.revision());
+  if (!object.data().is_set()) out.required(object.data(), "data is mandatory");
 }
 
 void check_controller_revision_update(report& out, const json::object& body, const json::object& old) {
+  const appsv1::controller_revision_field object(body);
   if (!schema::equal_at(schema::builtin_type("apps.v1.ControllerRevision"), body, old, {"data"}))
-    out.invalid_shown(field_path("data"), shown(api::find(body, {"data"})), immutable);
+    out.invalid_shown(object.data(), shown(object.data().raw()), immutable);
 }
 
 json::value controller_cell(const row& r) {

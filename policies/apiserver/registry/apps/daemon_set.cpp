@@ -1,5 +1,6 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -17,7 +18,7 @@ void set_daemon_set(json::object& body) {
   if (!spec) return;
   if (auto* strategy = need_object(*spec, "updateStrategy")) {
     fill_blank(*strategy, "type", "RollingUpdate");
-    if (api::string_at(*strategy, {"type"}) == "RollingUpdate")
+    if (appsv1::daemon_set_update_strategy(strategy).type() == "RollingUpdate")
       if (auto* rolling = need_object(*strategy, "rollingUpdate")) {
         fill_absent(*rolling, "maxUnavailable", 1);
         fill_absent(*rolling, "maxSurge", 0);
@@ -35,7 +36,7 @@ void set_template_generation(json::object& body, std::int64_t generation) {
 }
 
 std::int64_t read_template_generation(const json::object& body) {
-  auto text = api::string_at(body, {"metadata", "annotations", template_generation});
+  auto text = appsv1::daemon_set(body).annotations()[template_generation];
   std::int64_t number = 0;
   for (char c : text) {
     if (c < '0' || c > '9' || number > 1'000'000'000'000) return 0;
@@ -53,55 +54,51 @@ void update_daemon_set(std::string_view, json::object& body, const json::object&
   set_template_generation(body, std::max<std::int64_t>(1, read_template_generation(old)) + (changed ? 1 : 0));
 }
 
-void check_daemon_update(report& out, const json::object& spec) {
-  auto at = spec_at / "updateStrategy";
-  auto type = api::string_at(spec, {"updateStrategy", "type"});
+void check_daemon_update(report& out, const appsv1::daemon_set_spec_field& spec) {
+  const auto type = spec.update_strategy().type();
   if (type == "OnDelete") return;
   if (type != "RollingUpdate")
-    return out.add_shown(api::field_error_type::not_supported, at,
-                         shown_as("apps.v1.DaemonSetUpdateStrategy", spec.if_contains("updateStrategy")),
+    return out.add_shown(api::field_error_type::not_supported, spec.update_strategy(),
+                         shown_as("apps.v1.DaemonSetUpdateStrategy", spec.update_strategy().raw()),
                          "supported values: \"RollingUpdate\", \"OnDelete\"");
-  auto rolling_at = at / "rollingUpdate";
-  auto* rolling = api::object_at(spec, {"updateStrategy", "rollingUpdate"});
-  if (!rolling) return out.required(rolling_at);
-  auto *unavailable = rolling->if_contains("maxUnavailable"), *surge = rolling->if_contains("maxSurge");
-  for (auto [name, value] : {std::pair{"maxUnavailable", unavailable}, {"maxSurge", surge}}) {
-    check_count_or_percent(out, rolling_at / name, value);
-    check_at_most_all(out, rolling_at / name, value);
+  const auto rolling = spec.update_strategy().rolling_update();
+  if (!rolling) return out.required(rolling);
+  const auto unavailable = rolling.max_unavailable(), surge = rolling.max_surge();
+  for (const auto& field : {unavailable, surge}) {
+    check_count_or_percent(out, field);
+    check_at_most_all(out, field);
   }
-  if (number_of(unavailable) != 0 && number_of(surge) != 0)
-    out.invalid(rolling_at / "maxSurge", surge, "may not be set when maxUnavailable is non-zero");
-  if (number_of(unavailable) == 0 && number_of(surge) == 0)
-    out.required(rolling_at / "maxUnavailable", "cannot be 0 when maxSurge is 0");
+  if (number_of(unavailable.raw()) != 0 && number_of(surge.raw()) != 0)
+    out.invalid(surge, surge.raw(), "may not be set when maxUnavailable is non-zero");
+  if (number_of(unavailable.raw()) == 0 && number_of(surge.raw()) == 0)
+    out.required(unavailable, "cannot be 0 when maxSurge is 0");
 }
 
 void check_daemon_set(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  auto* selector = api::object_at(spec, {"selector"});
-  check_label_selector(out, spec_at / "selector", selector);
-  auto at = spec_at / "template";
-  auto& shape = object_or_empty(spec, {"template"});
-  auto* labels = api::object_at(shape, {"metadata", "labels"});
-  auto parsed = api::label_selector::from_document(selector);
-  if (parsed && !parsed->matches(labels ? *labels : no_object))
-    out.invalid_shown(at / "metadata.labels", shown_map(labels), "`selector` does not match template `labels`");
+  const auto spec = appsv1::daemon_set_field(body).spec();
+  const auto selector = spec.selector();
+  check_label_selector(out, selector);
+  const auto shape = spec.template_();
+  const auto labels = shape.metadata().labels();
+  auto parsed = api::label_selector::from_document(selector.if_object());
+  if (parsed && !parsed->matches(labels.document()))
+    out.invalid_shown(labels, shown_map(labels.if_object()), "`selector` does not match template `labels`");
   if (selector && parsed && parsed->selects_everything())
-    out.invalid_shown(spec_at / "selector", shown_selector(spec.if_contains("selector")),
-                      "empty selector is invalid for daemonset");
-  check_template(out, at, shape);
-  check_kept_running(out, at, shape, "DaemonSet");
-  check_not_negative(out, spec_at, spec, "minReadySeconds");
+    out.invalid_shown(selector, shown_selector(selector.raw()), "empty selector is invalid for daemonset");
+  check_template(out, shape, shape.document());
+  check_kept_running(out, shape, shape.document(), "DaemonSet");
+  check_not_negative(out, spec.min_ready_seconds());
   check_daemon_update(out, spec);
-  check_not_negative(out, spec_at, spec, "revisionHistoryLimit");
+  check_not_negative(out, spec.revision_history_limit());
 }
 
 void check_daemon_set_status(report& out, const json::object& body, const json::object& old) {
-  constexpr field_path at("status");
-  if (auto* status = api::object_at(body, {"status"}))
-    for (auto name :
-         {"currentNumberScheduled", "numberMisscheduled", "desiredNumberScheduled", "numberReady", "observedGeneration",
-          "updatedNumberScheduled", "numberAvailable", "numberUnavailable", "collisionCount"})
-      check_not_negative(out, at, *status, name);
+  const auto status = appsv1::daemon_set_field(body).status();
+  for (const auto& field :
+       {status.current_number_scheduled(), status.number_misscheduled(), status.desired_number_scheduled(),
+        status.number_ready(), status.observed_generation(), status.updated_number_scheduled(),
+        status.number_available(), status.number_unavailable(), status.collision_count()})
+    check_not_negative(out, field);
   check_collisions(out, body, old);
 }
 
@@ -117,10 +114,9 @@ constexpr column daemon_set_columns[] = {
      cell([](appsv1::daemon_set set) { return set.status().updated_number_scheduled(); })},
     {"Available", "integer", "", 0, "Nodes whose pod has been ready for minReadySeconds.",
      cell([](appsv1::daemon_set set) { return set.status().number_available(); })},
-    {"Node Selector", "string", "", 0, "Labels of the nodes that should run the pod.",
-     [](const row& r) {
-       return json::value(label_pairs(object_at(r.body, {"spec", "template", "spec", "nodeSelector"})));
-     }},
+    {"Node Selector", "string", "", 0, "Labels of the nodes that should run the pod.", cell([](appsv1::daemon_set set) {
+       return label_pairs(&set.spec().template_().spec().node_selector().document());
+     })},
     age_column,
     containers_column,
     images_column,

@@ -1,4 +1,6 @@
 #include "policies/api/schema/equality.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -21,7 +23,7 @@ void set_stateful_set(json::object& body) {
       need_object(*strategy, "rollingUpdate");
     }
     // A strategy that names its type and nothing else keeps `rollingUpdate` unset.
-    if (api::string_at(*strategy, {"type"}) == "RollingUpdate")
+    if (appsv1::stateful_set_update_strategy(strategy).type() == "RollingUpdate")
       if (auto* rolling = object_in(*strategy, "rollingUpdate")) fill_absent(*rolling, "partition", 0);
   }
   if (auto* retention = need_object(*spec, "persistentVolumeClaimRetentionPolicy")) {
@@ -38,97 +40,91 @@ void set_stateful_set(json::object& body) {
   set_template(*spec);
 }
 
-void check_stateful_update(report& out, const json::object& spec) {
-  auto at = spec_at / "updateStrategy";
-  auto rolling_at = at / "rollingUpdate";
-  auto type = api::string_at(spec, {"updateStrategy", "type"});
-  auto* rolling = api::object_at(spec, {"updateStrategy", "rollingUpdate"});
-  if (type.empty()) return out.required(at);
+void check_stateful_update(report& out, const appsv1::stateful_set_spec_field& spec) {
+  const auto type = spec.update_strategy().type();
+  const auto rolling = spec.update_strategy().rolling_update();
+  if (type.empty()) return out.required(spec.update_strategy());
   if (type == "OnDelete" || type == "Recreate") {
     if (rolling)
-      out.invalid_shown(
-          rolling_at,
-          shown_as("apps.v1.RollingUpdateStatefulSetStrategy", api::find(spec, {"updateStrategy", "rollingUpdate"})),
-          "only allowed for updateStrategy 'RollingUpdate'");
+      out.invalid_shown(rolling, shown_as("apps.v1.RollingUpdateStatefulSetStrategy", rolling.raw()),
+                        "only allowed for updateStrategy 'RollingUpdate'");
   } else if (type != "RollingUpdate") {
-    out.invalid_shown(at, shown_as("apps.v1.StatefulSetUpdateStrategy", spec.if_contains("updateStrategy")),
+    out.invalid_shown(spec.update_strategy(),
+                      shown_as("apps.v1.StatefulSetUpdateStrategy", spec.update_strategy().raw()),
                       "must be 'RollingUpdate', 'OnDelete', or 'Recreate'");
   } else if (rolling) {
-    check_not_negative(out, rolling_at, *rolling, "partition");
-    auto* unavailable = rolling->if_contains("maxUnavailable");
-    if (!unavailable || unavailable->is_null()) return;
-    check_count_or_percent(out, rolling_at / "maxUnavailable", unavailable);
-    if (number_of(unavailable) == 0) out.invalid(rolling_at / "maxUnavailable", unavailable, "cannot be 0");
-    check_at_most_all(out, rolling_at / "maxUnavailable", unavailable);
+    check_not_negative(out, rolling.partition());
+    const auto unavailable = rolling.max_unavailable();
+    if (!unavailable.is_set()) return;
+    check_count_or_percent(out, unavailable);
+    if (number_of(unavailable.raw()) == 0) out.invalid(unavailable, unavailable.raw(), "cannot be 0");
+    check_at_most_all(out, unavailable);
   }
 }
 
 /// The template with the volumes that the claims will be, and without names that the controller sets.
-json::object complete_template(const json::object& spec) {
-  json::object pod = object_or_empty(spec, {"template"});
+json::object complete_template(const appsv1::stateful_set_spec_field& spec) {
+  json::object pod = spec.template_().document();
   for (auto name : {"subdomain", "hostname"})
     api::erase_at(pod, {"spec", name});
   json::array volumes;
   std::set<std::string_view> claimed;
-  for (const auto& claim : objects_in(api::array_at(spec, {"volumeClaimTemplates"}))) {
-    auto name = api::string_at(claim, {"metadata", "name"});
-    if (!claimed.insert(name).second) continue;
-    volumes.push_back(json::object{{"name", name}, {"persistentVolumeClaim", json::object{{"claimName", name}}}});
+  for (const auto& claim : spec.volume_claim_templates()) {
+    const auto name = claim.metadata().name();
+    if (!claimed.insert(*name).second) continue;
+    volumes.push_back(json::object{{"name", *name}, {"persistentVolumeClaim", json::object{{"claimName", *name}}}});
   }
   if (volumes.empty()) return pod;
-  for (const auto& volume : objects_in(api::array_at(pod, {"spec", "volumes"})))
-    if (!claimed.contains(api::string_at(volume, {"name"}))) volumes.push_back(volume);
+  for (const auto& volume : spec.template_().spec().volumes())
+    if (!claimed.contains(*volume.name())) volumes.push_back(volume.document());
   api::set_at(pod, {"spec", "volumes"}, std::move(volumes));
   return pod;
 }
 
 /// What may stay as it is once the object is there.
-void check_new_claims(report& out, const json::object& spec) {
-  for (const auto& [at, claim] : objects_in(spec_at, spec, "volumeClaimTemplates"))
-    check_claim_spec(out, at / "spec", spec_of(claim));
+void check_new_claims(report& out, const appsv1::stateful_set_spec_field& spec) {
+  for (const auto& claim : spec.volume_claim_templates())
+    check_claim_spec(out, claim.spec(), claim.spec().document());
 }
 
 void check_stateful_set(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  auto policy = api::string_at(spec, {"podManagementPolicy"});
+  const auto spec = appsv1::stateful_set_field(body).spec();
+  const auto policy = spec.pod_management_policy();
   if (policy.empty())
-    out.required(spec_at / "podManagementPolicy");
+    out.required(policy);
   else if (policy != "OrderedReady" && policy != "Parallel")
-    out.invalid(spec_at / "podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'");
+    out.invalid(policy, "must be 'OrderedReady' or 'Parallel'");
   check_stateful_update(out, spec);
-  if (auto* retention = api::object_at(spec, {"persistentVolumeClaimRetentionPolicy"})) {
-    auto at = spec_at / "persistentVolumeClaimRetentionPolicy";
-    for (auto name : {"whenDeleted", "whenScaled"})
-      check_supported(out, at / name, api::string_at(*retention, {name}), {"Retain", "Delete"});
-  }
+  if (const auto retention = spec.persistent_volume_claim_retention_policy())
+    for (const auto& field : {retention.when_deleted(), retention.when_scaled()})
+      check_supported(out, field, {"Retain", "Delete"});
   if (!out.updates()) check_new_claims(out, spec);
-  for (auto name : {"replicas", "minReadySeconds"})
-    check_not_negative(out, spec_at, spec, name);
-  if (auto* ordinals = api::object_at(spec, {"ordinals"}))
-    check_not_negative(out, spec_at / "ordinals", *ordinals, "start");
-  if (auto name = api::string_at(spec, {"serviceName"}); !out.updates() && !name.empty())
-    out.invalid(spec_at / "serviceName", name, is_dns_label(name));
-  check_controller_selector(out, spec, "statefulset");
-  if (check_selected(out, spec_at, spec, {}) && !out.updates())
-    check_template(out, spec_at / "template", complete_template(spec));
-  check_kept_running(out, spec_at / "template", object_or_empty(spec, {"template"}), "StatefulSet");
+  for (const auto& field : {spec.replicas(), spec.min_ready_seconds()})
+    check_not_negative(out, field);
+  check_not_negative(out, spec.ordinals().start());
+  if (!out.updates()) check_name_unless_empty(out, spec.service_name(), is_dns_label);
+  check_controller_selector(out, spec.document(), "statefulset");
+  if (check_selected(out, spec, spec.document(), {}) && !out.updates())
+    check_template(out, spec.template_(), complete_template(spec));
+  check_kept_running(out, spec.template_(), spec.template_().document(), "StatefulSet");
 }
 
 void check_stateful_set_update(report& out, const json::object& body, const json::object& old) {
+  const auto spec = appsv1::stateful_set_field(body).spec();
+  const auto before = appsv1::stateful_set_field(old).spec();
   // A template that was never valid may stay that way.
   api::field_errors errors;
   report before_update(errors);
-  check_template(before_update, spec_at / "template", complete_template(spec_of(old)));
-  if (errors.empty()) check_template(out, spec_at / "template", complete_template(spec_of(body)));
-  auto rest = spec_of(body);
-  auto& before = spec_of(old);
+  check_template(before_update, spec.template_(), complete_template(before));
+  if (errors.empty()) check_template(out, spec.template_(), complete_template(spec));
+  auto rest = spec.document();
   for (auto name : {"replicas", "template", "updateStrategy", "minReadySeconds", "ordinals", "revisionHistoryLimit",
                     "persistentVolumeClaimRetentionPolicy"})
-    take(rest, before, name);
-  if (!schema::equal(schema::builtin_type("apps.v1.StatefulSetSpec"), rest, before))
-    out.forbidden(spec_at, "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
-                           "'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and "
-                           "'minReadySeconds' are forbidden");
+    take(rest, before.document(), name);
+  if (!schema::equal(schema::builtin_type("apps.v1.StatefulSetSpec"), rest, before.document()))
+    out.forbidden(spec, "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
+                        "'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and "
+                        "'minReadySeconds' are forbidden");
 }
 
 void check_stateful_set_status(report& out, const json::object& body, const json::object& old) {
@@ -141,12 +137,12 @@ void check_stateful_set_status(report& out, const json::object& body, const json
 }
 
 void warn_stateful_set(texts& out, const change& c) {
+  const auto spec = appsv1::stateful_set_field(c.body).spec();
   warn_template(out, c);
-  constexpr field_path claims("spec.volumeClaimTemplates");
-  for (const auto& [at, claim] : objects_in(claims, api::array_at(c.spec(), {"volumeClaimTemplates"})))
-    if (auto* spec = api::object_at(claim, {"spec"})) about_claim(out, c.creates() ? at : at / "Spec", *spec);
-  if (api::int_at(c.spec(), {"revisionHistoryLimit"}) < 0)
-    say(out, spec_at / "revisionHistoryLimit",
+  for (const auto& claim : spec.volume_claim_templates())
+    if (claim.spec()) about_claim(out, c.creates() ? field_path(claim) : claim / "Spec", claim.spec().document());
+  if (*spec.revision_history_limit() < 0)
+    say(out, spec.revision_history_limit(),
         "a negative value retains all historical revisions; a value >= 0 is recommended");
 }
 

@@ -4,16 +4,18 @@
 
 namespace troupe::policies::validation {
 
-std::optional<std::string> schedule_error(std::string_view schedule) {
+error_or<> validate_schedule(std::string_view schedule) {
   if (schedule.starts_with("TZ=") || schedule.starts_with("CRON_TZ=")) {
     auto blank = schedule.find(' ');
-    if (blank == std::string_view::npos) return fmt::format("provided bad location {}: unknown time zone", schedule);
+    if (blank == std::string_view::npos)
+      return failure(fmt::format("provided bad location {}: unknown time zone", schedule));
     schedule.remove_prefix(blank + 1);
     while (schedule.starts_with(' '))
       schedule.remove_prefix(1);
   }
   const auto parsed = troupe::text::cron_expression::parse(schedule);
-  return parsed ? std::nullopt : std::optional(parsed.error());
+  if (!parsed) return failure(parsed.error());
+  return {};
 }
 
 } // namespace troupe::policies::validation

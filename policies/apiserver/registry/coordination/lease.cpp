@@ -1,4 +1,5 @@
 #include "policies/api/views/coordination_v1.hpp"
+#include "policies/apiserver/fields/coordination_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -17,22 +18,19 @@ void update_lease(std::string_view, json::object& body, const json::object&, con
 }
 
 void check_lease(report& out, const json::object& body) {
-  constexpr field_path at("spec");
-  auto* spec = api::object_at(body, {"spec"});
-  if (!spec) return;
-  if (auto* seconds = spec->if_contains("leaseDurationSeconds");
-      seconds && seconds->is_number() && api::int_at(*spec, {"leaseDurationSeconds"}) <= 0)
-    out.invalid(at / "leaseDurationSeconds", seconds, "must be greater than 0");
-  check_not_negative(out, at, *spec, "leaseTransitions");
-  auto strategy = api::string_at(*spec, {"strategy"});
-  if (!absent(*spec, "strategy")) {
-    if (strategy.find('/') != std::string_view::npos)
-      out.invalid(at / "strategy.strategy", strategy, is_qualified_name(strategy));
+  const auto spec = coordinationv1::lease_field(body).spec();
+  if (const auto seconds = spec.lease_duration_seconds(); seconds.raw() && seconds.raw()->is_number() && *seconds <= 0)
+    out.invalid(seconds, seconds.raw(), "must be greater than 0");
+  check_not_negative(out, spec.lease_transitions());
+  const auto strategy = spec.strategy();
+  if (strategy.is_set()) {
+    if ((*strategy).find('/') != std::string_view::npos)
+      out.invalid(spec / "strategy.strategy", *strategy, is_qualified_name(*strategy));
     else if (strategy != "OldestEmulationVersion")
-      out.not_supported(at / "strategy.strategy", strategy, {"OldestEmulationVersion"});
+      out.not_supported(spec / "strategy.strategy", *strategy, {"OldestEmulationVersion"});
   }
-  if (!api::string_at(*spec, {"preferredHolder"}).empty() && strategy.empty())
-    out.forbidden(at / "preferredHolder", "may only be specified if `strategy` is defined");
+  if (!spec.preferred_holder().empty() && strategy.empty())
+    out.forbidden(spec.preferred_holder(), "may only be specified if `strategy` is defined");
 }
 
 constexpr column lease_columns[] = {

@@ -6,9 +6,9 @@ namespace troupe::policies::kinds {
 namespace {
 
 json::value component_health(const row& r) {
-  auto* conditions = array_at(r.body, {"conditions"});
-  if (!conditions || conditions->empty()) return "Unknown";
-  return string_at(conditions->front(), {"status"}) == "True" ? "Healthy" : "Unhealthy";
+  const auto conditions = corev1::component_status(r.body).conditions();
+  if (conditions.empty()) return "Unknown";
+  return conditions[0].status() == "True" ? "Healthy" : "Unhealthy";
 }
 
 constexpr column component_columns[] = {

@@ -6,8 +6,6 @@ namespace troupe::policies::kinds {
 
 inline constexpr std::size_t bytes_max = std::size_t{1024} * 1024;
 
-inline constexpr field_path data_at("data"), binary_at("binaryData");
-
 inline constexpr std::string_view frozen = "field is immutable when `immutable` is set";
 
 inline void check_frozen(report& out, const json::object& body, const json::object& old,
@@ -18,6 +16,6 @@ inline void check_frozen(report& out, const json::object& body, const json::obje
     if (!same(body, old, name)) out.forbidden(field_path(name), frozen);
 }
 
-inline bool has(const json::object* data, std::string_view key) { return data && data->contains(key); }
+inline bool has(const object_field& data, std::string_view key) { return data.document().contains(key); }
 
 } // namespace troupe::policies::kinds

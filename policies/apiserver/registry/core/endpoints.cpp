@@ -1,4 +1,5 @@
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
 #include "policies/text/ip.hpp"
@@ -13,46 +14,40 @@ void set_endpoints(json::object& body) {
   });
 }
 
-void check_address(report& out, const field_path& at, const json::object& address) {
-  auto ip = api::string_at(address, {"ip"});
-  out.invalid_if_new(at / "ip", ip, is_ip(ip));
-  check_name_unless_empty(out, at, address, "hostname", is_dns_label);
-  check_name_if_present(out, at, address, "nodeName", is_dns_subdomain);
-  check_ordinary_ip(out, at / "ip", ip);
+void check_address(report& out, const corev1::endpoint_address_field& address) {
+  const auto ip = address.ip();
+  out.invalid_if_new(ip, *ip, is_ip(*ip));
+  check_name_unless_empty(out, address.hostname(), is_dns_label);
+  check_name_if_present(out, address.node_name(), is_dns_subdomain);
+  check_ordinary_ip(out, ip, *ip);
 }
 
-void check_endpoint_port(report& out, const field_path& at, const json::object& port, bool named) {
-  auto name = api::string_at(port, {"name"});
-  if (named && name.empty())
-    out.required(at / "name");
-  else if (!name.empty())
-    out.invalid(at / "name", name, is_dns_label(name));
-  auto number = api::int_at(port, {"port"});
-  out.invalid(at / "port", number, is_port_number(number));
-  check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
-  check_name_if_present(out, at, port, "appProtocol", is_qualified_name);
+void check_endpoint_port(report& out, const corev1::endpoint_port_field& port, bool named) {
+  if (named) check_required(out, port.name());
+  check_name_unless_empty(out, port.name(), is_dns_label);
+  out.invalid(port.port(), is_port_number(*port.port()));
+  check_one_of(out, port.protocol(), {"SCTP", "TCP", "UDP"});
+  check_name_if_present(out, port.app_protocol(), is_qualified_name);
 }
 
 void check_endpoints(report& out, const json::object& body) {
-  constexpr field_path root("subsets");
-  for (const auto& [at, subset] : objects_in(root, api::array_at(body, {"subsets"}))) {
-    if (!has_items(subset, {"addresses"}) && !has_items(subset, {"notReadyAddresses"}))
-      out.required(at, "must specify `addresses` or `notReadyAddresses`");
-    for (auto name : {"addresses", "notReadyAddresses"})
-      for (const auto& [address_at, address] : objects_in(at, subset, name))
-        check_address(out, address_at, address);
-    auto* ports = api::array_at(subset, {"ports"});
-    for (const auto& [port_at, port] : objects_in(at / "ports", ports))
-      check_endpoint_port(out, port_at, port, ports->size() > 1);
+  for (const auto& subset : corev1::endpoints_field(body).subsets()) {
+    if (subset.addresses().empty() && subset.not_ready_addresses().empty())
+      out.required(subset, "must specify `addresses` or `notReadyAddresses`");
+    for (const auto& field : {subset.addresses(), subset.not_ready_addresses()})
+      for (const auto& address : field)
+        check_address(out, address);
+    const auto ports = subset.ports();
+    for (const auto& port : ports)
+      check_endpoint_port(out, port, ports.size() > 1);
   }
 }
 
 void warn_endpoints(texts& out, const change& c) {
-  constexpr field_path subsets("subsets");
-  for (const auto& [one, subset] : objects_in(subsets, api::array_at(c.body, {"subsets"})))
-    for (std::string_view list : {"addresses", "notReadyAddresses"})
-      for (const auto& [at, address] : objects_in(one, subset, list))
-        about_ip(out, at / "ip", api::string_at(address, {"ip"}));
+  for (const auto& subset : corev1::endpoints_field(c.body).subsets())
+    for (const auto& list : {subset.addresses(), subset.not_ready_addresses()})
+      for (const auto& address : list)
+        about_ip(out, address.ip(), *address.ip());
 }
 
 json::value endpoint_addresses(const row& r) {

@@ -1,4 +1,6 @@
 #include "policies/api/schema/equality.hpp"
+#include "policies/api/views/events_v1.hpp"
+#include "policies/apiserver/fields/events_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -26,7 +28,7 @@ void check_bounded(report& out, const json::object& body, std::string_view name,
 
 void check_common(report& out, const json::object& body, const spelling& names) {
   constexpr field_path space("involvedObject.namespace");
-  auto about = api::string_at(body, {names.about, "namespace"}), ns = api::string_at(body, {"metadata", "namespace"});
+  auto about = api::string_at(body, {names.about, "namespace"}), ns = eventsv1::event(body).ns();
   constexpr std::string_view why = "does not match event.namespace";
   if (absent(body, "eventTime")) {
     if (about.empty() ? ns != "default" && !ns.empty() : ns != about) out.invalid(space, about, why);
@@ -45,11 +47,10 @@ void check_common(report& out, const json::object& body, const spelling& names) 
 }
 
 void check_series(report& out, const json::object& body) {
-  auto* series = api::object_at(body, {"series"});
+  const auto series = eventsv1::event_field(body).series();
   if (!series) return;
-  if (api::int_at(*series, {"count"}) < 2)
-    out.invalid(field_path("series.count"), std::string_view(), "should be at least 2");
-  if (absent(*series, "lastObservedTime")) out.required(field_path("series.lastObservedTime"));
+  if (*series.count() < 2) out.invalid(series.count(), std::string_view(), "should be at least 2");
+  if (!series.last_observed_time().is_set()) out.required(series.last_observed_time());
 }
 
 void check_event(report& out, const json::object& body) { check_common(out, body, core); }
@@ -57,18 +58,17 @@ void check_event(report& out, const json::object& body) { check_common(out, body
 void check_new_event(report& out, const json::object& body) { check_common(out, body, newer); }
 
 void check_new_event_create(report& out, const json::object& body) {
+  const eventsv1::event_field event(body);
   constexpr std::string_view nothing;
   check_series(out, body);
-  if (absent(body, "eventTime")) out.required(field_path("eventTime"));
-  auto type = api::string_at(body, {"type"});
-  if (type != "Normal" && type != "Warning")
-    out.invalid(field_path("type"), nothing, fmt::format("has invalid value: {}", type));
+  if (!event.event_time().is_set()) out.required(event.event_time());
+  const auto type = event.type();
+  if (type != "Normal" && type != "Warning") out.invalid(type, nothing, fmt::format("has invalid value: {}", *type));
   for (auto [name, field] :
        {std::pair{"deprecatedFirstTimestamp", "firstTimestamp"}, {"deprecatedLastTimestamp", "lastTimestamp"}})
     if (!absent(body, name)) out.invalid(field_path(field), nothing, "needs to be unset");
-  if (api::int_at(body, {"deprecatedCount"}) != 0) out.invalid(field_path("count"), nothing, "needs to be unset");
-  if (!api::string_at(body, {"deprecatedSource", "component"}).empty() ||
-      !api::string_at(body, {"deprecatedSource", "host"}).empty())
+  if (*event.deprecated_count() != 0) out.invalid(field_path("count"), nothing, "needs to be unset");
+  if (!event.deprecated_source().component().empty() || !event.deprecated_source().host().empty())
     out.invalid(field_path("source"), nothing, "needs to be unset");
 }
 
@@ -99,11 +99,12 @@ std::string_view either(const json::object& body, api::path first, api::path sec
 
 std::string first_seen(const row& r) {
   auto first = either(r.body, {"firstTimestamp"}, {"deprecatedFirstTimestamp"});
-  return age(first.empty() ? string_at(r.body, {"eventTime"}) : first, r.now);
+  return age(first.empty() ? *eventsv1::event_field(r.body).event_time() : first, r.now);
 }
 
 json::value last_seen(const row& r) {
-  if (object_at(r.body, {"series"})) return json::value(age(string_at(r.body, {"series", "lastObservedTime"}), r.now));
+  const eventsv1::event_field event(r.body);
+  if (event.series()) return json::value(age(*event.series().last_observed_time(), r.now));
   auto last = either(r.body, {"lastTimestamp"}, {"deprecatedLastTimestamp"});
   return json::value(last.empty() ? first_seen(r) : age(last, r.now));
 }
@@ -118,7 +119,7 @@ json::value event_source(const row& r) {
   std::string out(either(r.body, {"source", "component"}, {"deprecatedSource", "component"}));
   if (out.empty()) out = either(r.body, {"reportingComponent"}, {"reportingController"});
   auto host = either(r.body, {"source", "host"}, {"deprecatedSource", "host"});
-  if (host.empty()) host = string_at(r.body, {"reportingInstance"});
+  if (host.empty()) host = eventsv1::event(r.body).reporting_instance();
   if (!host.empty()) out += fmt::format(", {}", host);
   return json::value(out);
 }
@@ -126,17 +127,15 @@ json::value event_source(const row& r) {
 json::value event_message(const row& r) { return json::value(text::trim(either(r.body, {"message"}, {"note"}))); }
 
 json::value event_count(const row& r) {
-  if (object_at(r.body, {"series"})) return int_at(r.body, {"series", "count"});
-  auto count = int_at(r.body, {"count"}, int_at(r.body, {"deprecatedCount"}));
+  if (const auto series = eventsv1::event(r.body).series()) return series.count();
+  auto count = int_at(r.body, {"count"}, eventsv1::event(r.body).deprecated_count());
   return count == 0 ? 1 : count;
 }
 
 constexpr column event_columns[] = {
     {"Last Seen", "string", "", 0, "Time since the last occurrence.", last_seen},
-    {"Type", "string", "", 0, "Normal or Warning.",
-     [](const row& r) { return json::value(string_at(r.body, {"type"})); }},
-    {"Reason", "string", "", 0, "Machine-readable reason.",
-     [](const row& r) { return json::value(string_at(r.body, {"reason"})); }},
+    {"Type", "string", "", 0, "Normal or Warning.", cell([](eventsv1::event event) { return event.type(); })},
+    {"Reason", "string", "", 0, "Machine-readable reason.", cell([](eventsv1::event event) { return event.reason(); })},
     {"Object", "string", "", 0, "Object that the event is about.", event_object},
     {"Subobject", "string", "", 1, "Part of the object.",
      [](const row& r) {

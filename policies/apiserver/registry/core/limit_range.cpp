@@ -1,3 +1,5 @@
+#include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include <fmt/format.h>
@@ -12,7 +14,7 @@ namespace {
 void set_limit(json::object& limit) {
   for (auto name : {"max", "min", "default", "defaultRequest", "maxLimitRequestRatio"})
     normalize_quantities(limit, name);
-  if (api::string_at(limit, {"type"}) != "Container") return;
+  if (corev1::limit_range_item(limit).type() != "Container") return;
   auto copy_missing = [&](std::string_view from, std::string_view to) {
     auto* source = object_in(limit, from);
     if (!source || source->empty()) return;
@@ -33,7 +35,7 @@ void set_limit_range(json::object& body) {
 }
 
 void create_limit_range(json::object& body, const context& ctx) {
-  if (api::string_at(body, {"metadata", "name"}).empty())
+  if (corev1::limit_range(body).name().empty())
     api::set_at(body, {"metadata", "name"}, json::value(random_uuid(ctx.random)));
 }
 
@@ -56,14 +58,12 @@ void check_name(report& out, const field_path& at, std::string_view type, std::s
     out.invalid(at, name, "must be a standard resource for containers");
 }
 
-limit_amounts read(report& out, const field_path& limit_at, const json::object& limit, std::string_view list,
-                   std::string_view type, std::set<std::string_view>& names) {
+limit_amounts read(report& out, const object_field& amounts, std::string_view type, std::set<std::string_view>& names) {
   limit_amounts result;
-  auto at = limit_at / list;
-  for (auto& member : api::object_or_empty(limit, {list})) {
+  for (auto& member : amounts.document()) {
     auto name = std::string_view(member.key());
-    check_name(out, at.key(name), type, name);
-    if (auto amount = read_quantity(out, at.key(name), member.value())) result[name] = *amount;
+    check_name(out, amounts.key(name), type, name);
+    if (auto amount = read_quantity(out, amounts.key(name), member.value())) result[name] = *amount;
     names.insert(name);
   }
   return result;
@@ -83,23 +83,23 @@ void check_order(report& out, const field_path& at, std::string_view name, const
                 fmt::format("{} value {} is greater than {} value {}", what, small->text(), other, large->text()));
 }
 
-void check_limit(report& out, const field_path& at, const json::object& limit, std::string_view type) {
+void check_limit(report& out, const corev1::limit_range_item_field& limit, std::string_view type) {
   std::set<std::string_view> names;
-  auto most = read(out, at, limit, "max", type, names), least = read(out, at, limit, "min", type, names);
+  auto most = read(out, limit.max(), type, names);
+  auto least = read(out, limit.min(), type, names);
   limit_amounts defaults, requests;
   if (type == "Pod") {
-    for (auto list : {"default", "defaultRequest"})
-      if (auto* members = api::object_at(limit, {list}); members && !members->empty())
-        out.forbidden(at / list, "may not be specified when `type` is 'Pod'");
+    for (const auto& list : {limit.default_(), limit.default_request()})
+      if (!list.document().empty()) out.forbidden(list, "may not be specified when `type` is 'Pod'");
   } else {
-    defaults = read(out, at, limit, "default", type, names);
-    requests = read(out, at, limit, "defaultRequest", type, names);
+    defaults = read(out, limit.default_(), type, names);
+    requests = read(out, limit.default_request(), type, names);
   }
   if (type == "PersistentVolumeClaim" && !least.contains("storage") && !most.contains("storage"))
-    out.required(at / "limits", "either minimum or maximum storage value is required, but neither was provided");
-  auto ratios = read(out, at, limit, "maxLimitRequestRatio", type, names);
-  auto least_at = at / "min", request_at = at / "defaultRequest", default_at = at / "default",
-       ratio_at = at / "maxLimitRequestRatio";
+    out.required(limit / "limits", "either minimum or maximum storage value is required, but neither was provided");
+  auto ratios = read(out, limit.max_limit_request_ratio(), type, names);
+  const object_field least_at = limit.min(), request_at = limit.default_request(), default_at = limit.default_(),
+                     ratio_at = limit.max_limit_request_ratio();
   for (auto name : names) {
     auto *low = amount_of(least, name), *high = amount_of(most, name), *standard = amount_of(defaults, name),
          *request = amount_of(requests, name), *ratio = amount_of(ratios, name);
@@ -125,13 +125,12 @@ void check_limit(report& out, const field_path& at, const json::object& limit, s
 }
 
 void check_limit_range(report& out, const json::object& body) {
-  constexpr field_path root("spec.limits");
   std::set<std::string_view> types;
-  for (const auto& [at, limit] : objects_in(root, api::array_at(body, {"spec", "limits"}))) {
-    auto type = api::string_at(limit, {"type"});
-    check_type(out, at / "type", type);
-    if (!types.insert(type).second) out.duplicate(at / "type", type);
-    check_limit(out, at, limit, type);
+  for (const auto& limit : corev1::limit_range_field(body).spec().limits()) {
+    const auto type = limit.type();
+    check_type(out, type, *type);
+    if (!types.insert(*type).second) out.duplicate(type);
+    check_limit(out, limit, *type);
   }
 }
 

@@ -1,4 +1,5 @@
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -6,13 +7,13 @@ namespace troupe::policies::kinds {
 namespace {
 
 void set_namespace(json::object& body) {
-  auto name = std::string(api::string_at(body, {"metadata", "name"}));
+  auto name = std::string(corev1::namespace_(body).name());
   if (!name.empty()) api::set_at(body, {"metadata", "labels", "kubernetes.io/metadata.name"}, json::value(name));
   fill_blank(api::ensure_object(body, {"status"}), "phase", "Active");
 }
 
 void label_with_name(json::object& body) {
-  auto name = std::string(api::string_at(body, {"metadata", "name"}));
+  auto name = std::string(corev1::namespace_(body).name());
   api::set_at(body, {"metadata", "labels", "kubernetes.io/metadata.name"}, json::value(name));
 }
 
@@ -30,18 +31,19 @@ void update_namespace(std::string_view subresource, json::object& body, const js
 }
 
 void check_namespace(report& out, const json::object& body) {
-  constexpr field_path at("spec.finalizers");
-  for (const auto name : strings_in(api::array_at(body, {"spec", "finalizers"})))
-    check_finalizer_name(out, at, name);
+  const auto spec = corev1::namespace_field(body).spec();
+  for (const auto& name : spec.finalizers())
+    check_finalizer_name(out, spec.finalizers(), *name);
 }
 
 void check_namespace_status(report& out, const json::object& body, const json::object&) {
+  const corev1::namespace_field object(body);
   constexpr field_path at("status.Phase");
-  auto phase = api::string_at(body, {"status", "phase"});
-  if (!api::find(body, {"metadata", "deletionTimestamp"})) {
-    if (phase != "Active") out.invalid(at, phase, "may only be 'Active' if `deletionTimestamp` is empty");
+  const auto phase = object.status().phase();
+  if (!object.metadata().deletion_timestamp().raw()) {
+    if (phase != "Active") out.invalid(at, *phase, "may only be 'Active' if `deletionTimestamp` is empty");
   } else if (phase != "Terminating") {
-    out.invalid(at, phase, "may only be 'Terminating' if `deletionTimestamp` is not empty");
+    out.invalid(at, *phase, "may only be 'Terminating' if `deletionTimestamp` is not empty");
   }
 }
 

@@ -1,4 +1,5 @@
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -12,7 +13,7 @@ namespace {
 
 void set_node(json::object& body) {
   if (auto* spec = object_in(body, "spec")) {
-    auto single = std::string(api::string_at(*spec, {"podCIDR"}));
+    auto single = std::string(corev1::node_spec(spec).pod_cidr());
     const std::string first(corev1::node_spec(*spec).pod_cidrs()[0]);
     if (single.empty() && !first.empty())
       (*spec)["podCIDR"] = first;
@@ -30,38 +31,34 @@ void set_node(json::object& body) {
 /// Where Kubernetes reports taints, although they are in the spec.
 constexpr field_path taints_at("metadata.taints");
 
-void check_taints(report& out, const json::array* taints) {
+void check_taints(report& out, const list_field<corev1::taint_field>& taints) {
   std::set<std::pair<std::string_view, std::string_view>> seen;
-  for (const auto& [at, taint] : objects_in(taints_at, taints)) {
-    auto key = api::string_at(taint, {"key"}), value = api::string_at(taint, {"value"}),
-         effect = api::string_at(taint, {"effect"});
-    out.invalid(at / "key", key, is_qualified_name(key));
-    if (auto wrong = is_label_value(value); !wrong.empty()) out.invalid(at / "value", value, text::join(wrong, ";"));
-    check_taint_effect(out, at / "effect", effect);
-    if (!seen.emplace(key, effect).second)
-      out.duplicate_shown(at, json::serialize(taint) + ": taints must be unique by key and effect pair");
+  for (const auto& taint : taints) {
+    check_format(out, taint.key(), is_qualified_name);
+    if (auto wrong = is_label_value(*taint.value()); !wrong.empty()) out.invalid(taint.value(), text::join(wrong, ";"));
+    check_taint_effect(out, taint.effect(), *taint.effect());
+    if (!seen.emplace(*taint.key(), *taint.effect()).second)
+      out.duplicate_shown(taint, json::serialize(taint.document()) + ": taints must be unique by key and effect pair");
   }
 }
 
 void check_amounts(report& out, const json::object& body) {
-  for (auto list : {"capacity", "allocatable"}) {
-    auto at = status_at / list;
-    for (auto& amount : object_or_empty(body, {"status", list}))
-      check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
+  const auto status = corev1::node_field(body).status();
+  for (const auto& list : {status.capacity(), status.allocatable()}) {
+    for (auto& amount : list.document())
+      check_resource_amount(out, list.key(amount.key()), amount.key(), amount.value());
   }
 }
 
 void check_ranges(report& out, const json::object& body) {
-  auto at = spec_at / "podCIDRs";
-  auto* ranges = api::array_at(body, {"spec", "podCIDRs"});
+  const auto ranges = corev1::node_field(body).spec().pod_cidrs();
   std::size_t v4 = 0, v6 = 0;
-  for (const auto& [text_at, text] : strings_in(at, ranges)) {
-    out.invalid_if_new(text_at, text, is_cidr(text));
-    if (auto range = parse_cidr(text)) ++(range->base.v6 ? v6 : v4);
+  for (const auto& text : ranges) {
+    out.invalid_if_new(text, *text, is_cidr(*text));
+    if (auto range = parse_cidr(*text)) ++(range->base.v6 ? v6 : v4);
   }
   if (v4 > 1 || v6 > 1)
-    out.invalid_shown(at, shown(api::find(body, {"spec", "podCIDRs"})),
-                      "may specify no more than one CIDR for each IP family");
+    out.invalid_shown(ranges, shown(ranges.raw()), "may specify no more than one CIDR for each IP family");
 }
 
 /// Words in upper camel case, then any, parted by slashes.
@@ -77,32 +74,30 @@ bool is_feature_name(std::string_view name) {
 void check_features(report& out, const json::object& body) {
   constexpr std::size_t bytes_max = 253;
   std::string_view last;
-  for (const auto& [name_at, name] :
-       strings_in(status_at / "declaredFeatures", api::array_at(body, {"status", "declaredFeatures"}))) {
-    if (name.size() > bytes_max)
-      out.invalid(name_at, name,
-                  fmt::format("invalid feature name {}: must be no more than {} characters", shown(name), bytes_max));
-    else if (!is_feature_name(name))
+  for (const auto& name : corev1::node_field(body).status().declared_features()) {
+    if ((*name).size() > bytes_max)
+      out.invalid(name,
+                  fmt::format("invalid feature name {}: must be no more than {} characters", shown(*name), bytes_max));
+    else if (!is_feature_name(*name))
       out.invalid(
-          name_at, name,
+          name,
           fmt::format("invalid feature name {}: must start with an UpperCamelCase segment, with subsequent segments "
                       "separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and contain only alphanumeric "
                       "characters and slashes",
-                      shown(name)));
-    if (name_at.index() > 0 && name == last) out.duplicate(name_at, name);
-    if (name_at.index() > 0 && name < last) out.invalid(name_at, name, "list must be sorted alphabetically");
-    last = name;
+                      shown(*name)));
+    if (name.index() > 0 && *name == last) out.duplicate(name);
+    if (name.index() > 0 && *name < last) out.invalid(name, "list must be sorted alphabetically");
+    last = *name;
   }
 }
 
-void check_preemption_policy(report& out, corev1::node node) {
+void check_preemption_policy(report& out, const json::object& body) {
   constexpr std::size_t owners_max = 20;
-  constexpr field_path list("spec.podPreemptionPolicy.disableResizePreemption");
-  const auto owners = node.spec().pod_preemption_policy().disable_resize_preemption();
-  if (owners.size() > owners_max) return out.too_many(list, owners.size(), owners_max);
+  const auto owners = corev1::node_field(body).spec().pod_preemption_policy().disable_resize_preemption();
+  if (!fits(out, owners, owners_max)) return;
   std::set<std::string_view> seen;
-  for (const auto& [at, owner] : strings_in(list, &owners.document()))
-    seen.insert(owner).second ? out.invalid(at, owner, is_qualified_name(owner)) : out.duplicate(at, owner);
+  for (const auto& owner : owners)
+    seen.insert(*owner).second ? check_format(out, owner, is_qualified_name) : out.duplicate(owner);
 }
 
 /// Earlier releases stored invalid values, which must not block a cordon. Only changed ones are validated.
@@ -117,26 +112,28 @@ void check_reported_values(report& out, const json::object& body) {
 void check_node(report& out, const json::object& body) {
   check_preemption_policy(out, body);
   check_reported_values(out, body);
-  check_taints(out, api::array_at(body, {"spec", "taints"}));
+  check_taints(out, {taints_at, corev1::node_field(body).spec().taints().raw()});
   check_ranges(out, body);
 }
 
 void check_node_update(report& out, const json::object& body, const json::object& old) {
+  const corev1::node_field node(body);
+  const auto spec = node.spec();
   std::set<std::pair<std::string_view, std::string_view>> seen;
-  for (const auto& [at, address] : objects_in(status_at / "addresses", api::array_at(body, {"status", "addresses"})))
-    if (!seen.emplace(api::string_at(address, {"type"}), api::string_at(address, {"address"})).second)
-      out.duplicate_shown(at, json::serialize(address));
+  for (const auto& address : node.status().addresses())
+    if (!seen.emplace(*address.type(), *address.address()).second)
+      out.duplicate_shown(address, json::serialize(address.document()));
   // Unlike Kubernetes, Troupe lets a second family be added, so that a Node survives the change to dual-stack.
   const auto before = corev1::node(old).spec().pod_cidrs(), now = corev1::node(body).spec().pod_cidrs();
   const bool adds_family = before.size() == 1 && now.size() == 2 && now[0] == before[0] &&
                            text::family_of(now[1]) != text::family_of(now[0]);
   if (!before.empty() && !adds_family && !same_at(body, old, {"spec", "podCIDRs"}))
-    out.forbidden(spec_at / "podCIDRs", "node updates may not change podCIDR except from \"\" to valid");
-  auto provider = api::string_at(old, {"spec", "providerID"});
-  if (!provider.empty() && provider != api::string_at(body, {"spec", "providerID"}))
-    out.forbidden(spec_at / "providerID", "node updates may not change providerID except from \"\" to valid");
-  if (api::string_at(body, {"spec", "externalID"}) != api::string_at(old, {"spec", "externalID"}))
-    out.forbidden(spec_at / "externalID", "may not be updated");
+    out.forbidden(spec.pod_cidrs(), "node updates may not change podCIDR except from \"\" to valid");
+  const auto provider = corev1::node_field(old).spec().provider_id();
+  if (!provider.empty() && *provider != *spec.provider_id())
+    out.forbidden(spec.provider_id(), "node updates may not change providerID except from \"\" to valid");
+  if (*spec.external_id() != *corev1::node_field(old).spec().external_id())
+    out.forbidden(spec.external_id(), "may not be updated");
 }
 
 void check_node_status(report& out, const json::object& body, const json::object& old) {
@@ -145,18 +142,18 @@ void check_node_status(report& out, const json::object& body, const json::object
 }
 
 void warn_node(texts& out, const change& c) {
-  if (!absent(c.spec(), "configSource")) out.emplace_back("spec.configSource: the feature is removed");
-  if (!api::string_at(c.spec(), {"externalID"}).empty())
+  const auto spec = corev1::node_field(c.body).spec();
+  if (spec.config_source().is_set()) out.emplace_back("spec.configSource: the feature is removed");
+  if (!spec.external_id().empty())
     out.emplace_back("spec.externalID: this field is deprecated, and is unused by Kubernetes");
-  constexpr field_path ranges("spec.podCIDRs");
-  for (const auto& [at, cidr] : strings_in(ranges, api::array_at(c.spec(), {"podCIDRs"})))
-    about_cidr(out, at, cidr);
+  for (const auto& cidr : spec.pod_cidrs())
+    about_cidr(out, cidr, *cidr);
 }
 
 json::value node_status(const row& r) {
   auto* ready = condition(r.body, "Ready");
-  std::string out = !ready ? "Unknown" : string_at(*ready, {"status"}) == "True" ? "Ready" : "NotReady";
-  if (api::bool_at(r.body, {"spec", "unschedulable"})) out += ",SchedulingDisabled";
+  std::string out = !ready ? "Unknown" : corev1::node_condition(ready).status() == "True" ? "Ready" : "NotReady";
+  if (corev1::node(r.body).spec().unschedulable()) out += ",SchedulingDisabled";
   return json::value(out);
 }
 

@@ -1,6 +1,7 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
@@ -31,7 +32,8 @@ void update_volume(std::string_view subresource, json::object& body, const json:
   if (subresource != "status") return;
   constexpr std::string_view name = "lastPhaseTransitionTime";
   auto since = api::string_at(body, {"status", name}), was = api::string_at(old, {"status", name});
-  const bool changed = api::string_at(body, {"status", "phase"}) != api::string_at(old, {"status", "phase"});
+  const bool changed =
+      corev1::persistent_volume(body).status().phase() != corev1::persistent_volume(old).status().phase();
   // A time that the request brings along counts.
   if (changed && (since.empty() || since == was))
     api::set_at(body, {"status", name}, json::value(api::format_time(ctx.now)));
@@ -71,48 +73,44 @@ json::object source_of(const json::object& spec) {
   return out;
 }
 
-void check_capacity(report& out, const json::object& spec) {
-  auto at = spec_at / "capacity";
-  auto* capacity = api::object_at(spec, {"capacity"});
-  if (!capacity || capacity->empty()) out.required(at);
-  if (!capacity || !capacity->contains("storage") || capacity->size() > 1)
-    out.add_shown(api::field_error_type::not_supported, at, capacity ? json::serialize(*capacity) : "null",
-                  "supported values: \"storage\"");
-  if (capacity)
-    for (auto& member : *capacity)
-      if (auto amount = read_quantity(out, at.key(member.key()), member.value());
-          amount && (amount->negative() || amount->zero()))
-        out.invalid(at.key(member.key()), amount->text(), "must be greater than zero");
+void check_capacity(report& out, const corev1::persistent_volume_spec_field& spec) {
+  const auto capacity = spec.capacity();
+  if (capacity.document().empty()) out.required(capacity);
+  if (!capacity.document().contains("storage") || capacity.document().size() > 1)
+    out.add_shown(api::field_error_type::not_supported, capacity,
+                  capacity ? json::serialize(capacity.document()) : "null", "supported values: \"storage\"");
+  for (auto& member : capacity.document())
+    if (auto amount = read_quantity(out, capacity.key(member.key()), member.value());
+        amount && (amount->negative() || amount->zero()))
+      out.invalid(capacity.key(member.key()), amount->text(), "must be greater than zero");
 }
 
-void check_local(report& out, const json::object& spec, const json::object& source) {
-  auto at = spec_at / "local";
-  if (auto path = api::string_at(source, {"path"}); path.empty())
-    out.required(at / "path");
+void check_local(report& out, const corev1::persistent_volume_spec_field& spec) {
+  if (const auto path = spec.local().path(); path.empty())
+    out.required(path);
   else
-    check_no_backsteps(out, at / "path", path);
-  if (!api::object_at(spec, {"nodeAffinity"}))
-    out.required(spec_at / "nodeAffinity", "Local volume requires node affinity");
+    check_no_backsteps(out, path, *path);
+  if (!spec.node_affinity()) out.required(spec.node_affinity(), "Local volume requires node affinity");
 }
 
-void check_source(report& out, const json::object& spec, std::string_view name) {
+void check_source(report& out, const corev1::persistent_volume_spec_field& spec, std::string_view name) {
   bool found = false;
   for (auto type : sources) {
-    auto* source = api::object_at(spec, {type});
+    auto* source = api::object_at(spec.document(), {type});
     if (!source) continue;
-    auto at = spec_at / rule_place(type);
+    auto at = spec / rule_place(type);
     // Kubernetes doesn't mind another source beside this one.
     if (found && type != "flexVolume")
-      out.forbidden(spec_at / surplus_place(type), "may not specify more than 1 volume type");
+      out.forbidden(spec / surplus_place(type), "may not specify more than 1 volume type");
     else if (type == "hostPath")
       check_host_path(out, at, *source);
     else if (type == "local")
-      check_local(out, spec, *source);
+      check_local(out, spec);
     else
       check_remote_source(out, at, type, *source, {name, true});
     found = true;
   }
-  if (!found) out.required(spec_at, "must specify a volume type");
+  if (!found) out.required(spec, "must specify a volume type");
 }
 
 void check_node_affinity_update(report& out, const json::object& spec, const json::object& old) {
@@ -122,35 +120,28 @@ void check_node_affinity_update(report& out, const json::object& spec, const jso
                       std::string(immutable) + ", except for updating from beta label to GA");
 }
 
-void check_attributes_class(report& out, const json::object& spec) {
-  if (absent(spec, "volumeAttributesClassName")) return;
-  auto at = spec_at / "volumeAttributesClassName";
-  if (auto name = api::string_at(spec, {"volumeAttributesClassName"}); name.empty())
-    out.required(at, "an empty string is disallowed");
-  else
-    out.invalid(at, name, is_dns_subdomain(name));
-  if (absent(spec, "csi")) out.required(spec_at / "csi", "has to be specified when using volumeAttributesClassName");
+void check_attributes_class(report& out, const corev1::persistent_volume_spec_field& spec) {
+  if (!spec.volume_attributes_class_name().is_set()) return;
+  check_required_name(out, spec.volume_attributes_class_name(), is_dns_subdomain, "an empty string is disallowed");
+  if (!spec.csi().is_set()) out.required(spec.csi(), "has to be specified when using volumeAttributesClassName");
 }
 
 void check_persistent_volume(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  if (!has_items(spec, {"accessModes"})) out.required(spec_at / "accessModes");
-  check_access_modes(out, spec_at / "accessModes", spec);
+  const corev1::persistent_volume_field volume(body);
+  const auto spec = volume.spec();
+  if (spec.access_modes().empty()) out.required(spec.access_modes());
+  check_access_modes(out, spec.access_modes(), spec.document());
   check_capacity(out, spec);
-  check_optional_one_of(out, spec_at, spec, "persistentVolumeReclaimPolicy", {"Delete", "Recycle", "Retain"});
-  if (auto* affinity = api::object_at(spec, {"nodeAffinity"})) {
-    auto at = spec_at / "nodeAffinity";
-    if (auto* required = api::object_at(*affinity, {"required"}))
-      check_node_selector(out, at / "required", *required, true);
-    else
-      out.required(at / "required", "must specify required node constraints");
-  }
-  check_source(out, spec, api::string_at(body, {"metadata", "name"}));
-  if (api::string_at(spec, {"hostPath", "path"}) == "/" &&
-      api::string_at(spec, {"persistentVolumeReclaimPolicy"}) == "Recycle")
-    out.forbidden(spec_at / "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'");
-  check_name_unless_empty(out, spec_at, spec, "storageClassName", is_dns_subdomain);
-  check_optional_one_of(out, spec_at, spec, "volumeMode", {"Block", "Filesystem"});
+  check_optional_one_of(out, spec.persistent_volume_reclaim_policy(), {"Delete", "Recycle", "Retain"});
+  if (const auto required = spec.node_affinity().required())
+    check_node_selector(out, required, required.document(), true);
+  else if (spec.node_affinity())
+    out.required(required, "must specify required node constraints");
+  check_source(out, spec, *volume.metadata().name());
+  if (spec.host_path().path() == "/" && spec.persistent_volume_reclaim_policy() == "Recycle")
+    out.forbidden(spec.persistent_volume_reclaim_policy(), "may not be 'recycle' for a hostPath mount of '/'");
+  check_name_unless_empty(out, spec.storage_class_name(), is_dns_subdomain);
+  check_optional_one_of(out, spec.volume_mode(), {"Block", "Filesystem"});
   check_attributes_class(out, spec);
 }
 
@@ -175,31 +166,30 @@ void check_persistent_volume_update(report& out, const json::object& body, const
 }
 
 void warn_persistent_volume(texts& out, const change& c) {
+  const auto spec = corev1::persistent_volume_field(c.body).spec();
   for (auto [key, text] :
        {std::pair{"volume.beta.kubernetes.io/storage-class",
                   R"(deprecated since v1.8; use "storageClassName" attribute instead)"},
         {"volume.beta.kubernetes.io/mount-options", R"(deprecated since v1.31; use "mountOptions" attribute instead)"}})
     if (c.annotated(key)) say(out, annotations_at.key(key), text);
-  if (api::string_at(c.spec(), {"persistentVolumeReclaimPolicy"}) == "Recycle")
-    say(out, spec_at / "persistentVolumeReclaimPolicy",
+  if (spec.persistent_volume_reclaim_policy() == "Recycle")
+    say(out, spec.persistent_volume_reclaim_policy(),
         "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.");
-  constexpr field_path terms("spec.nodeAffinity.required.nodeSelectorTerms");
-  for (const auto& [at, term] :
-       objects_in(terms, api::array_at(c.spec(), {"nodeAffinity", "required", "nodeSelectorTerms"})))
-    about_node_term(out, at, term, term_values::taken);
+  for (const auto& term : spec.node_affinity().required().node_selector_terms())
+    about_node_term(out, term, term.document(), term_values::taken);
   for (auto [name, text] : {std::pair{"cephfs", "deprecated in v1.28, non-functional in v1.31+"},
                             {"photonPersistentDisk", "deprecated in v1.11, non-functional in v1.16+"},
                             {"scaleIO", "deprecated in v1.16, non-functional in v1.22+"},
                             {"storageos", "deprecated in v1.22, non-functional in v1.25+"},
                             {"glusterfs", "deprecated in v1.25, non-functional in v1.26+"},
                             {"rbd", "deprecated in v1.28, non-functional in v1.31+"}})
-    if (!absent(c.spec(), name)) say(out, spec_at / (name == std::string_view("storageos") ? "storageOS" : name), text);
+    if (!absent(c.spec(), name)) say(out, spec / (name == std::string_view("storageos") ? "storageOS" : name), text);
 }
 
 json::value volume_claim(const row& r) {
-  auto* claim = object_at(r.body, {"spec", "claimRef"});
+  const auto claim = corev1::persistent_volume(r.body).spec().claim_ref();
   if (!claim) return "";
-  return json::value(fmt::format("{}/{}", string_at(*claim, {"namespace"}), string_at(*claim, {"name"})));
+  return json::value(fmt::format("{}/{}", claim.ns(), claim.name()));
 }
 
 constexpr column volume_columns[] = {

@@ -1,5 +1,6 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
@@ -15,19 +16,16 @@ namespace {
 void align_data_sources(json::object& body) {
   auto* spec = object_in(body, "spec");
   if (!spec) return;
-  auto& members = *spec;
-  auto *source = members.if_contains("dataSource"), *reference = members.if_contains("dataSourceRef");
-  bool has_source = source && source->is_object(), has_reference = reference && reference->is_object();
-  if (has_source && !has_reference) {
-    auto group = api::string_at(*source, {"apiGroup"}), kind = api::string_at(*source, {"kind"});
-    bool known = (group.empty() && kind == "PersistentVolumeClaim") ||
-                 (group == "snapshot.storage.k8s.io" && kind == "VolumeSnapshot");
-    if (!known) return static_cast<void>(members.erase("dataSource"));
-    auto copy = *source;
-    members["dataSourceRef"] = std::move(copy);
-  } else if (has_reference && !has_source && api::string_at(*reference, {"namespace"}).empty()) {
-    auto copy = *reference;
-    members["dataSource"] = std::move(copy);
+  const auto source = corev1::persistent_volume_claim_spec(spec).data_source();
+  const auto reference = corev1::persistent_volume_claim_spec(spec).data_source_ref();
+  if (source && !reference) {
+    const auto group = source.api_group().value_or("");
+    const bool known = (group.empty() && source.kind() == "PersistentVolumeClaim") ||
+                       (group == "snapshot.storage.k8s.io" && source.kind() == "VolumeSnapshot");
+    if (!known) return static_cast<void>(spec->erase("dataSource"));
+    (*spec)["dataSourceRef"] = json::value(source.document());
+  } else if (reference && !source && reference.ns().value_or("").empty()) {
+    (*spec)["dataSource"] = json::value(reference.document());
   }
 }
 
@@ -46,11 +44,13 @@ constexpr std::string_view class_annotation = "volume.beta.kubernetes.io/storage
 /// The annotation overrides `storageClassName` for provisioning and quota, so it can only move into that field.
 /// Returns whether this update may set the field.
 bool check_class_annotation(report& out, const json::object& body, const json::object& old) {
+  const auto spec = corev1::persistent_volume_claim_field(body).spec();
   const auto now = corev1::persistent_volume_claim(body).annotations();
   const auto before = corev1::persistent_volume_claim(old).annotations();
-  const bool sets_field = absent(spec_of(old), "storageClassName") && !absent(spec_of(body), "storageClassName");
-  const bool may_set = sets_field && (!before.contains(class_annotation) ||
-                                      before[class_annotation] == string_at(body, {"spec", "storageClassName"}));
+  const bool sets_field = !corev1::persistent_volume_claim_field(old).spec().storage_class_name().is_set() &&
+                          spec.storage_class_name().is_set();
+  const bool may_set =
+      sets_field && (!before.contains(class_annotation) || before[class_annotation] == *spec.storage_class_name());
   const bool moves = may_set && !now.contains(class_annotation);
   if (!moves && now[class_annotation] != before[class_annotation])
     out.invalid(annotations_at / class_annotation, now[class_annotation], immutable);
@@ -58,21 +58,22 @@ bool check_class_annotation(report& out, const json::object& body, const json::o
 }
 
 void check_persistent_volume_claim_update(report& out, const json::object& body, const json::object& previous) {
-  auto *spec = api::object_at(body, {"spec"}), *old = api::object_at(previous, {"spec"});
+  const auto spec = corev1::persistent_volume_claim_field(body).spec(),
+             old = corev1::persistent_volume_claim_field(previous).spec();
   if (!spec || !old) return;
-  auto rest = *spec, was = *old;
+  auto rest = spec.document(), was = old.document();
   // A volume and, where it was not said, a class may be given once.
-  if (api::string_at(*old, {"volumeName"}).empty()) take(was, *spec, "volumeName");
-  if (check_class_annotation(out, body, previous)) take(rest, *old, "storageClassName");
-  auto *now = api::find(*spec, {"resources", "requests", "storage"}),
-       *before = api::find(*old, {"resources", "requests", "storage"});
-  if (api::string_at(previous, {"status", "phase"}) == "Bound") {
+  if (old.volume_name().empty()) take(was, spec.document(), "volumeName");
+  if (check_class_annotation(out, body, previous)) take(rest, old.document(), "storageClassName");
+  auto* now = api::find(spec.document(), {"resources", "requests", "storage"});
+  auto* before = api::find(old.document(), {"resources", "requests", "storage"});
+  if (corev1::persistent_volume_claim_field(previous).status().phase() == "Bound") {
     if (before) api::set_at(rest, {"resources", "requests", "storage"}, *before);
-    take(rest, *old, "volumeAttributesClassName");
+    take(rest, old.document(), "volumeAttributesClassName");
   }
   if (!schema::equal(schema::builtin_type("core.v1.PersistentVolumeClaimSpec"), rest, was))
     out.forbidden(
-        spec_at,
+        spec,
         "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n" +
             difference_of("core.v1.PersistentVolumeClaimSpec", json::value(was), json::value(rest)));
   auto amount = [](const json::value* v) {
@@ -81,21 +82,22 @@ void check_persistent_volume_claim_update(report& out, const json::object& body,
   };
   // A claim may shrink again while it is being grown, but never to what it already has.
   if (amount(now) < amount(before) && amount(now) <= amount(api::find(previous, {"status", "capacity", "storage"})))
-    out.forbidden(spec_at / "resources.requests.storage", "field can not be less than status.capacity");
-  check_immutable(out, field_path("volumeMode"), spec->if_contains("volumeMode"), old->if_contains("volumeMode"));
-  if (api::string_at(previous, {"status", "currentVolumeAttributesClassName"}).empty()) return;
-  if (same(*spec, *old, "volumeAttributesClassName")) return;
+    out.forbidden(spec / "resources.requests.storage", "field can not be less than status.capacity");
+  check_immutable(out, field_path("volumeMode"), spec.volume_mode().raw(), old.volume_mode().raw());
+  if (corev1::persistent_volume_claim_field(previous).status().current_volume_attributes_class_name().empty()) return;
+  if (same(spec.document(), old.document(), "volumeAttributesClassName")) return;
   constexpr std::string_view why = "is forbidden when status.currentVolumeAttributesClassName is not nil";
-  if (absent(*spec, "volumeAttributesClassName"))
-    out.forbidden(spec_at / "volumeAttributesClassName", "update to nil " + std::string(why));
-  else if (api::string_at(*spec, {"volumeAttributesClassName"}).empty())
-    out.forbidden(spec_at / "volumeAttributesClassName", "update to empty string " + std::string(why));
+  if (!spec.volume_attributes_class_name().is_set())
+    out.forbidden(spec.volume_attributes_class_name(), "update to nil " + std::string(why));
+  else if (spec.volume_attributes_class_name().empty())
+    out.forbidden(spec.volume_attributes_class_name(), "update to empty string " + std::string(why));
 }
 
 void check_persistent_volume_claim_status(report& out, const json::object& body, const json::object&) {
-  constexpr field_path at("status.capacity");
-  for (auto& amount : api::object_or_empty(body, {"status", "capacity"}))
-    check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
+  const auto status = corev1::persistent_volume_claim_field(body).status();
+  const auto capacity = status.capacity();
+  for (auto& amount : capacity.document())
+    check_resource_amount(out, capacity.key(amount.key()), amount.key(), amount.value());
   // Only the storage of a claim is ever resized.
   auto check_name = [&](const field_path& of, std::string_view name) {
     const auto complaints = is_qualified_name(name);
@@ -104,18 +106,19 @@ void check_persistent_volume_claim_status(report& out, const json::object& body,
     if (foreign) out.not_supported(of, name, {"storage"});
     return complaints.empty() && !foreign;
   };
-  constexpr field_path states_at("status.allocatedResourceStatuses"), allocated_at("status.allocatedResources");
+  const auto statuses = status.allocated_resource_statuses();
+  const auto allocated = status.allocated_resources();
   constexpr std::string_view states[] = {"ControllerResizeInProgress", "ControllerResizeInfeasible",
                                          "NodeResizeInProgress", "NodeResizeInfeasible", "NodeResizePending"};
-  for (auto& resize : api::object_or_empty(body, {"status", "allocatedResourceStatuses"})) {
-    check_name(states_at, resize.key());
+  for (auto& resize : statuses.document()) {
+    check_name(statuses, resize.key());
     auto* state = resize.value().if_string();
     if (!state || std::ranges::find(states, std::string_view(*state)) == std::end(states))
-      out.not_supported(states_at, resize.key(), states);
+      out.not_supported(statuses, resize.key(), states);
   }
-  for (auto& amount : api::object_or_empty(body, {"status", "allocatedResources"}))
-    if (check_name(allocated_at, amount.key()))
-      check_resource_amount(out, allocated_at.key(amount.key()), "storage", amount.value());
+  for (auto& amount : allocated.document())
+    if (check_name(allocated, amount.key()))
+      check_resource_amount(out, allocated.key(amount.key()), "storage", amount.value());
 }
 
 void warn_persistent_volume_claim(texts& out, const change& c) {
@@ -125,7 +128,7 @@ void warn_persistent_volume_claim(texts& out, const change& c) {
   about_claim(out, spec_at, c.spec());
 }
 
-bool bound(const row& r) { return !string_at(r.body, {"spec", "volumeName"}).empty(); }
+bool bound(const row& r) { return !corev1::persistent_volume_claim(r.body).spec().volume_name().empty(); }
 
 constexpr column claim_columns[] = {
     name_column,

@@ -1,3 +1,5 @@
+#include "policies/api/views/core_v1.hpp"
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -13,32 +15,30 @@ void set_replication_controller(json::object& body) {
   fill_absent(*spec, "replicas", 1);
   auto* pod = object_in(*spec, "template");
   if (!pod) return;
-  if (auto* labels = api::object_at(*pod, {"metadata", "labels"})) {
-    auto copy = *labels;
-    if (api::object_or_empty(*spec, {"selector"}).empty()) (*spec)["selector"] = copy;
-    auto* own = api::object_at(body, {"metadata", "labels"});
-    if (!own || own->empty()) api::set_at(body, {"metadata", "labels"}, std::move(copy));
+  if (const auto labels = corev1::pod_template_spec(pod).metadata().labels()) {
+    auto copy = labels.document();
+    if (corev1::replication_controller_spec(spec).selector().empty()) (*spec)["selector"] = copy;
+    if (corev1::replication_controller(body).labels().empty())
+      api::set_at(body, {"metadata", "labels"}, std::move(copy));
   }
   set_template(body["spec"].get_object());
 }
 
 void check_replication_controller(report& out, const json::object& body) {
-  auto& spec = spec_of(body);
-  auto* selector = api::object_at(spec, {"selector"});
-  check_not_negative(out, spec_at, spec, "minReadySeconds");
-  if (!selector || selector->empty()) out.required(spec_at / "selector");
-  check_not_negative(out, spec_at, spec, "replicas");
-  auto at = spec_at / "template";
-  auto* pod = api::object_at(spec, {"template"});
-  if (!pod) return out.required(at);
-  auto* labels = api::object_at(*pod, {"metadata", "labels"});
+  const auto spec = corev1::replication_controller_field(body).spec();
+  const auto selector = spec.selector();
+  check_not_negative(out, spec.min_ready_seconds());
+  if (selector.document().empty()) out.required(selector);
+  check_not_negative(out, spec.replicas());
+  const auto pod = spec.template_();
+  if (!pod) return out.required(pod);
+  const auto labels = pod.metadata().labels();
   bool matches = true;
-  for (const auto [key, value] : api::string_map(selector))
-    matches &= labels && api::string_at(*labels, {key}) == value && labels->contains(key);
-  if (!matches)
-    out.invalid_shown(at / "metadata.labels", shown_map(labels), "`selector` does not match template `labels`");
-  check_template(out, at, *pod);
-  check_kept_running(out, at, *pod, "ReplicationController");
+  for (const auto [key, value] : api::string_map(selector.if_object()))
+    matches &= api::string_map(labels.if_object()).find(key) == value;
+  if (!matches) out.invalid_shown(labels, shown_map(labels.if_object()), "`selector` does not match template `labels`");
+  check_template(out, pod, pod.document());
+  check_kept_running(out, pod, pod.document(), "ReplicationController");
 }
 
 constexpr column replication_controller_columns[] = {
@@ -50,7 +50,7 @@ constexpr column replication_controller_columns[] = {
     containers_column,
     images_column,
     {"Selector", "string", "", 1, "Label selector for the object's pods.",
-     [](const row& r) { return json::value(label_pairs(object_at(r.body, {"spec", "selector"}))); }},
+     [](const row& r) { return json::value(label_pairs(workload_in(r).spec().selector().if_object())); }},
 };
 
 } // namespace

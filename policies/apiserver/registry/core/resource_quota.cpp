@@ -1,3 +1,4 @@
+#include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include <algorithm>
@@ -36,84 +37,83 @@ bool conflicting(const std::set<std::string_view>& chosen) {
          (chosen.contains("Terminating") && chosen.contains("NotTerminating"));
 }
 
-void check_scopes(report& out, const json::object& spec) {
-  auto* list = api::array_at(spec, {"scopes"});
-  if (!list || list->empty()) return;
-  auto at = spec_at / "scopes";
-  auto text = shown(spec.if_contains("scopes"));
+void check_scopes(report& out, const corev1::resource_quota_spec_field& spec) {
+  const auto list = spec.scopes();
+  if (list.empty()) return;
+  auto text = shown(list.raw());
   std::set<std::string_view> chosen;
-  for (const auto scope : strings_in(list)) {
-    if (!contains(scopes, scope)) out.invalid_shown(at, text, "unsupported scope");
-    for (auto& amount : api::object_or_empty(spec, {"hard"}))
-      if (is_standard_quota_resource(amount.key()) && !scope_applies(scope, amount.key()))
-        out.invalid_shown(at, text, "unsupported scope applied to resource");
-    chosen.insert(scope);
+  for (const auto& scope : list) {
+    if (!contains(scopes, *scope)) out.invalid_shown(list, text, "unsupported scope");
+    for (auto& amount : spec.hard().document())
+      if (is_standard_quota_resource(amount.key()) && !scope_applies(*scope, amount.key()))
+        out.invalid_shown(list, text, "unsupported scope applied to resource");
+    chosen.insert(*scope);
   }
-  if (conflicting(chosen)) out.invalid_shown(at, text, "conflicting scopes");
+  if (conflicting(chosen)) out.invalid_shown(list, text, "conflicting scopes");
 }
 
-void check_selector(report& out, const json::object& spec) {
-  constexpr field_path at("spec.scopeSelector.matchExpressions");
+void check_selector(report& out, const corev1::resource_quota_spec_field& spec) {
+  // Kubernetes reports these errors without the index of the expression.
+  const auto list = spec.scope_selector().match_expressions();
   std::set<std::string_view> chosen;
-  for (const auto& requirement : objects_in(api::array_at(spec, {"scopeSelector", "matchExpressions"}))) {
-    auto scope = api::string_at(requirement, {"scopeName"}), operation = api::string_at(requirement, {"operator"});
-    bool has_values = has_items(requirement, {"values"});
-    if (!contains(scopes, scope)) out.invalid(at / "scopeName", scope, "unsupported scope");
-    if (scope != "PriorityClass" && scope != "VolumeAttributesClass" && contains(scopes, scope) &&
+  for (const auto& requirement : list) {
+    const auto scope = requirement.scope_name(), operation = requirement.operator_();
+    bool has_values = !requirement.values().empty();
+    if (!contains(scopes, *scope)) out.invalid(list / "scopeName", *scope, "unsupported scope");
+    if (scope != "PriorityClass" && scope != "VolumeAttributesClass" && contains(scopes, *scope) &&
         operation != "Exists")
-      out.invalid(at / "operator", operation,
+      out.invalid(list / "operator", *operation,
                   "must be 'Exist' when scope is any of ResourceQuotaScopeTerminating, "
                   "ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or "
                   "ResourceQuotaScopeCrossNamespacePodAffinity");
     if (operation == "In" || operation == "NotIn") {
       if (!has_values)
-        out.required(at / "values", "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector");
+        out.required(list / "values",
+                     "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector");
     } else if (operation == "Exists" || operation == "DoesNotExist") {
       if (has_values)
-        out.invalid_shown(at / "values", shown(requirement.if_contains("values")),
+        out.invalid_shown(list / "values", shown(requirement.values().raw()),
                           "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector");
     } else {
-      out.invalid(at / "operator", operation, "not a valid selector operator");
+      out.invalid(list / "operator", *operation, "not a valid selector operator");
     }
-    chosen.insert(scope);
+    chosen.insert(*scope);
   }
-  if (conflicting(chosen)) out.invalid_shown(at, shown(spec.if_contains("scopes")), "conflicting scopes");
+  if (conflicting(chosen)) out.invalid_shown(list, shown(spec.scopes().raw()), "conflicting scopes");
 }
 
-void check_amounts(report& out, const field_path& at, const json::object* amounts) {
-  if (!amounts) return;
-  for (auto& amount : *amounts) {
+void check_amounts(report& out, const object_field& amounts) {
+  for (auto& amount : amounts.document()) {
     auto name = std::string_view(amount.key());
-    check_resource_name(out, at.key(name), name);
+    check_resource_name(out, amounts.key(name), name);
     if (name.find('/') == std::string_view::npos && !is_standard_quota_resource(name))
-      out.invalid(at.key(name), name, "must be a standard resource for quota");
-    check_resource_amount(out, at.key(name), name, amount.value());
+      out.invalid(amounts.key(name), name, "must be a standard resource for quota");
+    check_resource_amount(out, amounts.key(name), name, amount.value());
   }
 }
 
 void check_resource_quota(report& out, const json::object& body) {
-  auto* spec = api::object_at(body, {"spec"});
-  if (!spec) return;
-  check_amounts(out, spec_at / "hard", api::object_at(*spec, {"hard"}));
-  check_scopes(out, *spec);
-  check_selector(out, *spec);
+  const auto spec = corev1::resource_quota_field(body).spec();
+  check_amounts(out, spec.hard());
+  check_scopes(out, spec);
+  check_selector(out, spec);
 }
 
 void check_resource_quota_update(report& out, const json::object& body, const json::object& old) {
+  const auto spec = corev1::resource_quota_field(body).spec();
   auto set_of = [](const json::object& quota) {
     std::set<std::string_view> names;
-    for (const auto scope : strings_in(api::array_at(quota, {"spec", "scopes"})))
-      names.insert(scope);
+    for (const auto& scope : corev1::resource_quota_field(quota).spec().scopes())
+      names.insert(*scope);
     return names;
   };
-  if (set_of(body) != set_of(old))
-    out.invalid_shown(spec_at / "scopes", shown(api::find(body, {"spec", "scopes"})), immutable);
+  if (set_of(body) != set_of(old)) out.invalid_shown(spec.scopes(), shown(spec.scopes().raw()), immutable);
 }
 
 void check_resource_quota_status(report& out, const json::object& body, const json::object&) {
-  constexpr field_path hard("status.hard"), used("status.used");
-  check_amounts(out, hard, api::object_at(body, {"status", "hard"}));
-  check_amounts(out, used, api::object_at(body, {"status", "used"}));
+  const auto status = corev1::resource_quota_field(body).status();
+  check_amounts(out, status.hard());
+  check_amounts(out, status.used());
 }
 
 void warn_resource_quota(texts& out, const change& c) {
@@ -132,7 +132,7 @@ void warn_resource_quota(texts& out, const change& c) {
 
 std::string usage(const json::object& body, bool limits) {
   std::vector<std::string> out;
-  for (auto& member : api::object_or_empty(body, {"status", "hard"})) {
+  for (auto& member : corev1::resource_quota_field(body).status().hard().document()) {
     std::string_view resource = member.key();
     if (resource.starts_with("limits.") != limits) continue;
     auto used = scalar_text(find(body, {"status", "used", resource}), "0");

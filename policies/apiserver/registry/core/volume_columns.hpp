@@ -1,17 +1,18 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 // Shared by PersistentVolume and PersistentVolumeClaim.
 namespace troupe::policies::kinds {
 
 inline json::value volume_phase(const row& r) {
-  if (find(r.body, {"metadata", "deletionTimestamp"})) return "Terminating";
-  return json::value(string_at(r.body, {"status", "phase"}));
+  if (corev1::persistent_volume(r.body).deleting()) return "Terminating";
+  return json::value(corev1::persistent_volume(r.body).status().phase());
 }
 
 inline json::value volume_class(const row& r) {
-  auto beta = string_at(r.body, {"metadata", "annotations", "volume.beta.kubernetes.io/storage-class"});
-  return json::value(beta.empty() ? string_at(r.body, {"spec", "storageClassName"}) : beta);
+  const auto beta = corev1::persistent_volume(r.body).annotations()["volume.beta.kubernetes.io/storage-class"];
+  return json::value(non_empty_or(beta, corev1::persistent_volume(r.body).spec().storage_class_name()));
 }
 
 constexpr column class_column{"StorageClass", "string", "", 0, "Name of the StorageClass.", volume_class};

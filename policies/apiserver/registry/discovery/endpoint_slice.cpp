@@ -1,4 +1,5 @@
 #include "policies/api/views/discovery_v1.hpp"
+#include "policies/apiserver/fields/discovery_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
 #include <fmt/format.h>
@@ -40,64 +41,62 @@ void check_slice_address(report& out, const field_path& at, std::string_view typ
   }
 }
 
-void check_hints(report& out, const field_path& list, const json::array* hints, name_rule rule) {
-  if (!fits(out, list, hints, hints_max)) return;
+template <class Hint> void check_hints(report& out, const list_field<Hint>& hints, name_rule rule) {
+  if (!fits(out, hints, hints_max)) return;
   std::set<std::string_view> seen;
-  for (const auto& [at, hint] : objects_in(list, hints)) {
-    auto name = api::string_at(hint, {"name"});
-    if (!seen.insert(name).second) out.duplicate(at / "name", name);
-    out.invalid(at / "name", name, rule(name));
+  for (const auto& hint : hints) {
+    const auto name = hint.name();
+    if (!seen.insert(*name).second) out.duplicate(name);
+    check_format(out, name, rule);
   }
 }
 
-void check_slice_endpoint(report& out, const field_path& at, const json::object& endpoint, std::string_view type) {
-  auto addresses = at / "addresses";
-  auto* list = api::array_at(endpoint, {"addresses"});
-  if (!list || list->empty())
-    out.required(addresses, "must contain at least 1 address");
-  else if (list->size() > addresses_max)
-    out.too_many(addresses, list->size(), addresses_max);
-  for (const auto& [address_at, address] : strings_in(addresses, list))
-    check_slice_address(out, address_at, type, address);
-  check_name_if_present(out, at, endpoint, "nodeName", is_dns_subdomain);
-  auto* topology = api::object_at(endpoint, {"deprecatedTopology"});
-  if (topology && topology->size() > topology_max)
-    out.too_many(at / "deprecatedTopology", topology->size(), topology_max);
-  check_labels(out, at / "deprecatedTopology", topology);
-  check_name_if_present(out, at, endpoint, "hostname", is_dns_label);
-  check_hints(out, at / "hints.forZones", api::array_at(endpoint, {"hints", "forZones"}), is_label_value);
-  check_hints(out, at / "hints.forNodes", api::array_at(endpoint, {"hints", "forNodes"}), is_dns_subdomain);
+void check_slice_endpoint(report& out, const discoveryv1::endpoint_field& endpoint, std::string_view type) {
+  const auto list = endpoint.addresses();
+  if (list.empty()) out.required(list, "must contain at least 1 address");
+  fits(out, list, addresses_max);
+  for (const auto& address : list)
+    check_slice_address(out, address, type, *address);
+  check_name_if_present(out, endpoint.node_name(), is_dns_subdomain);
+  const auto topology = endpoint.deprecated_topology();
+  if (topology.document().size() > topology_max) out.too_many(topology, topology.document().size(), topology_max);
+  check_labels(out, topology);
+  check_name_if_present(out, endpoint.hostname(), is_dns_label);
+  check_hints(out, endpoint.hints().for_zones(), is_label_value);
+  check_hints(out, endpoint.hints().for_nodes(), is_dns_subdomain);
 }
 
 void check_endpoint_slice(report& out, const json::object& body) {
-  constexpr field_path endpoints_at("endpoints"), ports_at("ports");
-  auto type = api::string_at(body, {"addressType"});
-  check_one_of(out, field_path("addressType"), type, {"FQDN", "IPv4", "IPv6"});
-  auto *endpoints = api::array_at(body, {"endpoints"}), *ports = api::array_at(body, {"ports"});
-  if (fits(out, endpoints_at, endpoints, endpoints_max))
-    for (const auto& [endpoint_at, endpoint] : objects_in(endpoints_at, endpoints))
-      check_slice_endpoint(out, endpoint_at, endpoint, type);
-  if (!fits(out, ports_at, ports, ports_max)) return;
+  const discoveryv1::endpoint_slice_field slice(body);
+  const auto type = slice.address_type();
+  check_one_of(out, type, {"FQDN", "IPv4", "IPv6"});
+  const auto endpoints = slice.endpoints();
+  const auto ports = slice.ports();
+  if (fits(out, endpoints, endpoints_max))
+    for (const auto& endpoint : endpoints)
+      check_slice_endpoint(out, endpoint, *type);
+  if (!fits(out, ports, ports_max)) return;
   std::set<std::string_view> names;
-  for (const auto& [at, port] : objects_in(ports_at, ports)) {
-    auto name = api::string_at(port, {"name"});
-    if (!name.empty()) out.invalid(at / "name", name, is_dns_label(name));
-    if (!names.insert(name).second) out.duplicate(at / "name", name);
-    check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
-    check_name_if_present(out, at, port, "appProtocol", is_qualified_name);
+  for (const auto& port : ports) {
+    const auto name = port.name();
+    check_name_unless_empty(out, name, is_dns_label);
+    if (!names.insert(*name).second) out.duplicate(name);
+    check_one_of(out, port.protocol(), {"SCTP", "TCP", "UDP"});
+    check_name_if_present(out, port.app_protocol(), is_qualified_name);
   }
 }
 
 void check_endpoint_slice_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, field_path("addressType"), body.if_contains("addressType"), old.if_contains("addressType"));
+  check_immutable(out, discoveryv1::endpoint_slice_field(body).address_type(),
+                  discoveryv1::endpoint_slice_field(old).address_type());
 }
 
 void warn_endpoint_slice(texts& out, const change& c) {
-  constexpr field_path endpoints("endpoints");
-  if (c.creates() && api::string_at(c.body, {"addressType"}) == "FQDN")
+  const discoveryv1::endpoint_slice_field slice(c.body);
+  if (c.creates() && slice.address_type() == "FQDN")
     out.emplace_back("spec.addressType: FQDN endpoints are deprecated");
-  for (const auto& [at, endpoint] : objects_in(endpoints, api::array_at(c.body, {"endpoints"})))
-    about_ips(out, at / "addresses", api::array_at(endpoint, {"addresses"}));
+  for (const auto& endpoint : slice.endpoints())
+    about_ips(out, endpoint.addresses(), endpoint.addresses().if_array());
 }
 
 json::value slice_ports(const row& r) {

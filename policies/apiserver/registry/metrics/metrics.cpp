@@ -1,3 +1,4 @@
+#include "policies/api/views/metrics_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -11,8 +12,8 @@ json::value used_by_node(const row& r, std::string_view what) {
 /// The sum over the containers of a pod.
 json::value used_by_pod(const row& r, std::string_view what) {
   std::optional<api::quantity> sum;
-  for (auto& c : api::list_at(r.body, {"containers"}))
-    if (auto each = api::quantity::parse(api::string_at(c, {"usage", what}))) {
+  for (const auto container : metricsv1::pod_metrics(r.body).containers())
+    if (auto each = api::quantity::parse(api::string_map(container.usage().document())[what])) {
       if (sum)
         *sum += *each;
       else

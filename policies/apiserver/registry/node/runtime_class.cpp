@@ -1,4 +1,5 @@
 #include "policies/api/views/node_v1.hpp"
+#include "policies/apiserver/fields/node_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -14,27 +15,26 @@ void set_runtime_class(json::object& body) {
 }
 
 void check_runtime_class(report& out, const json::object& body) {
-  check_required_name(out, field_path("handler"), api::string_at(body, {"handler"}), is_dns_label);
-  if (auto* overhead = api::object_at(body, {"overhead", "podFixed"}))
-    check_resource_list(out, field_path("overhead.limits"), *overhead);
-  constexpr field_path at("scheduling");
-  check_labels(out, at / "nodeSelector", api::object_at(body, {"scheduling", "nodeSelector"}));
-  auto list = at / "tolerations";
-  auto* tolerations = api::array_at(body, {"scheduling", "tolerations"});
-  check_tolerations(out, list, tolerations);
+  const nodev1::runtime_class_field runtime(body);
+  check_required_name(out, runtime.handler(), is_dns_label);
+  if (const auto overhead = runtime.overhead().pod_fixed())
+    check_resource_list(out, field_path("overhead.limits"), overhead.document());
+  check_labels(out, runtime.scheduling().node_selector());
+  const auto tolerations = runtime.scheduling().tolerations();
+  check_tolerations(out, tolerations, tolerations.if_array());
   std::set<std::string> seen;
-  for (const auto& [toleration_at, toleration] : objects_in(list, tolerations)) {
-    auto text = json::serialize(toleration);
-    if (!seen.insert(text).second) out.duplicate_shown(toleration_at, text);
+  for (const auto& toleration : tolerations) {
+    auto text = json::serialize(toleration.document());
+    if (!seen.insert(text).second) out.duplicate_shown(toleration, text);
   }
 }
 
 void check_runtime_class_update(report& out, const json::object& body, const json::object& old) {
-  check_immutable(out, field_path("handler"), body.if_contains("handler"), old.if_contains("handler"));
+  check_immutable(out, nodev1::runtime_class_field(body).handler(), nodev1::runtime_class_field(old).handler());
 }
 
 void warn_runtime_class(texts& out, const change& c) {
-  for (auto& m : api::object_or_empty(c.body, {"scheduling", "nodeSelector"}))
+  for (auto& m : nodev1::runtime_class_field(c.body).scheduling().node_selector().document())
     if (auto advice = label_advice(m.key()); !advice.empty())
       out.push_back(fmt::format("scheduling.nodeSelector: {}", advice));
 }

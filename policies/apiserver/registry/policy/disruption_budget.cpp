@@ -1,4 +1,5 @@
 #include "policies/api/views/policy_v1.hpp"
+#include "policies/apiserver/fields/policy_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 
@@ -17,27 +18,24 @@ void set_disruption_budget(json::object& body) {
 }
 
 void check_disruption_budget(report& out, const json::object& body) {
-  constexpr field_path root("spec");
-  auto* spec = api::object_at(body, {"spec"});
-  if (!spec) return;
-  if (!absent(*spec, "minAvailable") && !absent(*spec, "maxUnavailable"))
-    out.invalid_shown(root, shown_as("policy.v1.PodDisruptionBudgetSpec", body.if_contains("spec")),
+  const auto spec = policyv1::pod_disruption_budget_field(body).spec();
+  if (spec.min_available().is_set() && spec.max_unavailable().is_set())
+    out.invalid_shown(spec, shown_as("policy.v1.PodDisruptionBudgetSpec", spec.raw()),
                       "minAvailable and maxUnavailable cannot be both set");
-  for (auto name : {"minAvailable", "maxUnavailable"}) {
-    check_count_or_percent(out, root / name, spec->if_contains(name));
-    check_at_most_all(out, root / name, spec->if_contains(name));
+  for (const auto& field : {spec.min_available(), spec.max_unavailable()}) {
+    check_count_or_percent(out, field);
+    check_at_most_all(out, field);
   }
-  check_label_selector(out, root / "selector", api::object_at(*spec, {"selector"}));
-  check_optional_one_of(out, root, *spec, "unhealthyPodEvictionPolicy", {"AlwaysAllow", "IfHealthyBudget"});
+  check_label_selector(out, spec.selector());
+  check_optional_one_of(out, spec.unhealthy_pod_eviction_policy(), {"AlwaysAllow", "IfHealthyBudget"});
 }
 
 void check_disruption_budget_status(report& out, const json::object& body, const json::object&) {
-  constexpr field_path at("status");
-  auto* status = api::object_at(body, {"status"});
-  if (!status) return;
-  check_conditions(out, at / "conditions", api::array_at(*status, {"conditions"}));
-  for (auto name : {"disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"})
-    check_not_negative(out, at, *status, name);
+  const auto status = policyv1::pod_disruption_budget_field(body).status();
+  check_conditions(out, status.conditions(), status.conditions().if_array());
+  for (const auto& field :
+       {status.disruptions_allowed(), status.current_healthy(), status.desired_healthy(), status.expected_pods()})
+    check_not_negative(out, field);
 }
 
 constexpr column budget_columns[] = {

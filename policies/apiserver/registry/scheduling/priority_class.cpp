@@ -1,4 +1,5 @@
 #include "policies/api/views/scheduling_v1.hpp"
+#include "policies/apiserver/fields/scheduling_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -8,29 +9,30 @@ namespace {
 void set_priority_class(json::object& body) { fill_absent(body, "preemptionPolicy", "PreemptLowerPriority"); }
 
 void check_priority_class(report& out, const json::object& body) {
+  const schedulingv1::priority_class_field priority(body);
   constexpr std::int64_t value_max = 1000000000, cluster_critical = 2000000000, node_critical = 2000001000;
-  auto name = api::string_at(body, {"metadata", "name"});
-  auto value = api::int_at(body, {"value"});
-  if (name.starts_with("system-")) {
-    bool known = (name == "system-cluster-critical" && value == cluster_critical) ||
-                 (name == "system-node-critical" && value == node_critical);
+  const auto name = priority.metadata().name();
+  const auto value = priority.value();
+  if ((*name).starts_with("system-")) {
+    bool known = (name == "system-cluster-critical" && *value == cluster_critical) ||
+                 (name == "system-node-critical" && *value == node_critical);
     bool named = name == "system-cluster-critical" || name == "system-node-critical";
     if (!known)
-      out.forbidden(field_path("metadata.name"),
+      out.forbidden(name,
                     "priority class names with 'system-' prefix are reserved for system use only. error: " +
-                        (named ? "value of " + std::string(name) + " PriorityClass must be " +
+                        (named ? "value of " + std::string(*name) + " PriorityClass must be " +
                                      std::to_string(name == "system-node-critical" ? node_critical : cluster_critical)
-                               : std::string(name) + " is not a known system priority class"));
-  } else if (value > value_max) {
-    out.forbidden(field_path("value"), "maximum allowed value of a user defined priority is 1000000000");
+                               : std::string(*name) + " is not a known system priority class"));
+  } else if (*value > value_max) {
+    out.forbidden(value, "maximum allowed value of a user defined priority is 1000000000");
   }
-  check_optional_one_of(out, field_path(), body, "preemptionPolicy", {"PreemptLowerPriority", "Never"});
+  check_optional_one_of(out, priority.preemption_policy(), {"PreemptLowerPriority", "Never"});
 }
 
 void check_priority_class_update(report& out, const json::object& body, const json::object& old) {
-  if (!same(body, old, "value")) out.forbidden(field_path("value"), "may not be changed in an update.");
-  check_immutable(out, field_path("preemptionPolicy"), body.if_contains("preemptionPolicy"),
-                  old.if_contains("preemptionPolicy"));
+  const schedulingv1::priority_class_field priority(body);
+  if (!same(body, old, "value")) out.forbidden(priority.value(), "may not be changed in an update.");
+  check_immutable(out, priority.preemption_policy(), schedulingv1::priority_class_field(old).preemption_policy());
 }
 
 constexpr column priority_columns[] = {

@@ -24,9 +24,9 @@ void set_job_spec(json::object& spec) {
 
 /// A Job without labels gets those of its pods.
 void inherit_labels(json::object& body) {
-  auto* labels = api::object_at(body, {"spec", "template", "metadata", "labels"});
-  if (labels && object_or_empty(body, {"metadata", "labels"}).empty())
-    api::set_at(body, {"metadata", "labels"}, *labels);
+  const batchv1::job job(body);
+  const auto labels = job.spec().template_().metadata().labels();
+  if (labels && job.labels().empty()) api::set_at(body, {"metadata", "labels"}, labels.document());
 }
 
 void set_job(json::object& body) {
@@ -38,9 +38,8 @@ void set_job(json::object& body) {
 
 void create_job(json::object& body, const context&) {
   auto* spec = body.if_contains("spec");
-  if (!spec || !spec->is_object() || api::bool_at(*spec, {"manualSelector"})) return;
-  auto uid = std::string(api::string_at(body, {"metadata", "uid"})),
-       name = std::string(api::string_at(body, {"metadata", "name"}));
+  if (!spec || !spec->is_object() || batchv1::job_spec(spec).manual_selector().value_or(false)) return;
+  auto uid = std::string(batchv1::job(body).uid()), name = std::string(batchv1::job(body).name());
   auto& members = spec->get_object();
   auto& labels = api::ensure_object(members, {"template", "metadata", "labels"});
   for (auto& [key, value] : {std::pair<std::string_view, const std::string&>{"job-name", name},
@@ -56,7 +55,7 @@ void create_job(json::object& body, const context&) {
 
 void warn_job(texts& out, const change& c) {
   if (c.creates()) about_name(out, c.body, pod_names);
-  if (c.respecified()) warn_job_spec(out, spec_at, c.spec());
+  if (c.respecified()) warn_job_spec(out, batchv1::job_field(c.body).spec());
 }
 
 json::value job_status(const row& r) {
@@ -70,19 +69,19 @@ json::value job_status(const row& r) {
 }
 
 json::value job_completions(const row& r) {
-  auto succeeded = int_at(r.body, {"status", "succeeded"});
-  if (auto* wanted = find(r.body, {"spec", "completions"}); wanted && wanted->is_number())
-    return json::value(fmt::format("{}/{}", succeeded, scalar_text(wanted, "0")));
-  auto parallelism = int_at(r.body, {"spec", "parallelism"});
+  auto succeeded = batchv1::job(r.body).status().succeeded();
+  if (const auto wanted = batchv1::job_field(r.body).spec().completions(); wanted.raw() && wanted.raw()->is_number())
+    return json::value(fmt::format("{}/{}", succeeded, scalar_text(wanted.raw(), "0")));
+  auto parallelism = batchv1::job(r.body).spec().parallelism().value_or(0);
   return json::value(parallelism > 1 ? fmt::format("{}/1 of {}", succeeded, parallelism)
                                      : fmt::format("{}/1", succeeded));
 }
 
 json::value job_duration(const row& r) {
-  auto start = api::parse_time(string_at(r.body, {"status", "startTime"}));
+  const auto status = batchv1::job(r.body).status();
+  const auto start = status.start_time();
   if (!start) return "";
-  auto end = api::parse_time(string_at(r.body, {"status", "completionTime"}));
-  return json::value(api::human_duration(end.value_or(r.now) - *start));
+  return json::value(api::human_duration(status.completion_time().value_or(r.now) - *start));
 }
 
 constexpr column job_columns[] = {
@@ -105,14 +104,14 @@ void set_failure_conditions(json::object& job_spec) {
     });
 }
 
-void warn_job_spec(texts& out, const field_path& at, const json::object& spec) {
+void warn_job_spec(texts& out, const batchv1::job_spec_field& spec) {
   constexpr std::int64_t completions_max = 100'000, parallelism_max = 10'000;
-  if (api::string_at(spec, {"completionMode"}) == "Indexed" && api::int_at(spec, {"completions"}) > completions_max &&
-      api::int_at(spec, {"parallelism"}) > parallelism_max)
-    say(out, at,
+  if (spec.completion_mode() == "Indexed" && *spec.completions() > completions_max &&
+      *spec.parallelism() > parallelism_max)
+    say(out, spec,
         "In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes "
         "might not be able to track completedIndexes when a big number of indexes fail");
-  if (auto* pod = api::object_at(spec, {"template"})) about_pod(out, at / "template", *pod);
+  if (const auto pod = spec.template_()) about_pod(out, pod, pod.document());
 }
 
 kind job_kind() {

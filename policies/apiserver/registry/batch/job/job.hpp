@@ -1,20 +1,21 @@
 #pragma once
+#include "policies/apiserver/fields/batch_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
 
 void set_failure_conditions(json::object& job_spec);
-void warn_job_spec(texts& out, const field_path& at, const json::object& spec);
+void warn_job_spec(texts& out, const batchv1::job_spec_field& spec);
 
 } // namespace troupe::policies::kinds
 
 namespace troupe::policies::validation {
 
-void check_job_spec(report& out, const field_path& at, const json::object& spec);
+void check_job_spec(report& out, const batchv1::job_spec_field& spec);
 /// podFailurePolicy and podReplacementPolicy of a JobSpec.
-void check_failure_policy(report& out, const field_path& job, const json::object& spec);
+void check_failure_policy(report& out, const batchv1::job_spec_field& spec);
 /// successPolicy of a JobSpec.
-void check_success_policy(report& out, const field_path& job, const json::object& spec);
+void check_success_policy(report& out, const batchv1::job_spec_field& spec);
 /// Number of indexes in a list as "0,2-4", or nothing if it is no such list below `completions`.
 [[nodiscard]] std::optional<std::int64_t> count_indexes(std::string_view list, std::int64_t completions);
 

@@ -10,63 +10,62 @@ namespace {
 
 constexpr std::size_t rules_max = 20, patterns_max = 20, codes_max = 255, list_bytes_max = 64 * 1024;
 
-void check_exit_codes(report& out, const field_path& at, const json::object& codes,
+void check_exit_codes(report& out, const batchv1::pod_failure_policy_on_exit_codes_requirement_field& codes,
                       const std::set<std::string_view>& containers) {
-  auto operation = api::string_at(codes, {"operator"});
+  const auto operation = codes.operator_();
   if (operation.empty())
-    out.required(at / "operator", "valid values: [\"In\" \"NotIn\"]");
-  else if (operation != "In" && operation != "NotIn")
-    out.not_supported(at / "operator", operation, {"In", "NotIn"});
-  if (auto name = api::string_at(codes, {"containerName"});
-      !absent(codes, "containerName") && !containers.contains(name))
-    out.invalid(at / "containerName", name, "must be one of the container or initContainer names in the pod template");
-  auto list = at / "values";
-  auto* values = api::array_at(codes, {"values"});
-  if (!values || values->empty()) return out.invalid_shown(list, "[]int32{}", "at least one value is required");
-  if (values->size() > codes_max) out.too_many(list, values->size(), codes_max);
+    out.required(operation, "valid values: [\"In\" \"NotIn\"]");
+  else
+    check_supported(out, operation, {"In", "NotIn"});
+  if (const auto name = codes.container_name(); name.is_set() && !containers.contains(*name))
+    out.invalid(name, "must be one of the container or initContainer names in the pod template");
+  const auto values = codes.values();
+  if (values.empty()) return out.invalid_shown(values, "[]int32{}", "at least one value is required");
+  fits(out, values, codes_max);
   std::set<std::int64_t> seen;
   std::int64_t last = -1;
   bool ordered = true;
-  for (std::size_t i = 0; i < values->size(); ++i) {
-    auto code = (*values)[i].is_number() ? (*values)[i].to_number<std::int64_t>() : 0;
-    if (operation == "In" && code == 0) out.invalid(list[i], code, "must not be 0 for the In operator");
-    if (!seen.insert(code).second) out.duplicate_shown(list[i], std::to_string(code));
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    auto code = values[i].raw()->is_number() ? values[i].raw()->to_number<std::int64_t>() : 0;
+    if (operation == "In" && code == 0) out.invalid(values[i], code, "must not be 0 for the In operator");
+    if (!seen.insert(code).second) out.duplicate_shown(values[i], std::to_string(code));
     ordered &= i == 0 || code >= last;
     last = code;
   }
-  if (!ordered) out.invalid_shown(list, json::serialize(*values), "must be ordered");
+  if (!ordered) out.invalid_shown(values, json::serialize(*values.if_array()), "must be ordered");
 }
 
-void check_patterns(report& out, const field_path& list, const json::array& patterns) {
-  if (patterns.size() > patterns_max) out.too_many(list, patterns.size(), patterns_max);
-  for (const auto& [at, pattern] : objects_in(list, &patterns)) {
-    auto type = api::string_at(pattern, {"type"}), status = api::string_at(pattern, {"status"});
-    out.invalid(at / "type", type, is_qualified_name(type));
+void check_patterns(report& out,
+                    const list_field<batchv1::pod_failure_policy_on_pod_conditions_pattern_field>& patterns) {
+  fits(out, patterns, patterns_max);
+  for (const auto& pattern : patterns) {
+    const auto type = pattern.type(), status = pattern.status();
+    check_format(out, type, is_qualified_name);
     if (status.empty())
-      out.required(at / "status", "valid values: [\"False\" \"True\" \"Unknown\"]");
-    else if (status != "True" && status != "False" && status != "Unknown")
-      out.not_supported(at / "status", status, {"False", "True", "Unknown"});
+      out.required(status, "valid values: [\"False\" \"True\" \"Unknown\"]");
+    else
+      check_supported(out, status, {"False", "True", "Unknown"});
   }
 }
 
-void check_rule(report& out, const field_path& at, const json::object& rule, bool per_index,
+void check_rule(report& out, const batchv1::pod_failure_policy_rule_field& rule, bool per_index,
                 const std::set<std::string_view>& containers) {
-  auto action = api::string_at(rule, {"action"});
+  const auto action = rule.action();
   if (action.empty())
-    out.required(at / "action", "valid values: [\"Count\" \"FailIndex\" \"FailJob\" \"Ignore\"]");
+    out.required(action, "valid values: [\"Count\" \"FailIndex\" \"FailJob\" \"Ignore\"]");
   else if (action == "FailIndex" && !per_index)
-    out.invalid(at / "action", action, "requires the backoffLimitPerIndex to be set");
-  else if (action != "Count" && action != "FailIndex" && action != "FailJob" && action != "Ignore")
-    out.not_supported(at / "action", action, {"Count", "FailIndex", "FailJob", "Ignore"});
-  auto* codes = api::object_at(rule, {"onExitCodes"});
-  auto* patterns = api::array_at(rule, {"onPodConditions"});
-  bool has_patterns = patterns && !patterns->empty();
-  if (codes) check_exit_codes(out, at / "onExitCodes", *codes, containers);
-  if (has_patterns) check_patterns(out, at / "onPodConditions", *patterns);
+    out.invalid(action, "requires the backoffLimitPerIndex to be set");
+  else
+    check_supported(out, action, {"Count", "FailIndex", "FailJob", "Ignore"});
+  const auto codes = rule.on_exit_codes();
+  const auto patterns = rule.on_pod_conditions();
+  bool has_patterns = !patterns.empty();
+  if (codes) check_exit_codes(out, codes, containers);
+  if (has_patterns) check_patterns(out, patterns);
   if (codes && has_patterns)
-    out.invalid_shown(at, "", "specifying both OnExitCodes and OnPodConditions is not supported");
+    out.invalid_shown(rule, "", "specifying both OnExitCodes and OnPodConditions is not supported");
   if (!codes && !has_patterns)
-    out.invalid_shown(at, "", "specifying one of OnExitCodes and OnPodConditions is required");
+    out.invalid_shown(rule, "", "specifying one of OnExitCodes and OnPodConditions is required");
 }
 
 } // namespace
@@ -86,60 +85,49 @@ std::optional<std::int64_t> count_indexes(std::string_view list, std::int64_t co
   return total;
 }
 
-void check_failure_policy(report& out, const field_path& job, const json::object& spec) {
-  auto* policy = api::object_at(spec, {"podFailurePolicy"});
-  auto replacement = api::string_at(spec, {"podReplacementPolicy"});
-  if (!absent(spec, "podReplacementPolicy")) {
-    if (policy && replacement != "Failed") out.not_supported(job / "podReplacementPolicy", replacement, {"Failed"});
-    if (!policy && replacement != "Failed" && replacement != "TerminatingOrFailed")
-      out.not_supported(job / "podReplacementPolicy", replacement, {"Failed", "TerminatingOrFailed"});
-  }
-  if (!policy) return;
+void check_failure_policy(report& out, const batchv1::job_spec_field& spec) {
+  const auto policy = spec.pod_failure_policy();
+  if (!policy) return check_optional_one_of(out, spec.pod_replacement_policy(), {"Failed", "TerminatingOrFailed"});
+  check_optional_one_of(out, spec.pod_replacement_policy(), {"Failed"});
   std::set<std::string_view> containers;
-  for (auto list : {"containers", "initContainers"})
-    for (const auto& c : objects_in(api::array_at(spec, {"template", "spec", list})))
-      containers.insert(api::string_at(c, {"name"}));
-  auto at = job / "podFailurePolicy.rules";
-  auto* rules = api::array_at(*policy, {"rules"});
-  fits(out, at, rules, rules_max);
-  for (const auto& [rule_at, rule] : objects_in(at, rules))
-    check_rule(out, rule_at, rule, !absent(spec, "backoffLimitPerIndex"), containers);
+  for (const auto& list : {spec.template_().spec().containers(), spec.template_().spec().init_containers()})
+    for (const auto& c : list)
+      containers.insert(*c.name());
+  const auto rules = policy.rules();
+  fits(out, rules, rules_max);
+  for (const auto& rule : rules)
+    check_rule(out, rule, spec.backoff_limit_per_index().is_set(), containers);
 }
 
-void check_success_policy(report& out, const field_path& job, const json::object& spec) {
-  auto* policy = api::object_at(spec, {"successPolicy"});
-  if (!policy || api::string_at(spec, {"completionMode"}) != "Indexed") return;
-  auto list = job / "successPolicy.rules";
-  auto* rules = api::array_at(*policy, {"rules"});
-  if (!rules || rules->empty())
-    out.required(list, "at least one rules must be specified when the successPolicy is specified");
-  else if (rules->size() > rules_max)
-    out.too_many(list, rules->size(), rules_max);
-  auto completions = api::int_at(spec, {"completions"});
-  for (const auto& [at, rule] : objects_in(list, rules)) {
-    bool counted = !absent(rule, "succeededCount"), listed = !absent(rule, "succeededIndexes");
-    if (!counted && !listed) out.required(at, "at least one of succeededCount or succeededIndexes must be specified");
+void check_success_policy(report& out, const batchv1::job_spec_field& spec) {
+  const auto policy = spec.success_policy();
+  if (!policy || spec.completion_mode() != "Indexed") return;
+  const auto rules = policy.rules();
+  if (rules.empty()) out.required(rules, "at least one rules must be specified when the successPolicy is specified");
+  fits(out, rules, rules_max);
+  const auto completions = spec.completions();
+  for (const auto& rule : rules) {
+    bool counted = rule.succeeded_count().is_set(), listed = rule.succeeded_indexes().is_set();
+    if (!counted && !listed) out.required(rule, "at least one of succeededCount or succeededIndexes must be specified");
     std::optional<std::int64_t> total;
     if (listed) {
-      auto text = api::string_at(rule, {"succeededIndexes"});
-      if (text.size() > list_bytes_max) out.too_long(at / "succeededIndexes", list_bytes_max);
-      total = count_indexes(text, completions);
+      const auto text = rule.succeeded_indexes();
+      if ((*text).size() > list_bytes_max) out.too_long(text, list_bytes_max);
+      total = count_indexes(*text, *completions);
       if (!total)
-        out.invalid(at / "succeededIndexes", text,
-                    "error parsing succeededIndexes: not an increasing list of indexes below completions");
+        out.invalid(text, "error parsing succeededIndexes: not an increasing list of indexes below completions");
     }
     if (!counted) continue;
-    auto count = api::int_at(rule, {"succeededCount"});
-    check_not_negative(out, at, rule, "succeededCount");
-    if (count > completions)
-      out.invalid(at / "succeededCount", count,
-                  fmt::format("must be less than or equal to {} (the number of specified completions)", completions));
-    if (total && count > *total)
+    const auto count = rule.succeeded_count();
+    check_not_negative(out, count);
+    if (*count > *completions)
+      out.invalid(count,
+                  fmt::format("must be less than or equal to {} (the number of specified completions)", *completions));
+    if (total && *count > *total)
       out.invalid(
-          at / "succeededCount", count,
-          fmt::format(
-              "must be less than or equal to {} (the number of indexes in the specified succeededIndexes field)",
-              *total));
+          count, fmt::format(
+                     "must be less than or equal to {} (the number of indexes in the specified succeededIndexes field)",
+                     *total));
   }
 }
 

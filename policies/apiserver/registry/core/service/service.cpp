@@ -17,8 +17,8 @@ void set_service_port(json::object& port) {
 
 void set_affinity(json::object& spec) {
   fill_blank(spec, "sessionAffinity", "None");
-  bool none = api::string_at(spec, {"sessionAffinity"}) == "None";
-  bool by_client = api::string_at(spec, {"sessionAffinity"}) == "ClientIP";
+  bool none = corev1::service_spec(spec).session_affinity() == "None";
+  bool by_client = corev1::service_spec(spec).session_affinity() == "ClientIP";
   if (none) spec.erase("sessionAffinityConfig");
   if (!by_client || api::find(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"})) return;
   constexpr int three_hours = 10800;
@@ -31,7 +31,7 @@ void set_service(json::object& body) {
   set_affinity(*spec);
   fill_blank(*spec, "type", "ClusterIP");
   each(*spec, "ports", set_service_port);
-  auto type = api::string_at(*spec, {"type"});
+  const auto type = corev1::service_spec(spec).type();
   bool balanced = type == "LoadBalancer", on_nodes = type == "NodePort", clustered = type == "ClusterIP";
   if (balanced || on_nodes || (clustered && has_items(*spec, {"externalIPs"})))
     fill_blank(*spec, "externalTrafficPolicy", "Cluster");
@@ -51,30 +51,27 @@ constexpr std::string_view hints = "service.kubernetes.io/topology-aware-hints",
 void warn_service(texts& out, const change& c) {
   if (c.annotated(hints))
     out.push_back(fmt::format("annotation {} is deprecated, please use {} instead", hints, topology));
-  auto* spec = api::object_at(c.body, {"spec"});
+  const auto spec = corev1::service_field(c.body).spec();
   if (!spec) return;
-  constexpr field_path addresses("spec.clusterIPs"), outside("spec.externalIPs"), balancer("spec.loadBalancerIP"),
-      sources("spec.loadBalancerSourceRanges");
-  auto type = api::string_at(*spec, {"type"}), ip = api::string_at(*spec, {"clusterIP"}),
-       balancer_ip = api::string_at(*spec, {"loadBalancerIP"});
-  auto* external = api::array_at(*spec, {"externalIPs"});
-  bool has_external = external && !external->empty(), headless = type == "ClusterIP" && ip == "None",
+  const auto type = spec.type(), ip = spec.cluster_ip(), balancer_ip = spec.load_balancer_ip();
+  const auto external = spec.external_ips();
+  bool has_external = !external.empty(), headless = type == "ClusterIP" && ip == "None",
        elsewhere = type == "ExternalName";
-  if (!ip.empty() && ip != "None") about_ips(out, addresses, api::array_at(*spec, {"clusterIPs"}));
+  if (!ip.empty() && ip != "None") about_ips(out, spec.cluster_ips(), spec.cluster_ips().if_array());
   if (headless) {
     if (!balancer_ip.empty()) out.emplace_back("spec.loadBalancerIP is ignored for headless services");
     if (has_external) out.emplace_back("spec.externalIPs is ignored for headless services");
-    if (api::string_at(*spec, {"sessionAffinity"}, "None") != "None")
+    if (spec.session_affinity().value_or("None") != "None")
       out.emplace_back("spec.SessionAffinity is ignored for headless services");
   }
-  about_ips(out, outside, external);
+  about_ips(out, external, external.if_array());
   if (has_external && !headless && !elsewhere)
     out.emplace_back("spec.externalIPs is deprecated and may no longer be implemented in some clusters");
-  about_ip(out, balancer, balancer_ip);
-  for (const auto& [at, cidr] : strings_in(sources, api::array_at(*spec, {"loadBalancerSourceRanges"})))
-    about_cidr(out, at, cidr);
+  about_ip(out, balancer_ip, *balancer_ip);
+  for (const auto& cidr : spec.load_balancer_source_ranges())
+    about_cidr(out, cidr, *cidr);
   if (elsewhere && has_external) out.emplace_back(R"(spec.externalIPs is ignored when spec.type is "ExternalName")");
-  if (!elsewhere && !api::string_at(*spec, {"externalName"}).empty())
+  if (!elsewhere && !spec.external_name().empty())
     out.emplace_back(R"(spec.externalName is ignored when spec.type is not "ExternalName")");
 }
 
@@ -96,17 +93,18 @@ json::value external_ips(const row& r) {
 }
 
 json::value cluster_ip(const row& r) {
-  auto* ips = array_at(r.body, {"spec", "clusterIPs"});
-  if (ips && !ips->empty()) return json::value(scalar_text(&ips->front(), "<none>"));
+  const auto ips = corev1::service_field(r.body).spec().cluster_ips();
+  if (!ips.empty()) return json::value(scalar_text(ips[0].raw(), "<none>"));
   return text_or(r.body, {"spec", "clusterIP"}, "<none>");
 }
 
 json::value service_ports(const row& r) {
   std::vector<std::string> out;
-  for (auto& p : objects_in(array_at(r.body, {"spec", "ports"}))) {
-    auto number = int_at(p, {"port"}), node = int_at(p, {"nodePort"});
-    auto protocol = string_at(p, {"protocol"}, "TCP");
-    out.push_back(node > 0 ? fmt::format("{}:{}/{}", number, node, protocol) : fmt::format("{}/{}", number, protocol));
+  for (const auto& p : corev1::service_field(r.body).spec().ports()) {
+    const auto number = p.port(), node = p.node_port();
+    auto protocol = p.protocol().value_or("TCP");
+    out.push_back(*node > 0 ? fmt::format("{}:{}/{}", *number, *node, protocol)
+                            : fmt::format("{}/{}", *number, protocol));
   }
   return json::value(out.empty() ? "<none>" : text::join(out, ","));
 }
@@ -120,7 +118,7 @@ constexpr column service_columns[] = {
     {"Port(s)", "string", "", 0, "Ports, node ports and protocols.", service_ports},
     age_column,
     {"Selector", "string", "", 1, "Label selector for the Service's pods.",
-     [](const row& r) { return json::value(label_pairs(object_at(r.body, {"spec", "selector"}))); }},
+     cell([](corev1::service service) { return label_pairs(&service.spec().selector().document()); })},
 };
 
 } // namespace

@@ -1,8 +1,14 @@
 #include "policies/apiserver/registry/batch/cron_schedule.hpp"
 #include <cstdint>
 #include <gtest/gtest.h>
+#include <optional>
 
 namespace troupe::policies::validation {
+
+static std::optional<std::string> schedule_error(std::string_view text) {
+  const auto valid = validate_schedule(text);
+  return valid ? std::nullopt : std::optional(valid.error().message());
+}
 
 TEST(cron_schedule, accepts_the_usual_forms) {
   for (auto text : {"* * * * *", "*/5 * * * *", "0 0 1 1 0", "59 23 31 12 6", "1,2-4,*/10 * * JAN-mar mon-FRI",

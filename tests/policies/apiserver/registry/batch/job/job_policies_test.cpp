@@ -5,11 +5,10 @@ namespace troupe::policies::validation {
 
 namespace {
 
-std::vector<std::string> complaints(std::string_view spec,
-                                    void (*check)(report&, const field_path&, const json::object&)) {
+std::vector<std::string> complaints(std::string_view spec, void (*check)(report&, const batchv1::job_spec_field&)) {
   api::field_errors errors;
   report out(errors);
-  check(out, field_path("spec"), json::parse(spec).as_object());
+  check(out, {spec_at, json::parse(spec).as_object()});
   std::vector<std::string> texts;
   for (auto& e : errors)
     texts.push_back(e.field + ": " + e.message());
