@@ -59,7 +59,7 @@ std::string oidc_conflict(const access_options& c) {
       policies::authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix,
                                            c.groups_claim, c.groups_prefix, c.required_claims},
                                           "");
-  return issuer ? "" : issuer.error();
+  return issuer ? "" : issuer.error().message();
 }
 
 std::string namespace_list_error(std::string_view list) {

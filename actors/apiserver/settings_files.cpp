@@ -85,17 +85,17 @@ std::string webhook_kubeconfig_error(const std::string& content) {
   options.certificate_pem = *certificate;
   options.key_pem = *key;
   const auto usable = net::tls::context::client(options);
-  return usable ? "" : usable.error();
+  return usable ? "" : usable.error().message();
 }
 
 std::string audit_policy_error(const std::string& content) {
   const auto parsed = policies::audit::read_policy(content);
-  return parsed ? "" : parsed.error();
+  return parsed ? "" : parsed.error().message();
 }
 
 std::string authentication_config_error(const std::string& content) {
   const auto parsed = policies::authentication::read_issuers(content);
-  return parsed ? "" : parsed.error();
+  return parsed ? "" : parsed.error().message();
 }
 
 error_or<std::set<std::string>> manifest_files(const std::vector<std::string>& directories) {
@@ -106,7 +106,7 @@ error_or<std::set<std::string>> manifest_files(const std::vector<std::string>& d
       if (const auto suffix = text::lower(at->path().extension().string());
           suffix == ".yaml" || suffix == ".yml" || suffix == ".json")
         out.insert(at->path().string());
-    if (error) return tl::unexpected(fmt::format("{}: {}", directory, error.message()));
+    if (error) return failure(fmt::format("{}: {}", directory, error.message()));
   }
   return out;
 }
@@ -128,11 +128,11 @@ error_or<std::string> flatten_admission_config(const std::string& path) {
     auto manifest = settings::read_setting_file(file);
     if (!manifest) return manifest;
     const auto documents = manifest_documents(*manifest);
-    if (!documents) return tl::unexpected(fmt::format("{}: {}", file, documents.error()));
+    if (!documents) return failure(fmt::format("{}", file), documents.error());
     for (const auto& document : *documents)
       out.append(api::json::serialize(document)).push_back('\n');
     if (out.size() > bytes_max)
-      return tl::unexpected(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
+      return failure(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
   }
   if (out.empty()) return tl::unexpected(path + ": its directories contain no manifests");
   return out;
@@ -140,7 +140,7 @@ error_or<std::string> flatten_admission_config(const std::string& path) {
 
 std::string admission_config_error(const std::string& content) {
   const auto parsed = policies::admission_policy::read_static_manifests(content);
-  return parsed ? "" : parsed.error();
+  return parsed ? "" : parsed.error().message();
 }
 
 } // namespace
@@ -148,7 +148,7 @@ std::string admission_config_error(const std::string& content) {
 error_or<std::vector<api::object_ptr>> read_admission_manifests(const std::string& path) {
   if (path.empty()) return {};
   auto objects = flatten_admission_config(path).and_then(policies::admission_policy::read_static_manifests);
-  if (!objects) return tl::unexpected("--admission-control-config-file: " + objects.error());
+  if (!objects) return failure("--admission-control-config-file", objects.error());
   return objects;
 }
 

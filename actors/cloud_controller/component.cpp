@@ -34,7 +34,7 @@ std::string provider_name_error(const std::string& name) {
   namespace names = policies::cloud;
   if (name == names::builtin_provider || name == names::no_provider || name == names::external_provider) return {};
   const auto url = names::parse_provider_url(name);
-  return url ? std::string() : url.error();
+  return url ? std::string() : url.error().message();
 }
 
 std::string bearer_token_error(const std::string& content) {

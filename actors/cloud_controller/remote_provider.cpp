@@ -47,7 +47,7 @@ struct remote_state {
     if (config.url.tls) {
       const auto authorities = config.ca_file.empty() ? std::string() : trimmed_file(config.ca_file);
       if (!config.ca_file.empty() && authorities.empty())
-        return tl::unexpected("the CA file is empty or unreadable: " + config.ca_file);
+        return failure("the CA file is empty or unreadable: " + config.ca_file);
       auto context = net::tls::context::client({.ca_pem = authorities});
       if (!context) return tl::unexpected(context.error());
       to.tls = std::move(*context);
@@ -58,7 +58,7 @@ struct remote_state {
   }
 
   void send(const std::string& operation, const std::string& document, response_promise<std::string> promise) {
-    if (auto made = make_client(); !made) return promise.deliver(failed_answer(made.error()));
+    if (auto made = make_client(); !made) return promise.deliver(failed_answer(made.error().message()));
     net::http::client_request request{.method = "POST",
                                       .target = config.url.path + "/v1/" + operation,
                                       .fields = {{"Content-Type", "application/json"}},

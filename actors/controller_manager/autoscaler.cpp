@@ -95,11 +95,11 @@ void autoscaler_state::changed(const informer::update& u) {
 }
 
 task<error_or<shared<apiserver::reply>>> autoscaler_state::call_api(apiserver::call_ptr request) {
-  if (!api) co_return tl::unexpected<std::string>("the API server is not available");
+  if (!api) co_return failure("the API server is not available");
   const apiserver::client server(self->core(), api, config.call_timeout);
   const auto reply = co_await server.execute(std::move(request)).or_error();
   if (!reply) co_return tl::unexpected(text_of(reply.error()));
-  if (!(*reply)->ok()) co_return tl::unexpected(std::string((*reply)->message()));
+  if (!(*reply)->ok()) co_return failure(std::string((*reply)->message()));
   co_return *reply;
 }
 
@@ -155,7 +155,7 @@ task<std::optional<controllers::autoscaler_plan>> autoscaler_state::scale_target
   auto get_scale = *apiserver::get(who(), *place, {autoscaler->key().ns, std::string(spec.scale_target_ref().name())});
   get_scale.subresource = "scale";
   const auto scale = co_await call_api(share(std::move(get_scale)));
-  if (!scale) co_return controllers::without_scale(autoscaler, scale.error(), env->now());
+  if (!scale) co_return controllers::without_scale(autoscaler, scale.error().message(), env->now());
   observation seen;
   seen.scale = (*scale)->object;
   auto* current = find(autoscaler);
@@ -186,7 +186,7 @@ task<std::optional<controllers::autoscaler_plan>> autoscaler_state::scale_target
   if (scaled)
     controllers::scale_changed(plan, autoscaler, current->memory, look_time());
   else
-    controllers::scale_not_changed(plan, autoscaler, scaled.error(), env->now());
+    controllers::scale_not_changed(plan, autoscaler, scaled.error().message(), env->now());
   co_return plan;
 }
 
@@ -195,7 +195,7 @@ task<bool> autoscaler_state::read_metrics(const object_handle& autoscaler, obser
   if (selector.empty()) co_return true;
   const auto list_pods = selected({"", "v1", "pods"}, ns, selector);
   const auto pods = co_await call_api(list_pods);
-  if (!pods) log_autoscaler_failure("pods_not_listed", autoscaler->key(), pods.error());
+  if (!pods) log_autoscaler_failure("pods_not_listed", autoscaler->key(), pods.error().message());
   if (!pods || !api) co_return false;
   seen.pods.assign((*pods)->items.begin(), (*pods)->items.end());
 
@@ -223,7 +223,7 @@ task<bool> autoscaler_state::read_metrics(const object_handle& autoscaler, obser
   if (usage)
     seen.usage = std::vector<api::object_ptr>((*usage)->items.begin(), (*usage)->items.end());
   else
-    seen.usage = tl::unexpected("unable to fetch metrics from resource metrics API: " + usage.error());
+    seen.usage = failure("unable to fetch metrics from resource metrics API", usage.error());
   co_return true;
 }
 

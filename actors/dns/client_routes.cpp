@@ -11,7 +11,7 @@ const std::vector<policies::services::client_route>& client_routes::at(std::chro
   const auto table = net::netlink::routes();
   const auto assigned = net::netlink::addresses();
   if (!table || !assigned) {
-    const auto& error = table ? assigned.error() : table.error();
+    const auto& error = table ? assigned.error().message() : table.error().message();
     if (std::exchange(error_, error) != error) spdlog::error("dns: routes_unreadable error={:?}", error);
     return routes_;
   }

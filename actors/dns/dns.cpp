@@ -143,7 +143,7 @@ void dns_state::open() {
     if (index) server.publish(index);
     announce();
   }
-  dns_not_listening.set(*self, config.address, result ? "" : result.error());
+  dns_not_listening.set(*self, config.address, result ? "" : result.error().message());
   if (result) {
     unavailable.clear();
   } else {
@@ -203,7 +203,7 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
                                                        const health::reporter& problems,
                                                        const pod_failures::recorder& failures) {
   auto address = policies::services::parse_address(config.address);
-  if (!address) return tl::unexpected("invalid IP address: " + config.address);
+  if (!address) return failure("invalid IP address: " + config.address);
   service_config how{.address = *address, .port = 0, .own_address = false};
   how.node_address = policies::services::parse_address(config.node_ip).value_or(text::ip_address());
   how.cluster_port = policies::services::cluster_dns_port;
@@ -217,7 +217,7 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
     how.upstreams = how.look();
   }
   const auto report = [problems, subject = config.address](const auto& result) {
-    if (!result) problems.record(dns_handover_failed.about(subject, result.error()));
+    if (!result) problems.record(dns_handover_failed.about(subject, result.error().message()));
   };
   const auto inherited = net::dns::request_sockets(standby_socket(config.run_dir));
   report(inherited);
@@ -274,7 +274,7 @@ dns_actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const 
     config.release_address = [own = *address, standby, problems = health::reporter(parent)](std::uint16_t port) {
       if (port == 0)
         if (const auto ended = net::dns::end_handover(standby, true); !ended)
-          problems.record(dns_handover_failed.about(own.to_string(), ended.error()));
+          problems.record(dns_handover_failed.about(own.to_string(), ended.error().message()));
       if (auto done = net::dns::release_loopback_address(own, port); !done)
         spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());
     };

@@ -49,7 +49,7 @@ error_or<> start_standby(const std::string& run_dir, const service& running,
   const net::process::fd memory(::memfd_create("dns-records", MFD_CLOEXEC));
   std::ofstream file(path_of_descriptor(memory.number()));
   write_snapshot(file, records);
-  if (!file.flush()) return tl::unexpected(fmt::format("cannot save the records: {}", std::strerror(errno)));
+  if (!file.flush()) return failure(fmt::format("cannot save the records: {}", std::strerror(errno)));
   (void)net::owned::make_directories(run_dir, 0700); // If this fails, so does the next call.
   auto listener = net::dns::listen_for_handover(standby_socket(run_dir));
   if (!listener) return tl::unexpected(listener.error());
@@ -74,11 +74,11 @@ error_or<> start_standby(const std::string& run_dir, const service& running,
   pollfd exited{child->handle.number(), POLLIN, 0};
   if (::poll(&exited, 1, standby_load_timeout_ms) == 0) net::owned::signal_child(*child, SIGKILL);
   if (const int status = net::process::reap(*child); status != 0)
-    return tl::unexpected(fmt::format("the standby process exited with status {}", status));
+    return failure(fmt::format("the standby process exited with status {}", status));
   // The standby responds only after its server has started.
   const auto confirmed = net::dns::request_sockets(standby_socket(run_dir));
   if (!confirmed) return tl::unexpected(confirmed.error());
-  if (confirmed->pairs.empty()) return tl::unexpected(std::string("the standby process could not start its server"));
+  if (confirmed->pairs.empty()) return failure("the standby process could not start its server");
   return {};
 }
 

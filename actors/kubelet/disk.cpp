@@ -107,7 +107,7 @@ void remove_pod_directory(const fs::path& pods_dir, std::string_view uid) {
   const auto done = pods.unmount(uid)
                         .and_then([&] { return standard_directory(pods_dir.parent_path()).unmount_pod(uid); })
                         .and_then([&] { return pods.remove(uid); });
-  if (!done) throw std::runtime_error(done.error());
+  if (!done) throw std::runtime_error(done.error().message());
 }
 
 } // namespace
@@ -125,7 +125,7 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
           if (logs.empty()) return;
           // Leftover logs must not keep the pod from being deleted.
           if (const auto done = runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs)); !done)
-            log_not_removed.record(*self, logs, done.error());
+            log_not_removed.record(*self, logs, done.error().message());
         });
       },
       [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },

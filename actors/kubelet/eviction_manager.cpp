@@ -94,7 +94,7 @@ task<> eviction_manager_state::track_images(std::set<std::string> pinned) {
 task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
   const auto pinned = config.pinned_images ? config.pinned_images() : std::set<std::string>();
   if (!pinned) {
-    pressure_not_relieved.record(*self, "", pinned.error());
+    pressure_not_relieved.record(*self, "", pinned.error().message());
     co_return;
   }
   co_await track_images(*pinned);

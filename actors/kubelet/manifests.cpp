@@ -50,7 +50,7 @@ error_or<api::object_ptr> read_manifest(const std::string& file, const std::stri
   auto document = policies::documents::document::read(text_of_file(file));
   if (!document) return tl::unexpected(document.error().text(file));
   auto pod = policies::static_pods::read(document->value(), file, node);
-  if (!pod) return tl::unexpected(file + ": " + pod.error());
+  if (!pod) return tl::unexpected(file + ": " + pod.error().message());
   return pod;
 }
 
@@ -81,7 +81,7 @@ bool manifests_state::look() {
     auto& known = files[file];
     if (known.identity == identity) continue;
     auto pod = read_manifest(file, config.node);
-    static_pod_invalid.set(*self, file, pod ? "" : pod.error());
+    static_pod_invalid.set(*self, file, pod ? "" : pod.error().message());
     if (!pod) continue; // The file may be half written, so its previous pod stays.
     known.identity = identity;
     changed = changed || !known.pod || !policies::static_pods::same(*known.pod, **pod);

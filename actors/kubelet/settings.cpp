@@ -88,7 +88,7 @@ void declare_settings(settings::table& table, bool (*is_restricted_label)(std::s
   constexpr int pod_addresses = 253; // A node's /24 without the network, gateway and broadcast addresses.
   const auto labels_error = [is_restricted_label](const std::string& list) -> std::string {
     const auto labels = policies::node::parse_node_labels(list);
-    if (!labels) return labels.error();
+    if (!labels) return labels.error().message();
     for (const auto& [key, value] : *labels)
       if (is_restricted_label(key))
         return fmt::format("a node may not set {0} on itself; run 'kubectl label node NAME {0}={1}' instead", key,

@@ -45,7 +45,7 @@ error_or<> standard_directory::check_unused(const std::string& name) const {
   // A driver whose manifest was adapted only in part can be serving in plugins/. Other sockets have had no client.
   for (const auto& entry : fs::recursive_directory_iterator(target))
     if (is_mounted_at(entry) || (!entry.is_directory() && (!entry.is_socket() || name == "plugins")))
-      return tl::unexpected(fmt::format("{} belongs to another program; move it away", entry.path().string()));
+      return failure(fmt::format("{} belongs to another program; move it away", entry.path().string()));
   return {};
 }
 
@@ -74,7 +74,7 @@ error_or<> standard_directory::claim() const try {
   if (auto made = net::owned::make_directories(path_, 0755); !made) return made;
   for (const auto* name : other_kubelet_files)
     if (fs::exists(fs::path(path_) / name))
-      return tl::unexpected(fmt::format("{}/{} belongs to another kubelet", path_, name));
+      return failure(fmt::format("{}/{} belongs to another kubelet", path_, name));
   // Two nodes of one host can start at the same time.
   const net::process::fd lock(::open((path_ + "/.troupe-lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock || ::flock(lock.number(), LOCK_EX) != 0) return runtime::files::failure("lock " + path_);
@@ -84,7 +84,7 @@ error_or<> standard_directory::claim() const try {
     if (auto bound = bind(name); !bound) return bound;
   return {};
 } catch (const fs::filesystem_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 bool standard_directory::has_pods_of_another_node() const {
@@ -101,7 +101,7 @@ error_or<> standard_directory::release() const try {
       if (auto done = net::owned::directory(path_).unmount(name); !done) return done;
   return {};
 } catch (const fs::filesystem_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 error_or<> standard_directory::unmount_pod(std::string_view uid) const {

@@ -19,7 +19,7 @@ private:
 
 /// Returns the value, or throws the error as a `step_error`.
 template <class T> T or_throw(error_or<T> result) {
-  if (!result) throw step_error(result.error());
+  if (!result) throw step_error(result.error().message());
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 

@@ -44,7 +44,7 @@ error_or<std::string> saved_endpoint(const process_config& host) {
   const auto file = endpoint_file(host);
   auto endpoint = files::read(file).value_or("");
   if (!endpoint.empty() || !files::exists(file)) return endpoint;
-  return tl::make_unexpected(fmt::format("{} is empty or unreadable, so the runtime of this node's pods is unknown; if "
+  return failure(fmt::format("{} is empty or unreadable, so the runtime of this node's pods is unknown; if "
                                          "you have changed the runtime, stop the pods of the previous one; then "
                                          "delete the file",
                                          file));
@@ -114,7 +114,7 @@ handles spawn_simulated(caf::actor_system& system, const environment_ptr& env, c
 
 std::string runtime_problem(const process_config& host) {
   if (!runs_containers(host)) return {};
-  if (const auto before = saved_endpoint(host); !before) return before.error();
+  if (const auto before = saved_endpoint(host); !before) return before.error().message();
   if (options_of(host).kind == runtime_kind::cri) {
     const auto reachable = cri::check_endpoint(options_of(host).endpoint);
     return reachable ? "" : reachable.error().message();

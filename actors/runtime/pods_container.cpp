@@ -22,7 +22,7 @@ caf::result<container_id> pods_state::create(const std::string& sandbox, const s
     return [=, this, record = ready(sandbox)->record]() -> then {
       auto made = m->meters.create([&] { return m->make_container(record, wanted); });
       return [=, this]() mutable {
-        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
+        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error().message()));
         containers[made->status.id].record = *made;
         answer.deliver(container_id{made->status.id});
       };
@@ -64,10 +64,10 @@ caf::result<void> pods_state::start(const std::string& id) {
         failed.status.state = container_state::exited;
         failed.status.exit_code = 128;
         failed.status.reason = "StartError";
-        failed.status.message = started.error();
+        failed.status.message = started.error().message();
         failed.status.finished_us = env->now().time_since_epoch().count();
         set_exited(id, failed);
-        answer.deliver(make_error(errc::runtime_failed, started.error()));
+        answer.deliver(make_error(errc::runtime_failed, started.error().message()));
       };
     };
   });

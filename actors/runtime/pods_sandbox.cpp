@@ -19,7 +19,7 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
     return [=, this]() -> then {
       auto made = m->meters.run_sandbox([&] { return m->make_sandbox(wanted); });
       return [=, this]() mutable {
-        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
+        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error().message()));
         sandboxes[made->status.id].record = *made;
         answer.deliver(share(made->status));
         update_qos();
@@ -51,7 +51,7 @@ void pods_state::update_qos() {
       if (entry.record.status.ready) limits[entry.record.cgroup] = entry.record.status.config.limits;
     return [m, limits = std::move(limits)]() -> then {
       const auto done = m->update_qos(limits);
-      qos_not_applied.set(m->problems, {}, done ? "" : done.error());
+      qos_not_applied.set(m->problems, {}, done ? "" : done.error().message());
       return {};
     };
   };

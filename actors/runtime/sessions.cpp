@@ -79,7 +79,7 @@ std::shared_ptr<pump> open_forward(const session_context& c, const session_reque
   };
   auto pinned = c.network(r.sandbox);
   if (!r.sandbox.empty() && files::exists(pinned)) {
-    if (auto entered = net::netlink::in_network(pinned, connect); !entered) return failure(entered.error());
+    if (auto entered = net::netlink::in_network(pinned, connect); !entered) return failure(entered.error().message());
   } else {
     // A missing namespace must not lead the client to the host's ports.
     sandbox_record pod;

@@ -47,7 +47,7 @@ public:
     if (!exists(file)) return {};
     auto done = owned::directory(file.parent_path()).remove(file.filename().string());
     if (done) done = storage::files::with_message(storage::files::sync(file.parent_path()));
-    if (!done) return disk_failure("delete", file, done.error());
+    if (!done) return disk_failure("delete", file, done.error().message());
     return {};
   }
   result<void> create_directory(const path& directory) override {

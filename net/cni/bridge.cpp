@@ -20,7 +20,7 @@ namespace {
 using pod_addresses = std::vector<text::ip_range>;
 
 template <class T> T or_throw(error_or<T> outcome) {
-  if (!outcome) throw std::runtime_error(outcome.error());
+  if (!outcome) throw std::runtime_error(outcome.error().message());
   if constexpr (!std::is_void_v<T>) return std::move(*outcome);
 }
 
@@ -112,7 +112,7 @@ error_or<result> attach_to_bridge(const bridge_network& network, const attachmen
   or_throw(netlink::in_network(to.netns, [&] { or_throw(netlink::set_hardware_address(inner.name, inner.hardware)); }));
   return bridge_result({bridge, outer, inner}, addresses, to);
 } catch (const std::runtime_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 error_or<> detach_from_bridge(const bridge_network& network, const attachment& to) try {
@@ -120,7 +120,7 @@ error_or<> detach_from_bridge(const bridge_network& network, const attachment& t
   if (!to.netns.empty()) or_throw(netlink::in_network(to.netns, [&] { or_throw(netlink::remove_link(to.interface)); }));
   return release_addresses(network, to);
 } catch (const std::runtime_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 } // namespace troupe::net::cni

@@ -43,14 +43,14 @@ error_or<result> add_chain(const plugins& binaries, const plugin_chain& chain, c
     if (!output) return tl::make_unexpected(output.error());
     auto parsed = api::parse_or_null(*output);
     if (!parsed.is_object())
-      return tl::make_unexpected(
+      return failure(
           fmt::format("plugin type=\"{}\" failed: its result is not a JSON object", api::string_at(config, {"type"})));
     out.document = std::move(parsed.as_object());
     if (api::string_at(out.document, {"cniVersion"}).empty())
       out.document["cniVersion"] = api::string_at(config, {"cniVersion"});
   }
   out.ips = interface_addresses(out.document, to.interface);
-  if (out.ips.empty()) return tl::make_unexpected("the plugins assigned no IP address to " + to.interface);
+  if (out.ips.empty()) return failure("the plugins assigned no IP address to " + to.interface);
   return out;
 }
 
@@ -63,7 +63,7 @@ error_or<> delete_chain(const plugins& binaries, const plugin_chain& chain, cons
     if (!added.empty() && !api::string_at(config, {"cniVersion"}).starts_with("0.3.")) config["prevResult"] = added;
     // A plugin that hangs must leave time for those after it.
     const auto done = binaries.call("DEL", to, config, time_until(deadline) / remaining);
-    if (!done && out && !is_already_deleted(done.error(), to)) out = tl::make_unexpected(done.error());
+    if (!done && out && !is_already_deleted(done.error().message(), to)) out = tl::make_unexpected(done.error());
   }
   return out;
 }
@@ -76,7 +76,7 @@ error_or<> chain_status(const plugins& binaries, const plugin_chain& chain, mill
     if (done) continue;
     // An older plugin reports an unrelated error, such as "missing containerID".
     if (may_support(binaries, config, "1.1.0")) return tl::make_unexpected(done.error());
-    return tl::make_unexpected(
+    return failure(
         fmt::format("the CNI plugin \"{}\" does not support version 1.1.0; upgrade it or lower \"cniVersion\"",
                     api::string_at(config, {"type"})));
   }

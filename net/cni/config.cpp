@@ -18,7 +18,7 @@ error_or<std::vector<policies::network::subnet>> parse_pod_cidrs(std::string_vie
   for (const auto item : text::split(list, ',')) {
     const auto cidr = policies::network::parse_subnet(item);
     if (!cidr || cidr->bits < 8 || cidr->bits > cidr->base.bits() - 3)
-      return tl::unexpected(fmt::format("\"{}\" is not a subnet for pods", item));
+      return failure(fmt::format("\"{}\" is not a subnet for pods", item));
     out.push_back(*cidr);
   }
   return out;

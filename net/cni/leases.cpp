@@ -17,7 +17,7 @@ class lease_directory {
 public:
   lease_directory(const bridge_network& network, const attachment& to)
       : path_(std::filesystem::path(network.data_dir) / network.name), owner_(to.id + "\r\n" + to.interface) {
-    if (const auto made = owned::make_directories(path_, 0700); !made) throw std::runtime_error(made.error());
+    if (const auto made = owned::make_directories(path_, 0700); !made) throw std::runtime_error(made.error().message());
     lock_ = open("lock", O_RDONLY | O_CREAT);
     if (!lock_) fail("open", "lock");
     while (::flock(lock_.number(), LOCK_EX) != 0)
@@ -96,14 +96,14 @@ error_or<std::vector<text::ip_range>> reserve_addresses(const bridge_network& ne
     out.push_back({leases.reserve(cidr, out.size()), cidr.bits});
   return out;
 } catch (const std::runtime_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 error_or<> release_addresses(const bridge_network& network, const attachment& to) try {
   lease_directory(network, to).release();
   return {};
 } catch (const std::runtime_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 } // namespace troupe::net::cni

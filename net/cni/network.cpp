@@ -32,11 +32,11 @@ std::vector<fs::path> sorted_files(const fs::path& directory) {
 
 error_or<json::object> read_object(const fs::path& file) {
   const std::ifstream in(file);
-  if (!in) return tl::make_unexpected("the file cannot be read");
+  if (!in) return failure("the file cannot be read");
   std::ostringstream text;
   text << in.rdbuf();
   auto document = api::parse_or_null(text.str());
-  if (!document.is_object()) return tl::make_unexpected("not a JSON object");
+  if (!document.is_object()) return failure("not a JSON object");
   return std::move(document.as_object());
 }
 
@@ -62,7 +62,7 @@ error_or<plugin_chain> plugins_of_list(const json::object& list, const fs::path&
   for (const auto& file : sorted_files(directory)) {
     if (file.extension() != ".conf") continue;
     auto plugin = read_object(file);
-    if (!plugin) return tl::make_unexpected(fmt::format("{}: {}", file.string(), plugin.error()));
+    if (!plugin) return failure(file.string(), plugin.error());
     out.push_back(std::move(*plugin));
   }
   return out;
@@ -76,7 +76,7 @@ error_or<json::object> bandwidth_args(const oci::sandbox_config& pod) {
     if (found == pod.annotations.end()) continue;
     const auto rate = api::quantity::parse(found->second);
     if (!rate || rate->value() < rate_min || rate->value() > rate_max)
-      return tl::make_unexpected(
+      return failure(
           fmt::format("the annotation {} is \"{}\"; use a quantity between 1k and 1P", found->first, found->second));
     out[direction + "Rate"] = rate->value();
     // The plugin requires a burst, and Kubernetes has no setting for it.
@@ -110,16 +110,16 @@ error_or<plugin_chain> load_network_file(const std::string& path) {
   const auto document = read_object(file);
   if (!document) return tl::make_unexpected(document.error());
   const auto name = api::string_at(*document, {"name"}), version = select_version(*document);
-  if (!is_network_name(name)) return tl::make_unexpected("the network's \"name\" is missing or invalid");
-  if (version.empty()) return tl::make_unexpected("\"cniVersion\" must be between 0.3.0 and 1.1.0");
+  if (!is_network_name(name)) return failure("the network's \"name\" is missing or invalid");
+  if (version.empty()) return failure("\"cniVersion\" must be between 0.3.0 and 1.1.0");
   auto chain = file.extension() == ".conflist" ? plugins_of_list(*document, file.parent_path() / name)
                                                : plugin_chain(1, *document);
   if (!chain) return chain;
-  if (chain->empty()) return tl::make_unexpected("the list has no plugins");
+  if (chain->empty()) return failure("the list has no plugins");
   for (auto& plugin : *chain) {
     const auto type = api::string_at(plugin, {"type"});
     if (type.empty() || type.find('/') != type.npos)
-      return tl::make_unexpected("a plugin's \"type\" is missing or is not a file name");
+      return failure("a plugin's \"type\" is missing or is not a file name");
     plugin["name"] = name;
     plugin["cniVersion"] = version;
   }
@@ -134,7 +134,7 @@ error_or<plugin_chain> load_network(const std::string& directory) {
     if (chain) return chain;
     skipped += fmt::format("; {}: {}", file.filename().string(), chain.error());
   }
-  return tl::make_unexpected(
+  return failure(
       fmt::format("no {}CNI configuration in {}{}", skipped.empty() ? "" : "valid ", directory, skipped));
 }
 

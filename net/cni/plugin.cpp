@@ -40,10 +40,10 @@ error_or<std::string> plugins::call(std::string_view verb, const attachment& to,
                                                      std::chrono::milliseconds timeout) const {
   auto type = std::string(api::string_at(config, {"type"}));
   auto program = find_plugin(path_, type);
-  if (program.empty()) return tl::unexpected(fmt::format("failed to find plugin \"{}\" in path [{}]", type, path_));
+  if (program.empty()) return failure(fmt::format("failed to find plugin \"{}\" in path [{}]", type, path_));
   auto input = json::serialize(config);
   auto done = process::run({.argv = {program}, .env = environment(verb, to, path_), .input = input, .limit = timeout});
-  if (done.timed_out) return tl::unexpected("plugin type=\"" + type + "\" failed: timed out");
+  if (done.timed_out) return failure("plugin type=\"" + type + "\" failed: timed out");
   if (!done.ok()) return tl::unexpected(parse_error(type, done.code, done.out, done.err));
   return std::move(done.out);
 }

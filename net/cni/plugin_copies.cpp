@@ -58,7 +58,7 @@ error_or<> copy_plugins(std::string_view from, std::string_view to) try {
   }
   return {};
 } catch (const fs::filesystem_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 error_or<> remove_plugin_copies(std::string_view to) try {
@@ -69,7 +69,7 @@ error_or<> remove_plugin_copies(std::string_view to) try {
       if (auto removed = owned::directory(target).remove(plugin.path().filename().string()); !removed) return removed;
   return {};
 } catch (const fs::filesystem_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 } // namespace troupe::net::cni

@@ -86,6 +86,11 @@ struct client::stubs {
 client::client(const std::string& endpoint) : stubs_(std::make_unique<stubs>(endpoint)) {}
 client::~client() = default;
 
+void client::wait_for_connection_change(milliseconds timeout) {
+  auto& channel = *stubs_->channel;
+  channel.WaitForStateChange(channel.GetState(true), std::chrono::system_clock::now() + timeout);
+}
+
 using runtime_stub = v1::RuntimeService::Stub;
 using image_stub = v1::ImageService::Stub;
 

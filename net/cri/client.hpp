@@ -32,6 +32,9 @@ public:
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
+  /// Returns when the state of the connection changes, or after `timeout`.
+  void wait_for_connection_change(milliseconds timeout);
+
   answer<v1::VersionResponse> call(const v1::VersionRequest& r);
   answer<v1::StatusResponse> call(const v1::StatusRequest& r);
   answer<v1::RuntimeConfigResponse> call(const v1::RuntimeConfigRequest& r);

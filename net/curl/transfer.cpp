@@ -195,7 +195,7 @@ std::size_t transfer::on_upload(char* to, std::size_t, std::size_t size, void* s
     t.streamed += *count;
     return *count;
   }
-  t.upload_error_ = count.error();
+  t.upload_error_ = count.error().message();
   return CURL_READFUNC_ABORT;
 } catch (const std::exception&) {
   return CURL_READFUNC_ABORT;

@@ -82,7 +82,7 @@ public:
   error_or<> listen(const std::string& path) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
-    if (path.size() >= sizeof address.sun_path) return tl::unexpected("the path of the socket is too long: " + path);
+    if (path.size() >= sizeof address.sun_path) return failure("the path of the socket is too long: " + path);
     path.copy(address.sun_path, path.size());
     path_ = path;
     listener_.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
@@ -91,7 +91,7 @@ public:
     if (!listener_ || ::fchmod(listener_.number(), 0600) != 0 ||
         ::bind(listener_.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
         ::stat(path.c_str(), &bound_) != 0 || ::listen(listener_.number(), SOMAXCONN) != 0)
-      return tl::unexpected("listen on " + path + ": " + std::strerror(errno));
+      return failure("listen on " + path + ": " + std::strerror(errno));
     acceptor_ = std::thread([this] { accept_all(); });
     return {};
   }
@@ -118,7 +118,7 @@ private:
       auto started = rpc::server::start(config, *this);
       if (!started) {
         ::close(client);
-        throw std::runtime_error(started.error());
+        throw std::runtime_error(started.error().message());
       }
       server_ = std::move(*started);
     }

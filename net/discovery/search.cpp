@@ -81,7 +81,7 @@ search(const search_config& config, const std::function<std::string()>& make_que
   auto end = clock::now() + config.limit;
   asking first{config.where, config.repeat, make_query, take, context, end};
   asking second{config.also ? *config.also : config.where, config.repeat, make_query, take, context, end};
-  if (auto e = first.start(); e) return tl::make_unexpected("open a UDP socket: " + e.message());
+  if (auto e = first.start(); e) return failure("open a UDP socket: " + e.message());
   if (config.also) (void)second.start();
   while (clock::now() < end) context.run_one_until(end);
   return first.sent + second.sent;

@@ -30,8 +30,8 @@ std::string sum_of(std::string_view bytes) {
   return out;
 }
 
-tl::unexpected<std::string> unusable(std::string_view what) {
-  return tl::make_unexpected(fmt::format(
+tl::unexpected<error> unusable(std::string_view what) {
+  return failure(fmt::format(
       "{}; create one with 'troupe token discovery-secret' and give it to both the cluster and this host", what));
 }
 

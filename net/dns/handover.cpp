@@ -34,8 +34,8 @@ struct descriptor_message {
   msghdr header{};
 };
 
-tl::unexpected<std::string> handover_error(std::string_view action, const std::string& path) {
-  return tl::unexpected(fmt::format("cannot {} {}: {}", action, path, std::strerror(errno)));
+tl::unexpected<error> handover_error(std::string_view action, const std::string& path) {
+  return failure(fmt::format("cannot {} {}: {}", action, path, std::strerror(errno)));
 }
 
 bool limit_waits(const process::fd& socket) {
@@ -125,7 +125,7 @@ error_or<received_sockets> request_sockets(const std::string& path) {
   descriptor_message reply;
   if (::recvmsg(peer->number(), &reply.header, MSG_CMSG_CLOEXEC) < 0) return handover_error("read from", path);
   const auto* rights = CMSG_FIRSTHDR(&reply.header);
-  if (rights == nullptr || rights->cmsg_type != SCM_RIGHTS) return tl::unexpected("no sockets came from " + path);
+  if (rights == nullptr || rights->cmsg_type != SCM_RIGHTS) return failure("no sockets came from " + path);
   std::vector<int> numbers((rights->cmsg_len - CMSG_LEN(0)) / sizeof(int));
   std::memcpy(numbers.data(), CMSG_DATA(rights), numbers.size() * sizeof(int));
   for (std::size_t i = 0; i < numbers.size(); ++i) {

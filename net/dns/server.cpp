@@ -274,7 +274,7 @@ error_or<server> server::listen(asio::io_context& context, const server_config& 
     c = std::make_shared<core>(context, config, resolve);
     e = c->open();
   }
-  if (e) return tl::unexpected("cannot listen: " + e.message());
+  if (e) return failure("cannot listen: " + e.message());
   server out(std::move(c));
   if (!config.paused) out.resume();
   return out;

@@ -19,7 +19,7 @@ error_or<> fetch_snapshot(const client_config& c, const piece_sink& sink) {
   gpr_set_log_function([](gpr_log_func_args*) {}); // Every failed attempt would be lines on standard error.
   auto channel = grpc::CreateChannel(c.endpoint, credentials(c.tls));
   if (!channel->WaitForConnected(std::chrono::system_clock::now() + c.connect_limit))
-    return tl::make_unexpected(
+    return failure(
         "cannot connect to " + c.endpoint +
         (c.tls ? ": the server is unreachable, or the server or client certificate was rejected" : " without TLS"));
   grpc::ClientContext context;

@@ -308,7 +308,7 @@ bool is_loopback(std::string_view host) {
 
 error_or<std::unique_ptr<server>> server::start(const server_config& c, handler& h) {
   if (!c.tls && !is_loopback(c.host))
-    return tl::make_unexpected(
+    return failure(
         "TLS is required except on a loopback address: provide a certificate and a key to listen on " + c.host);
   rpc::server_config r;
   if (c.tls) {

@@ -128,7 +128,7 @@ std::optional<server_commands> commands_for_servers(const routing_table& table, 
 
 error_or<> daemon::prepare(std::chrono::system_clock::time_point now) {
   if (how_.directory.find_first_of("'\n") != std::string::npos)
-    return tl::unexpected(fmt::format(
+    return failure(fmt::format(
         "the path {} contains a quote or a newline, which HAProxy's configuration does not allow", how_.directory));
   const auto exists = [](const std::string& user) {
     passwd entry{}, *found = nullptr;
@@ -138,7 +138,7 @@ error_or<> daemon::prepare(std::chrono::system_clock::time_point now) {
   if (!exists(how_.user)) how_.user = exists("nobody") ? "nobody" : "";
   std::error_code error;
   fs::create_directories(path_in(how_.directory, empty_directory), error);
-  if (error) return tl::unexpected(fmt::format("{}: {}", how_.directory, error.message()));
+  if (error) return failure(fmt::format("{}: {}", how_.directory, error.message()));
   if (auto closed = owned::directory(how_.directory).set_mode(0700); !closed) return closed;
   if (auto opened = owned::directory(how_.directory).set_mode(empty_directory, 0755); !opened) return opened;
   auto fallback = path_in(how_.directory, fallback_certificate_file);
@@ -247,28 +247,28 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
   };
   if (!program_.starts_with('/') && process::find_program(program_).empty())
     return failed("ProxyNotInstalled", fmt::format("{} is not installed; run 'apt-get install haproxy'", program_));
-  if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error());
+  if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error().message());
   leave_out_bad_certificates(table, out, false);
   disable_rejected(table, out, false);
   auto done = bring_to(table);
   if (!done) {
     auto refused = out.refused.size() + out.disabled.size();
     leave_out_bad_certificates(table, out, true);
-    if (done.error().find("Address already in use") == std::string::npos) disable_rejected(table, out, true);
+    if (done.error().message().find("Address already in use") == std::string::npos) disable_rejected(table, out, true);
     if (out.refused.size() + out.disabled.size() > refused) done = bring_to(table);
   }
-  if (!done && done.error().find("Address already in use") != std::string::npos) {
+  if (!done && done.error().message().find("Address already in use") != std::string::npos) {
     for (auto& each : table.frontends)
-      if (done.error().find(fmt::format(":{}]", each.first)) != std::string::npos)
+      if (done.error().message().find(fmt::format(":{}]", each.first)) != std::string::npos)
         return failed("PortInUse", fmt::format("node port {} of a Gateway is in use by another process", each.first));
-    bool https = done.error().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
+    bool https = done.error().message().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
     return failed(
         "PortInUse",
         fmt::format(
             "port {} is in use by another process; stop that process, or choose another port with --ingress-{}-port",
             https ? how_.https_port : how_.http_port, https ? "https" : "http"));
   }
-  if (!done) return failed("ProxyFailed", "HAProxy failed to start: " + done.error());
+  if (!done) return failed("ProxyFailed", "HAProxy failed to start: " + done.error().message());
   for (auto& [digest, judged] : verdicts_)
     judged.final = true;
   out.running = true;
@@ -281,7 +281,7 @@ error_or<> stop(const std::string& directory) {
                            [&](const owned::process& proxy) {
                              if (proxy.signal(SIGKILL) && !proxy.wait(std::chrono::seconds(10))) stuck = proxy.pid();
                            });
-  if (stuck != 0) return tl::unexpected(fmt::format("process {} did not exit after SIGKILL", stuck));
+  if (stuck != 0) return failure(fmt::format("process {} did not exit after SIGKILL", stuck));
   return owned::directory(directory).remove_self();
 }
 

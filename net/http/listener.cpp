@@ -91,9 +91,10 @@ struct listener::impl {
 error_or<> listener::impl::listen() {
   boost::system::error_code error;
   const auto address = asio::ip::make_address(config.address, error);
-  if (error) return tl::unexpected(fmt::format("\"{}\" is not an IP address", config.address));
+  if (error) return failure(fmt::format("\"{}\" is not an IP address", config.address));
   const auto fail = [&](std::string_view what) {
-    return tl::unexpected(
+    return troupe::failure(
+        error == asio::error::address_in_use ? troupe::error_code::in_use : troupe::error_code::unknown,
         fmt::format("{} {}: {}", what, text::join_host_port(config.address, config.port), error.message()));
   };
   acceptor = std::make_unique<tcp::acceptor>(loops.front()->context());

@@ -35,7 +35,7 @@ public:
     for (auto [socket, type] :
          {std::pair<descriptor*, std::uint16_t>(&arp_, ETHERTYPE_ARP), {&nodes_, advertisement_ethertype}}) {
       const int made = ::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(type));
-      if (made < 0) return tl::unexpected(std::string("open a packet socket: ") + std::strerror(errno));
+      if (made < 0) return failure(std::string("open a packet socket: ") + std::strerror(errno));
       socket->assign(made);
       receive(*socket);
     }
@@ -96,7 +96,7 @@ private:
     held_ = std::move(addresses);
     for (auto& each : held_)
       if (!find(each))
-        complain(tl::unexpected(std::string("no Ethernet interface is in the subnet of a load balancer address")));
+        complain(failure("no Ethernet interface is in the subnet of a load balancer address"));
     renew();
   }
 
@@ -110,8 +110,8 @@ private:
 
   /// Once for as long as it is the same.
   void complain(const error_or<>& done) {
-    if (done || done.error() == complaint_) return;
-    complaint_ = done.error();
+    if (done || done.error().message() == complaint_) return;
+    complaint_ = done.error().message();
     spdlog::warn("lan: not_answering error=\"{}\"", complaint_);
   }
 
@@ -136,7 +136,7 @@ private:
 
   void announce_ipv6(const address& own, const interface& on) {
     const int socket = ::socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
-    if (socket < 0) return complain(tl::unexpected(std::string("open an ICMPv6 socket: ") + std::strerror(errno)));
+    if (socket < 0) return complain(failure(std::string("open an ICMPv6 socket: ") + std::strerror(errno)));
     const int hops = 255, loop = 0;
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof hops);
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &loop, sizeof loop);

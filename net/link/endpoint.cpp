@@ -17,7 +17,7 @@ using boost::system::error_code;
 error_or<tls::context> make_context(const credential& own) {
   const std::string http(http_protocol), aside(aside_protocol);
   auto made = tls::context::mutual({own.certificate_pem, own.key_pem, own.ca_pem, {http, aside}, {aside}});
-  if (!made) return tl::make_unexpected(fmt::format("invalid link credentials: {}", made.error()));
+  if (!made) return failure("invalid link credentials", made.error());
   return made;
 }
 
@@ -43,7 +43,7 @@ error_or<std::unique_ptr<endpoint>> endpoint::start(endpoint_config config,
   std::unique_ptr<endpoint> out(new endpoint(std::move(config), std::move(*context), std::move(accepted)));
   error_code error;
   auto where = asio::ip::make_address(out->config_.address, error);
-  if (error) return tl::make_unexpected(fmt::format("{} is not an IP address", out->config_.address));
+  if (error) return failure(fmt::format("{} is not an IP address", out->config_.address));
   tcp::endpoint at(where, out->config_.port);
   auto& a = out->acceptor_;
   a.open(at.protocol(), error);
@@ -52,7 +52,7 @@ error_or<std::unique_ptr<endpoint>> endpoint::start(endpoint_config config,
   if (!error) a.bind(at, error);
   if (!error) a.listen(asio::socket_base::max_listen_connections, error);
   if (error)
-    return tl::make_unexpected(fmt::format("listen for other nodes on {}: {}; choose another port with --link-port",
+    return failure(fmt::format("listen for other nodes on {}: {}; choose another port with --link-port",
                                            text::join_host_port(out->config_.address, out->config_.port),
                                            error.message()));
   out->port_ = a.local_endpoint().port();
@@ -145,7 +145,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
   post_task(io_, [this, address, port, done = std::move(done)]() mutable {
     error_code error;
     auto where = asio::ip::make_address(address, error);
-    if (error) return done(tl::make_unexpected(fmt::format("{} is not an IP address", address)));
+    if (error) return done(failure(fmt::format("{} is not an IP address", address)));
     auto a = std::make_shared<attempt>(io_, std::move(done));
     start_timer(a->timer, config_.connect_limit, [a] {
       error_code ignored;
@@ -156,7 +156,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
       a->timer.cancel();
       if (e) {
         auto why = e == asio::error::operation_aborted ? std::string("timed out") : e.message();
-        return a->done(tl::make_unexpected(fmt::format("connect to {}: {}", text::join_host_port(address, port), why)));
+        return a->done(failure(fmt::format("connect to {}: {}", text::join_host_port(address, port), why)));
       }
       // As a socket that is new to the event loop: one that has connected tells with each wait that it could write.
       tcp::socket fresh(io_, protocol, a->socket.release());
@@ -164,7 +164,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
       c->handshake(context(), tls::role::client, config_.handshake_limit,
                    [this, a, c](std::optional<std::string> failed) {
                      if (failed) return a->done(tl::make_unexpected(*failed));
-                     if (!track(c)) return a->done(tl::make_unexpected("the peer's CA is not trusted"));
+                     if (!track(c)) return a->done(failure("the peer's CA is not trusted"));
                      c->expect_settled(config_.hello_limit);
                      a->done(c);
                    });

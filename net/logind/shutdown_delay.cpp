@@ -45,14 +45,14 @@ error_or<> raise_limit(sd_bus* bus, const shutdown_delay::options& o) {
       << "# Written by troupe, whose pods get this time to end (--shutdown-grace-period).\n[Login]\nInhibitDelayMaxSec="
       << o.wanted.count() << "\n";
   file.close();
-  if (!file) return tl::unexpected(fmt::format("cannot write {}", o.limit_file));
+  if (!file) return failure(fmt::format("cannot write {}", o.limit_file));
   reply_error error;
   auto code = sd_bus_call_method(bus, systemd::manager_service, systemd::manager_path, systemd::manager_interface,
                                  "KillUnit", error.get(), nullptr, "ssi", "systemd-logind.service", "all", SIGHUP);
-  if (code < 0) return tl::unexpected("cannot reload the configuration of systemd-logind: " + error.text(code));
+  if (code < 0) return failure("cannot reload the configuration of systemd-logind: " + error.text(code));
   for (auto end = std::chrono::steady_clock::now() + reload_patience; limit_of(bus) < o.wanted;) {
     if (std::chrono::steady_clock::now() > end)
-      return tl::unexpected(
+      return failure(
           fmt::format("systemd-logind allows delays of {} s at most, not {} s: see InhibitDelayMaxSec "
                       "in logind.conf(5)",
                       limit_of(bus) / 1s, o.wanted.count()));
@@ -70,9 +70,9 @@ error_or<int> inhibit(sd_bus* bus) {
   message_ptr reply(raw);
   int fd = -1;
   if (code >= 0) code = sd_bus_message_read(reply.get(), "h", &fd);
-  if (code < 0) return tl::unexpected("systemd-logind does not allow delaying the shutdown: " + error.text(code));
+  if (code < 0) return failure("systemd-logind does not allow delaying the shutdown: " + error.text(code));
   fd = fcntl(fd, F_DUPFD_CLOEXEC, 3); // The message's own is closed with it.
-  if (fd < 0) return tl::unexpected(std::string(std::strerror(errno)));
+  if (fd < 0) return failure(std::string(std::strerror(errno)));
   return fd;
 }
 
@@ -128,7 +128,7 @@ error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& w
   p->told = std::move(told);
   sd_bus* raw = nullptr;
   if (auto code = sd_bus_open_system(&raw); code < 0)
-    return tl::unexpected(fmt::format("no system bus: {}", std::strerror(-code)));
+    return failure(fmt::format("no system bus: {}", std::strerror(-code)));
   p->bus.reset(raw);
   if (auto raised = raise_limit(raw, wanted); !raised) return tl::unexpected(std::move(raised.error()));
   auto heard = [](sd_bus_message* m, void* data, sd_bus_error*) {
@@ -142,7 +142,7 @@ error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& w
     return 0;
   };
   auto code = sd_bus_match_signal(raw, nullptr, service, path, manager, "PrepareForShutdown", heard, p.get());
-  if (code < 0) return tl::unexpected(fmt::format("cannot listen to systemd-logind: {}", std::strerror(-code)));
+  if (code < 0) return failure(fmt::format("cannot listen to systemd-logind: {}", std::strerror(-code)));
   auto lock = inhibit(raw);
   if (!lock) return tl::unexpected(std::move(lock.error()));
   p->lock = *lock;

@@ -29,7 +29,7 @@ void keep_router_advertisements() {
 
 error_or<> set_sysctl(std::string_view path, std::string_view value) {
   if (read_sysctl(path) == value || std::ofstream(sysctl_file(path)) << value << std::flush) return {};
-  return tl::unexpected(fmt::format("cannot set {} to {}", sysctl_file(path), value));
+  return failure(fmt::format("cannot set {} to {}", sysctl_file(path), value));
 }
 
 error_or<> enable_forwarding(text::ip_family family) {
@@ -41,7 +41,7 @@ error_or<> enable_forwarding(text::ip_family family) {
 
 error_or<> prepare_ipv6_device(const std::string& name) {
   if (read_sysctl("ipv6/conf/" + name + "/accept_ra").empty())
-    return tl::unexpected(fmt::format("the kernel has disabled IPv6 on {}; it needs an MTU of at least 1280", name));
+    return failure(fmt::format("the kernel has disabled IPv6 on {}; it needs an MTU of at least 1280", name));
   const auto done = set_sysctl("ipv6/conf/" + name + "/accept_ra", "0");
   return done ? set_sysctl("ipv6/conf/" + name + "/accept_dad", "0") : done;
 }

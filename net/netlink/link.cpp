@@ -17,8 +17,8 @@ namespace {
 
 bool fits(const std::string& name) { return !name.empty() && name.size() < IFNAMSIZ; }
 
-tl::unexpected<std::string> bad_name(const std::string& name) {
-  return tl::unexpected("the interface name " + name + " is too long");
+tl::unexpected<error> bad_name(const std::string& name) {
+  return failure("the interface name " + name + " is too long");
 }
 
 void read_tunnel(const nlattr* data, vxlan& out) {

@@ -25,8 +25,8 @@ namespace troupe::net::netlink {
 
 namespace {
 
-tl::unexpected<std::string> errno_failure(std::string_view what) {
-  return tl::unexpected(fmt::format("{}: {}", what, std::strerror(errno)));
+tl::unexpected<error> errno_failure(std::string_view what) {
+  return failure(fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
 /// Errors refer to the file as `name`.
@@ -40,7 +40,7 @@ error_or<> write_file(const std::string& path, const std::string& text, const st
 error_or<> write_sysctl(const std::string& name, const std::string& value) {
   auto path = "/proc/sys/" + name;
   std::replace(path.begin() + 10, path.end(), '.', '/');
-  if (path.find("/../") != std::string::npos) return tl::unexpected("bad sysctl name " + name);
+  if (path.find("/../") != std::string::npos) return failure("bad sysctl name " + name);
   return write_file(path, value, "sysctl " + name);
 }
 

@@ -1,4 +1,5 @@
 #include "net/netlink/request.hpp"
+#include "policies/text/error.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fmt/format.h>
@@ -39,8 +40,8 @@ int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_me
   }
 }
 
-tl::unexpected<std::string> failure(std::string_view what, int error) {
-  return tl::unexpected(fmt::format("{}: {}", what, std::strerror(error)));
+tl::unexpected<troupe::error> failure(std::string_view what, int error) {
+  return failure(troupe::error::from_errno(what, error));
 }
 
 void for_attributes(const nlmsghdr* message, std::size_t body_size, const std::function<void(const nlattr*)>& each) {

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <array>
 #include <cerrno>
@@ -43,7 +44,8 @@ template <class Body> struct request {
   return error;
 }
 
-[[nodiscard]] tl::unexpected<std::string> failure(std::string_view what, int error);
+[[nodiscard]] tl::unexpected<troupe::error> failure(std::string_view what, int error);
+using troupe::failure;
 
 [[nodiscard]] inline std::uint8_t socket_family(const text::ip_address& ip) { return ip.v6 ? AF_INET6 : AF_INET; }
 inline void put_address(nlmsghdr* header, std::uint16_t type, const text::ip_address& ip) {

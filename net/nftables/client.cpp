@@ -21,9 +21,9 @@ error_or<std::string> run_nft(text::command_line argv) {
   auto done = process::run(
       {.argv = std::move(argv), .limit = nft_timeout, .output_limit = std::numeric_limits<std::size_t>::max()});
   if (done.ok()) return std::move(done.out);
-  if (done.timed_out) return tl::unexpected(fmt::format("nft did not finish in {} minutes", nft_timeout.count()));
-  if (done.code < 0) return tl::unexpected("cannot run nft (package nftables): " + done.err);
-  if (done.err.empty()) return tl::unexpected(fmt::format("nft exited with status {}", done.code));
+  if (done.timed_out) return failure(fmt::format("nft did not finish in {} minutes", nft_timeout.count()));
+  if (done.code < 0) return failure("cannot run nft (package nftables): " + done.err);
+  if (done.err.empty()) return failure(fmt::format("nft exited with status {}", done.code));
   // Skip the name of the input file, which differs from call to call.
   const auto begin = done.err.find("Error: ");
   return tl::unexpected(done.err.substr(begin == std::string::npos ? 0 : begin, nft_error_bytes_max));
@@ -35,7 +35,7 @@ error_or<std::string> run_nft(text::command_line argv) {
 /// were killed while writing it.
 error_or<std::string> client::run(const std::string& commands) {
   auto failed = [](std::string_view reason) {
-    return tl::unexpected(fmt::format("cannot pass commands to nft: {}", reason));
+    return failure(fmt::format("cannot pass commands to nft: {}", reason));
   };
   process::fd file(::memfd_create("nft-commands", MFD_CLOEXEC));
   if (!file) return failed(std::strerror(errno));

@@ -61,8 +61,8 @@ int visit(nf_conntrack_msg_type, nf_conntrack* flow, void* data) {
   return NFCT_CB_CONTINUE;
 }
 
-tl::unexpected<std::string> failed(const char* what) {
-  return tl::unexpected(std::string(what) + ": " + std::strerror(errno));
+tl::unexpected<error> failed(const char* what) {
+  return failure(std::string(what) + ": " + std::strerror(errno));
 }
 
 template <class Change>

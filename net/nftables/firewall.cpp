@@ -23,7 +23,7 @@ error_or<> open_tables(const passage& p, std::string_view comment, firewall_repo
     if (done)
       report.changed = true;
     else
-      report.closed.push_back(firewall_advice(table.family, table.name, done.error(), p));
+      report.closed.push_back(firewall_advice(table.family, table.name, done.error().message(), p));
   }
   return {};
 }

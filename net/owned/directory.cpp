@@ -60,8 +60,8 @@ directory::directory(std::string root) : path_(std::move(root)), error_(EINVAL) 
 directory::directory(fd handle, std::string path, int error)
     : handle_(std::move(handle)), path_(std::move(path)), error_(handle_ ? 0 : error) {}
 
-tl::unexpected<std::string> directory::not_open() const {
-  if (error_ == EINVAL) return tl::unexpected(fmt::format("\"{}\" is not a path that Troupe may change", path_));
+tl::unexpected<error> directory::not_open() const {
+  if (error_ == EINVAL) return failure(fmt::format("\"{}\" is not a path that Troupe may change", path_));
   errno = error_;
   return system_failure("open", path_);
 }
@@ -126,7 +126,7 @@ error_or<> directory::remove_content() const {
     return true;
   });
   if (!tree.skipped_mount().empty())
-    return tl::unexpected(fmt::format("remove {}: {} is a mount point", path_, tree.skipped_mount()));
+    return failure(fmt::format("remove {}: {} is a mount point", path_, tree.skipped_mount()));
   return walked ? removed : walked;
 }
 
@@ -137,7 +137,7 @@ error_or<> directory::remove(std::string_view path) const {
   const int base = parent.handle_.number();
   auto opened = open_below(base, name, O_PATH | O_DIRECTORY, false);
   const bool is_directory = static_cast<bool>(opened);
-  if (!is_directory && errno == EXDEV) return tl::unexpected(fmt::format("remove {}: it is a mount point", whole));
+  if (!is_directory && errno == EXDEV) return failure(fmt::format("remove {}: it is a mount point", whole));
   if (is_directory)
     if (auto emptied = directory(std::move(opened), whole, 0).remove_content(); !emptied) return emptied;
   if (::unlinkat(base, name.c_str(), is_directory ? AT_REMOVEDIR : 0) != 0 && errno != ENOENT)

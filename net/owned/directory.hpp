@@ -77,7 +77,7 @@ private:
   /// An empty path stands for everything below the directory.
   [[nodiscard]] error_or<> detach_all(std::string_view path) const;
   [[nodiscard]] error_or<> detach(std::string_view path, bool has_submounts) const;
-  [[nodiscard]] tl::unexpected<std::string> not_open() const;
+  [[nodiscard]] tl::unexpected<error> not_open() const;
 
   net::process::fd handle_;
   std::string path_;

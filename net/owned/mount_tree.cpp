@@ -84,7 +84,7 @@ error_or<> create_mount_tree(const std::string& root, std::span<const bind_mount
       ::mount(nullptr, root.c_str(), nullptr, MS_UNBINDABLE, nullptr) != 0)
     return system_failure("mount", root);
   for (const auto& each : mounts)
-    if (auto done = attach(root, each); !done) return tl::unexpected("/" + each.path + ": " + done.error());
+    if (auto done = attach(root, each); !done) return failure("/" + each.path + ": " + done.error().message());
   return {};
 }
 

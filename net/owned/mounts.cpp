@@ -135,7 +135,7 @@ error_or<> directory::unmount_content() const {
 error_or<> directory::detach_all(std::string_view path) const {
   std::error_code error;
   const auto root = std::filesystem::read_symlink(path_of_descriptor(handle_.number()), error).string();
-  if (error) return tl::unexpected(fmt::format("resolve {}: {}", path_, error.message()));
+  if (error) return failure(fmt::format("resolve {}: {}", path_, error.message()));
   auto mounted = [&] {
     auto points = reachable_mount_points(handle_.number(), path.empty() ? root : fmt::format("{}/{}", root, path));
     std::erase(points, root);
@@ -150,7 +150,7 @@ error_or<> directory::detach_all(std::string_view path) const {
       if (auto done = detach(std::string_view(point).substr(root.size() + 1), has_submounts); !done) result = done;
     }
     auto left = mounted();
-    if (left.size() >= points.size()) return result ? tl::unexpected("cannot unmount " + left.front()) : result;
+    if (left.size() >= points.size()) return result ? failure("cannot unmount " + left.front()) : result;
     points = std::move(left);
   }
   return {};

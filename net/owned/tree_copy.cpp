@@ -22,7 +22,7 @@ error_or<copy_totals> tree_copy::run(copy_mode mode, const observer& proceed) {
   } catch (const std::runtime_error& error) {
     reader_.reset();
     writer_.reset();
-    return tl::unexpected(std::string(error.what()));
+    return failure(std::string(error.what()));
   }
 }
 
@@ -32,7 +32,7 @@ error_or<> tree_copy::sync() {
     writer_->sync();
     return {};
   } catch (const std::runtime_error& error) {
-    return tl::unexpected(std::string(error.what()));
+    return failure(std::string(error.what()));
   }
 }
 

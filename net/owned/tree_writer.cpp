@@ -54,7 +54,7 @@ void set_metadata(const tree_entry& entry, const tree_change& wanted) {
 
 tree_writer::tree_writer(const std::string& path, bool verify, std::size_t table_bytes)
     : root_(open_tree(path)), table_bytes_(table_bytes), verify_(verify) {
-  if (const auto usable = directory(path).self(); !usable) throw std::runtime_error(usable.error());
+  if (const auto usable = directory(path).self(); !usable) throw std::runtime_error(usable.error().message());
 }
 
 void tree_writer::apply(const tree_change& change) {
@@ -166,7 +166,7 @@ void tree_writer::sync() {
 void tree_writer::remove(const std::string& name) const {
   const auto& parent = levels_.back().entry;
   if (const auto removed = directory(path_of_descriptor(parent.handle.number())).remove(name); !removed)
-    throw std::runtime_error("in " + parent.path + ": " + removed.error());
+    throw std::runtime_error("in " + parent.path + ": " + removed.error().message());
 }
 
 /// Opens one name at a time, because the path may be longer than PATH_MAX.

@@ -20,7 +20,7 @@ fd open_below(int base, const std::string& path, int flags, bool cross_mounts) {
 
 std::string path_of_descriptor(int descriptor) { return fmt::format("/proc/self/fd/{}", descriptor); }
 
-tl::unexpected<std::string> system_failure(std::string_view operation, std::string_view path) {
+tl::unexpected<error> system_failure(std::string_view operation, std::string_view path) {
   const int reason = errno;
   auto text = fmt::format("{} {}: {}", operation, path, std::strerror(reason));
   errno = reason;

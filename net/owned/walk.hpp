@@ -11,7 +11,7 @@ namespace troupe::net::owned {
 /// A path by which system calls that take no descriptor reach this one.
 [[nodiscard]] std::string path_of_descriptor(int descriptor);
 /// The text of errno after the operation and the path. Preserves errno.
-[[nodiscard]] tl::unexpected<std::string> system_failure(std::string_view operation, std::string_view path);
+[[nodiscard]] tl::unexpected<error> system_failure(std::string_view operation, std::string_view path);
 
 /// A depth-first walk that keeps only the current directory open. It returns to a parent through "..", and checks that
 /// it arrives at the inode that it came from.

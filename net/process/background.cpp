@@ -26,7 +26,7 @@ void reap_left() {
 error_or<background> background::start(command_line argv, std::vector<std::string> env) {
   reap_left();
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return tl::unexpected(std::string(std::strerror(errno)));
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failure(std::string(std::strerror(errno)));
   fd out(ends[0]);
   const fd in(ends[1]);
   ::fcntl(out.number(), F_SETFL, O_NONBLOCK);

@@ -118,10 +118,10 @@ void feed(fd& to, std::string_view& rest) {
 
 error_or<child> start(const launch& what) {
   const auto& name = what.argv.program();
-  if (!what.argv.error().empty()) return tl::unexpected(fmt::format("cannot run {}: {}", name, what.argv.error()));
+  if (!what.argv.error().empty()) return failure(fmt::format("cannot run {}", name), what.argv.error());
   spawn_setup setup;
   std::vector<fd> moved;
-  if (auto e = prepare_files(setup, what, moved)) return tl::unexpected(std::string(std::strerror(e)));
+  if (auto e = prepare_files(setup, what, moved)) return failure(std::string(std::strerror(e)));
   sigset_t none, all;
   sigemptyset(&none);
   sigfillset(&all);
@@ -135,7 +135,7 @@ error_or<child> start(const launch& what) {
   auto argv = pointers(what.argv.words()), env = pointers(env_list);
   auto program = name.find('/') == std::string::npos ? find_program(name) : name;
   if (program.empty())
-    return tl::unexpected(fmt::format("exec: \"{}\": executable file not found in $PATH", name));
+    return failure(fmt::format("exec: \"{}\": executable file not found in $PATH", name));
   // runc and crun execute a copy of themselves in memory. The bundle's launcher then finds its files by argv[0].
   if (is_bundled(program)) argv[0] = program.data();
   child out;
@@ -143,7 +143,7 @@ error_or<child> start(const launch& what) {
     return posix_spawn(&out.pid, program.c_str(), &setup.files, &setup.attributes, argv.data(), env.data());
   };
   if (auto e = what.mask < 0 ? spawn() : with_mask(what.mask, spawn))
-    return tl::unexpected(fmt::format("{}: {}", program, std::strerror(e)));
+    return failure(fmt::format("{}: {}", program, std::strerror(e)));
   out.handle.reset(static_cast<int>(syscall(SYS_pidfd_open, out.pid, 0)));
   return out;
 }
@@ -170,7 +170,7 @@ outcome run(const command& what) {
   l.new_session = what.kills_group;
   auto started = start(l);
   if (!started) {
-    result.err = started.error();
+    result.err = started.error().message();
     return result;
   }
   // `in_r` stays open, because a write would raise SIGPIPE if the child exited without reading its input.

@@ -85,7 +85,7 @@ error_or<std::string> content_md5(const curl::body_stream& content) {
   std::string buffer(64 << 10, '\0');
   for (auto left = content.size; left > 0;) {
     const auto count = content.read(buffer.data(), std::min<std::uint64_t>(left, buffer.size()));
-    if (!count || *count == 0) return tl::unexpected(count ? std::string("the content ended early") : count.error());
+    if (!count || *count == 0) return tl::unexpected(count ? std::string("the content ended early") : count.error().message());
     EVP_DigestUpdate(context.get(), buffer.data(), *count);
     left -= *count;
   }
@@ -127,7 +127,7 @@ error_or<> bucket::send_once(const operation& call) {
   retryable_ = full_ = false;
   const auto path = "/" + config_.location.bucket + call.path;
   const auto failed = [&](std::string_view reason) {
-    return tl::unexpected(fmt::format("{} {}{}: {}", call.method, config_.location.endpoint, path, reason));
+    return failure(fmt::format("{} {}{}: {}", call.method, config_.location.endpoint, path, reason));
   };
   const auto server = http::parse_url(config_.location.endpoint);
   if (!server) return failed("invalid URL");
@@ -138,7 +138,7 @@ error_or<> bucket::send_once(const operation& call) {
                       config_.region, std::chrono::system_clock::now());
   if (call.open) {
     auto content = call.open();
-    if (!content) return failed(content.error());
+    if (!content) return failed(content.error().message());
     request.stream = std::move(*content);
   }
   const auto head = session_.send(std::move(request));
@@ -151,7 +151,7 @@ error_or<> bucket::send_once(const operation& call) {
     return failed(error_text(status_, body));
   }
   if (call.consume)
-    if (const auto consumed = call.consume(); !consumed) return failed(consumed.error());
+    if (const auto consumed = call.consume(); !consumed) return failed(consumed.error().message());
   return {};
 }
 
@@ -185,10 +185,10 @@ error_or<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::s
                     i < sizes.size() ? text::leading_number<std::uint64_t>(sizes[i]) : 0);
     if (body->find("<IsTruncated>true<") == std::string::npos) return out;
     const auto token = elements(*body, "NextContinuationToken");
-    if (token.empty()) return tl::unexpected<std::string>("list the bucket: the server does not support ListObjectsV2");
+    if (token.empty()) return failure("list the bucket: the server does not support ListObjectsV2");
     continuation = token.front();
   }
-  return tl::unexpected(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
+  return failure(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
 }
 
 error_or<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,
@@ -207,7 +207,7 @@ error_or<std::optional<std::string>> bucket::get_range(const std::string& name, 
 
 error_or<> bucket::put(const std::string& name, const body_opener& open, const std::string& sha256) {
   const auto md5 = open().and_then(content_md5);
-  if (!md5) return tl::unexpected(fmt::format("read {}: {}", name, md5.error()));
+  if (!md5) return failure(fmt::format("read {}", name), md5.error());
   return send(
       {.method = "PUT", .path = "/" + config_.location.folder + name, .sha256 = sha256, .md5 = *md5, .open = open});
 }

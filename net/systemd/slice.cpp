@@ -15,7 +15,7 @@ constexpr std::chrono::seconds job_timeout{30};
 error_or<bus_ptr> connect_to_bus() {
   sd_bus* bus = nullptr;
   if (const int code = sd_bus_open_system(&bus); code < 0)
-    return tl::unexpected(
+    return failure(
         fmt::format("cannot connect to the system bus: {}; install and start dbus", std::strerror(-code)));
   return bus_ptr(bus);
 }
@@ -23,12 +23,12 @@ error_or<bus_ptr> connect_to_bus() {
 /// systemd deletes the object of a job when the job has ended.
 error_or<> await_job(sd_bus* bus, sd_bus_message* reply) {
   const char* job = nullptr;
-  if (sd_bus_message_read(reply, "o", &job) < 0) return tl::unexpected<std::string>("systemd returned no job");
+  if (sd_bus_message_read(reply, "o", &job) < 0) return failure("systemd returned no job");
   const auto deadline = std::chrono::steady_clock::now() + job_timeout;
   for (std::uint32_t id = 0; sd_bus_get_property_trivial(bus, manager_service, job, "org.freedesktop.systemd1.Job",
                                                          "Id", nullptr, 'u', &id) >= 0;) {
     if (std::chrono::steady_clock::now() > deadline)
-      return tl::unexpected<std::string>("systemd did not finish in time; see 'systemctl list-jobs'");
+      return failure("systemd did not finish in time; see 'systemctl list-jobs'");
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   return {};
@@ -73,7 +73,7 @@ error_or<> start_slice(const std::string& unit, const property_map& properties) 
         if (error.is("org.freedesktop.systemd1.UnitExists")) return update_slice(bus.get(), unit, properties);
         return code < 0 ? tl::unexpected(error.text(code)) : await_job(bus.get(), message_ptr(reply).get());
       })
-      .map_error([&](const std::string& reason) { return fmt::format("start {}: {}", unit, reason); });
+      .map_error([&](const error& cause) { return error(fmt::format("start {}", unit), cause); });
 }
 
 error_or<> stop_slice(const std::string& unit) {
@@ -86,7 +86,7 @@ error_or<> stop_slice(const std::string& unit) {
         if (error.is("org.freedesktop.systemd1.NoSuchUnit")) return {};
         return code < 0 ? tl::unexpected(error.text(code)) : await_job(bus.get(), message_ptr(reply).get());
       })
-      .map_error([&](const std::string& reason) { return fmt::format("stop {}: {}", unit, reason); });
+      .map_error([&](const error& cause) { return error(fmt::format("stop {}", unit), cause); });
 }
 
 } // namespace troupe::net::systemd

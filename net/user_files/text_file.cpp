@@ -22,7 +22,7 @@ template <class Decode> error_or<std::string> read_as(const std::string& path, D
 } // namespace
 
 error_or<std::string> read_bytes(const std::string& path, std::size_t most) {
-  auto failed = [&] { return tl::make_unexpected(fmt::format("{}: {}", path, std::strerror(errno))); };
+  auto failed = [&] { return failure(fmt::format("{}: {}", path, std::strerror(errno))); };
   const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return failed();
   std::string out;
@@ -31,7 +31,7 @@ error_or<std::string> read_bytes(const std::string& path, std::size_t most) {
   while (out.size() <= most && ((n = ::read(file.number(), piece, sizeof piece)) > 0 || (n < 0 && errno == EINTR)))
     if (n > 0) out.append(piece, static_cast<std::size_t>(n));
   if (n < 0) return failed();
-  if (out.size() > most) return tl::make_unexpected(fmt::format("{}: the file is larger than {} bytes", path, most));
+  if (out.size() > most) return failure(fmt::format("{}: the file is larger than {} bytes", path, most));
   return out;
 }
 

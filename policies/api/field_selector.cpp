@@ -62,7 +62,7 @@ result<field_selector> field_selector::parse(std::string_view text) {
     auto field = part.substr(0, negated ? at - 1 : at);
     bool twice = !negated && at + 1 < part.size() && part[at + 1] == '=';
     auto value = unescape(part.substr(at + (twice ? 2 : 1)));
-    if (!value) return failure(bad_request(std::move(value.error())));
+    if (!value) return failure(bad_request(std::move(value.error().message())));
     out.terms_.push_back({std::string(field), negated, std::move(*value)});
   }
   return out;

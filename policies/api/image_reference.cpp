@@ -79,7 +79,7 @@ bool is_local_registry(std::string_view domain) noexcept {
 }
 
 error_or<reference> parse_reference(std::string_view text) {
-  const tl::unexpected<std::string> bad("invalid reference format");
+  const tl::unexpected<troupe::error> bad("invalid reference format");
   reference out;
   if (auto at = text.find('@'); at != std::string_view::npos) {
     out.digest = text.substr(at + 1);

@@ -108,7 +108,7 @@ std::vector<item> scan(std::string_view text) {
   return out;
 }
 
-tl::unexpected<std::string> found(const item& what, std::string_view expected) {
+tl::unexpected<troupe::error> found(const item& what, std::string_view expected) {
   return tl::unexpected(fmt::format("found '{}', expected: {}", what.text, expected));
 }
 
@@ -124,7 +124,7 @@ public:
       if (next.kind == token::end) return out;
       if (!starts_requirement(next)) return found(next, "!, identifier, or 'end of string'");
       auto one = single();
-      if (!one) return tl::unexpected("unable to parse requirement: " + one.error());
+      if (!one) return tl::unexpected("unable to parse requirement: " + one.error().message());
       out.push_back(std::move(*one));
       auto& behind = take();
       if (behind.kind == token::end) return out;
@@ -285,7 +285,7 @@ label_selector label_selector::nothing() {
 
 result<label_selector> label_selector::parse(std::string_view text) {
   auto requirements = parser(text).all();
-  if (!requirements) return failure(bad_request(std::move(requirements.error())));
+  if (!requirements) return failure(bad_request(std::move(requirements.error().message())));
   label_selector out;
   for (auto& r : by_key(std::move(*requirements))) out.add(std::move(r));
   return out;

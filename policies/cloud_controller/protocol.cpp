@@ -69,7 +69,7 @@ provider_facts facts_of(const json::object& description) {
 }
 
 error_or<provider_url> parse_provider_url(std::string_view text) {
-  auto wrong = [text](std::string_view why) { return tl::unexpected(fmt::format("{} {}", text, why)); };
+  auto wrong = [text](std::string_view why) { return failure(fmt::format("{} {}", text, why)); };
   provider_url out;
   out.tls = text.starts_with("https://");
   if (!out.tls && !text.starts_with("http://"))

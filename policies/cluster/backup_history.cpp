@@ -28,7 +28,7 @@ error_or<backup_lineage> backup_lineage::decode(std::string_view encoded) {
   const auto record = api::parse_or_null(encoded);
   backup_lineage lineage{std::string(api::string_at(record, {"id"})), api::strings_at(record, {"ancestors"})};
   if (lineage.id == initial_lineage || is_restored_lineage(lineage.id)) return lineage;
-  return tl::unexpected(fmt::format("the key {} does not contain a lineage", backup_lineage_key));
+  return failure(fmt::format("the key {} does not contain a lineage", backup_lineage_key));
 }
 
 bool is_restored_lineage(std::string_view id) { return id.size() == 8 && std::ranges::all_of(id, text::is_hex); }

@@ -44,7 +44,7 @@ json::object document_of(const node_record& r) {
 }
 
 error_or<node_record> read(const json::value& value) {
-  auto bad = [](std::string_view what) { return tl::make_unexpected(fmt::format("node record: {}", what)); };
+  auto bad = [](std::string_view what) { return failure(fmt::format("node record: {}", what)); };
   auto* o = value.if_object();
   if (!o) return bad("not an object");
   auto version = api::int_at(*o, {"version"}, -1);
@@ -88,7 +88,7 @@ error_or<node_record> read(const json::value& value) {
 error_or<json::value> parse(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 4});
-  if (error) return tl::make_unexpected("node record: invalid JSON: " + error.message());
+  if (error) return failure("node record: invalid JSON: " + error.message());
   return value;
 }
 
@@ -169,7 +169,7 @@ error_or<std::vector<node_record>> decode_nodes(std::string_view text) {
   auto value = parse(text);
   if (!value) return tl::make_unexpected(value.error());
   auto* all = value->if_array();
-  if (!all) return tl::make_unexpected("nodes: not an array");
+  if (!all) return failure("nodes: not an array");
   std::vector<node_record> out;
   for (auto& item : *all) {
     auto r = read(item);

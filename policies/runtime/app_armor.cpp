@@ -39,7 +39,7 @@ error_or<std::string> app_armor_profile_for(const security& secure, bool enabled
   constexpr std::string_view on_node = "localhost/";
   auto& wanted = secure.app_armor;
   if (wanted == "unconfined" || (wanted.empty() && !can_load)) return std::string();
-  if (!enabled) return tl::unexpected(std::string("apparmor is not supported"));
+  if (!enabled) return failure("apparmor is not supported");
   if (wanted.starts_with(on_node)) return wanted.substr(on_node.size());
   return std::string(secure.privileged ? "" : default_app_armor);
 }

@@ -145,7 +145,7 @@ error_or<> add_cdi(json::object& spec, const std::vector<std::string>& names,
     if (!all.back().device) missing.push_back(name);
   }
   if (!missing.empty())
-    return tl::unexpected(
+    return failure(
         fmt::format("CDI device injection failed: unresolvable CDI devices {}", fmt::join(missing, ", ")));
   std::set<const json::value*> common; // What a description says of all its devices is done once.
   for (auto& each : all) {

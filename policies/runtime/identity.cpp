@@ -68,7 +68,7 @@ error_or<identity> resolve_identity(std::string_view image_user, const security&
   } else {
     found = find_account(passwd, user_text, std::nullopt);
     if (!found)
-      return tl::unexpected("unable to find user " + std::string(user_text) + ": no matching entries in passwd file");
+      return failure("unable to find user " + std::string(user_text) + ": no matching entries in passwd file");
     out.uid = found->uid;
   }
   if (secure.run_as_group >= 0) {
@@ -77,7 +77,7 @@ error_or<identity> resolve_identity(std::string_view image_user, const security&
     auto gid = text::parse_integer<std::uint32_t>(group_text);
     if (!gid) gid = find_group(group, group_text);
     if (!gid)
-      return tl::unexpected("unable to find group " + std::string(group_text) + ": no matching entries in group file");
+      return failure("unable to find group " + std::string(group_text) + ": no matching entries in group file");
     out.gid = *gid;
   } else if (found) {
     out.gid = found->gid;
@@ -94,7 +94,7 @@ error_or<identity> resolve_identity(std::string_view image_user, const security&
       const auto parts = text::split(text::trim(line), ':');
       const auto named = text::parse_integer<std::uint32_t>(parts.empty() ? "" : parts[0]);
       if (named && std::ranges::binary_search(out.groups, *named) && (parts.size() < 3 || parts[2] != parts[0]))
-        return tl::unexpected("the group named " + std::string(parts[0]) + " in /etc/group has another GID");
+        return failure("the group named " + std::string(parts[0]) + " in /etc/group has another GID");
     }
   return out;
 }

@@ -14,10 +14,10 @@ namespace {
 
 error_or<json::value> document(std::string_view text, std::string_view what) {
   auto value = api::parse_or_null(text);
-  if (!value.is_object()) return tl::unexpected("the " + std::string(what) + " is not a JSON object");
+  if (!value.is_object()) return failure("the " + std::string(what) + " is not a JSON object");
   // Otherwise the registry's Content-Type would decide which image a digest names.
   if (!api::list_at(value, {"manifests"}).empty() && api::find(value, {"config"}) && api::array_at(value, {"layers"}))
-    return tl::unexpected("the " + std::string(what) + " is ambiguous: it has both manifests and layers");
+    return failure("the " + std::string(what) + " is ambiguous: it has both manifests and layers");
   return value;
 }
 
@@ -41,7 +41,7 @@ error_or<descriptor> read_descriptor(const json::value& v) {
   out.variant = api::string_at(v, {"platform", "variant"});
   out.name = api::string_at(v, {"annotations", "io.containerd.image.name"});
   if (out.name.empty()) out.name = api::string_at(v, {"annotations", "org.opencontainers.image.ref.name"});
-  if (!is_digest(out.digest)) return tl::unexpected("a descriptor has no sha256 digest: \"" + out.digest + "\"");
+  if (!is_digest(out.digest)) return failure("a descriptor has no sha256 digest: \"" + out.digest + "\"");
   return out;
 }
 
@@ -57,7 +57,7 @@ error_or<index_document> parse_index(std::string_view text) {
   if (!doc) return tl::unexpected(doc.error());
   index_document out;
   auto* list = api::array_at(*doc, {"manifests"});
-  if (!list) return tl::unexpected(std::string("the image index has no manifests"));
+  if (!list) return failure("the image index has no manifests");
   for (auto& v : *list) {
     auto d = read_descriptor(v);
     if (!d) return tl::unexpected(d.error());
@@ -72,10 +72,10 @@ error_or<manifest_document> parse_manifest(std::string_view text) {
   manifest_document out;
   auto* config = api::find(*doc, {"config"});
   auto* layers = api::array_at(*doc, {"layers"});
-  if (!config || !layers) return tl::unexpected(std::string("the image manifest has no config or no layers"));
+  if (!config || !layers) return failure("the image manifest has no config or no layers");
   constexpr std::size_t layers_max = 2000; // An overlay has at most 500, but a manifest can repeat a layer.
   if (layers->size() > layers_max)
-    return tl::unexpected("the image has more than " + std::to_string(layers_max) + " layers");
+    return failure("the image has more than " + std::to_string(layers_max) + " layers");
   auto c = read_descriptor(*config);
   if (!c) return tl::unexpected(c.error());
   out.config = std::move(*c);
@@ -93,7 +93,7 @@ error_or<config_document> parse_config(std::string_view text) {
   config_document out;
   out.diff_ids = api::strings_at(*doc, {"rootfs", "diff_ids"});
   for (auto& d : out.diff_ids)
-    if (!is_digest(d)) return tl::unexpected("the image configuration has an invalid layer digest: \"" + d + "\"");
+    if (!is_digest(d)) return failure("the image configuration has an invalid layer digest: \"" + d + "\"");
   auto& run = out.run;
   auto& config = member_in_any_case(*doc, "config");
   run.entrypoint = api::strings_at(member_in_any_case(config, "Entrypoint"), {});
@@ -109,7 +109,7 @@ error_or<config_document> parse_config(std::string_view text) {
 
 error_or<std::vector<saved_image>> parse_saved(std::string_view text) {
   auto doc = api::parse_or_null(text);
-  if (!doc.is_array()) return tl::unexpected(std::string("manifest.json of the archive is not a JSON list"));
+  if (!doc.is_array()) return failure("manifest.json of the archive is not a JSON list");
   std::vector<saved_image> out;
   for (auto& v : doc.as_array()) {
     saved_image image;
@@ -117,12 +117,12 @@ error_or<std::vector<saved_image>> parse_saved(std::string_view text) {
     image.tags = api::strings_at(v, {"RepoTags"});
     image.layers = api::strings_at(v, {"Layers"});
     if (image.config.empty())
-      return tl::unexpected(std::string("manifest.json of the archive does not list a configuration"));
+      return failure("manifest.json of the archive does not list a configuration");
     if (!safe_path(image.config))
-      return tl::unexpected("the archive's manifest refers to a path outside the archive: " + image.config);
+      return failure("the archive's manifest refers to a path outside the archive: " + image.config);
     for (auto& path : image.layers)
       if (!safe_path(path))
-        return tl::unexpected("the archive's manifest refers to a path outside the archive: " + path);
+        return failure("the archive's manifest refers to a path outside the archive: " + path);
     out.push_back(std::move(image));
   }
   return out;

@@ -59,7 +59,7 @@ error_or<mount_layout::location> mount_layout::resolve(std::string_view path) co
     const auto name = std::move(pending.back());
     pending.pop_back();
     if (may_leave_kernel_directory(visited.back(), name))
-      return tl::unexpected(fmt::format("{} must not lead through {}/{}", path, visited.back().path, name));
+      return failure(fmt::format("{} must not lead through {}/{}", path, visited.back().path, name));
     if (name == "..") {
       if (visited.size() > 1) visited.pop_back();
       continue;
@@ -67,13 +67,13 @@ error_or<mount_layout::location> mount_layout::resolve(std::string_view path) co
     auto next = child_of(visited.back(), name);
     constexpr std::size_t path_bytes_max = 4095;
     if (next.path.size() > path_bytes_max || next.host_path.size() > path_bytes_max)
-      return tl::unexpected(fmt::format("{} leads to a path that is too long", path));
+      return failure(fmt::format("{} leads to a path that is too long", path));
     const auto target = next.host_path.empty() || visible_.contains(next.path) ? "" : read_link_(next.host_path);
     if (target.empty()) {
       visited.push_back(std::move(next));
       continue;
     }
-    if (--links_left < 0) return tl::unexpected(fmt::format("{} has too many levels of links", path));
+    if (--links_left < 0) return failure(fmt::format("{} has too many levels of links", path));
     if (target.starts_with('/')) visited.resize(1);
     push_components(pending, target);
   }
@@ -87,12 +87,12 @@ error_or<> mount_layout::add(const api::json::value& mount) {
   // Runtimes differ in whether they remove ".." before or after they follow a link.
   if (const auto cleaned = std::filesystem::path(destination).lexically_normal().string(); cleaned != destination)
     if (const auto other = resolve(cleaned); !other || other->path != found->path)
-      return tl::unexpected(fmt::format("{} must not have \"..\" after a link", destination));
+      return failure(fmt::format("{} must not have \"..\" after a link", destination));
   // The configuration is JSON, so the OCI runtime would receive another path.
   if (!text::is_utf8(destination) || !text::is_utf8(found->path))
-    return tl::unexpected(fmt::format("{} leads to a path that is not valid UTF-8", text::valid_utf8(destination)));
+    return failure(fmt::format("{} leads to a path that is not valid UTF-8", text::valid_utf8(destination)));
   const bool is_volume = source.starts_with('/');
-  if (found->path == "/") return tl::unexpected(fmt::format("the volume at {} would replace /", destination));
+  if (found->path == "/") return failure(fmt::format("the volume at {} would replace /", destination));
   if (is_volume && is_device_directory(found->path) && !is_at_or_above("/dev", source))
     return tl::unexpected(device_directory_error(found->path));
   // The new mount hides those below it. '0' is the character after '/'.

@@ -75,7 +75,7 @@ error_or<descriptor> manifest_for(const platform& node, const index_document& in
     best = &d;
   }
   if (best) return *best;
-  return tl::unexpected(fmt::format("no match for platform in manifest: the node is {}, the image is for {}",
+  return failure(fmt::format("no match for platform in manifest: the node is {}, the image is for {}",
                                     platform_text(node), others.empty() ? "none" : others));
 }
 

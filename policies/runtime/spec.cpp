@@ -184,7 +184,7 @@ error_or<std::vector<std::string>> arguments(const container_config& container,
   if (container.command.empty() && out.size() == 1 && out.front().empty()) out.clear();
   auto& rest = !container.args.empty() || !container.command.empty() ? container.args : image.cmd;
   out.insert(out.end(), rest.begin(), rest.end());
-  if (out.empty()) return tl::unexpected(std::string("no command specified"));
+  if (out.empty()) return failure("no command specified");
   return out;
 }
 
@@ -193,7 +193,7 @@ error_or<json::object> container_spec(const spec_input& in) {
   if (!args) return tl::unexpected(args.error());
   for (auto& m : in.container.mounts)
     if (!m.container_path.starts_with('/'))
-      return tl::unexpected("mount path \"" + m.container_path + "\" must be absolute");
+      return failure("mount path \"" + m.container_path + "\" must be absolute");
   // A cgroup v2 mount in the host's cgroup namespace sets the options for the whole host, so it must repeat them.
   const bool shares_mount = in.machine.unified_cgroup_options && !has_cgroup_namespace(in);
   const auto cgroup_options = shares_mount ? *in.machine.unified_cgroup_options : std::vector<std::string>();

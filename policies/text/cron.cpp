@@ -77,12 +77,12 @@ error_or<cron_expression> cron_expression::parse(std::string_view input) {
     const auto argument = input.substr(every.size());
     const auto interval = parse_duration(argument);
     if (!interval)
-      return tl::unexpected(fmt::format("failed to parse duration {}: time: invalid duration \"{}\"", input, argument));
+      return failure(fmt::format("failed to parse duration {}: time: invalid duration \"{}\"", input, argument));
     out.interval_ = std::max(chrono::floor<chrono::seconds>(*interval), chrono::seconds(1));
     return out;
   }
   input = expand_descriptor(input);
-  if (input.starts_with('@')) return tl::unexpected(fmt::format("unrecognized descriptor: {}", input));
+  if (input.starts_with('@')) return failure(fmt::format("unrecognized descriptor: {}", input));
   std::vector<std::string_view> words;
   while (!(input = trim_blanks(input)).empty())
     words.push_back(take_while(input, [](char c) { return c != ' ' && c != '\t'; }));
@@ -92,7 +92,7 @@ error_or<cron_expression> cron_expression::parse(std::string_view input) {
                                                                {&out.months_, {1, 12, month_names}},
                                                                {&out.weekdays_, {0, 6, weekday_names}}}};
   if (words.size() != fields.size())
-    return tl::unexpected(fmt::format("expected exactly 5 fields, found {}: [{}]", words.size(), join(words, " ")));
+    return failure(fmt::format("expected exactly 5 fields, found {}: [{}]", words.size(), join(words, " ")));
   for (std::size_t i = 0; i < fields.size(); ++i)
     for (const auto range : split(words[i], ',')) {
       if (range.empty()) continue;

@@ -56,7 +56,7 @@ result<std::string> reader::take(std::size_t size) {
   std::size_t have = 0;
   while (have < size) {
     auto n = from_(out.data() + have, size - have);
-    if (!n) return fail(errc::io, n.error());
+    if (!n) return fail(errc::io, n.error().message());
     if (*n == 0) break;
     have += *n;
   }

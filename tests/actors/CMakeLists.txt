@@ -1,1 +1,1 @@
-troupe_test(actors_test ACTORS LINKS actors support_csi support_devices support_registry LABELS actor)
+troupe_test(actors_test ACTORS DATA LINKS actors support_csi support_devices support_registry LABELS actor)

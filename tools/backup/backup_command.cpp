@@ -117,7 +117,7 @@ std::string newest_intact_file(const std::filesystem::path& directory, const std
     const auto checked = verify((directory / name).string());
     if (!checked)
       fmt::print(stderr, "warning: skipping a damaged or unreadable backup: {}\n",
-                 text::escape_controls(checked.error()));
+                 text::escape_controls(checked.error().message()));
     return checked.has_value();
   };
   const auto chosen = directory / unwrap(choose_backup_file(names, lineage, is_intact));

@@ -9,7 +9,7 @@ verify(const std::string& path, const std::function<void(const storage::backup::
   if (!source) return tl::unexpected(source.error());
   storage::backup::reader from(std::move(*source));
   auto failed = [&](const storage::backup::error& e) {
-    return tl::make_unexpected(fmt::format("{}: {}", path, e.text()));
+    return failure(fmt::format("{}: {}", path, e.text()));
   };
   if (auto head = from.open(); !head) return failed(head.error());
   key_progress line("checked");

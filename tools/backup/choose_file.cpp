@@ -42,23 +42,23 @@ error_or<std::string> choose_backup_file(const std::vector<std::string>& names,
                                                           const std::function<bool(const std::string&)>& is_intact) {
   const auto all = group_backup_files(names);
   if (all.empty())
-    return tl::make_unexpected("the directory has no cluster backups with standard names. Check that it is mounted, "
+    return failure("the directory has no cluster backups with standard names. Check that it is mounted, "
                                "or name a file with --from");
   auto selected = all;
   if (!lineage.empty()) std::erase_if(selected, [&](const auto& each) { return each.first.second != lineage; });
   if (selected.empty())
-    return tl::make_unexpected(
+    return failure(
         fmt::format("the directory has no backups of lineage {}:\n{}Select one of these lineages.", lineage,
                     newest_files_table(all)));
   if (selected.size() > 1)
-    return tl::make_unexpected(fmt::format("the directory has backups of several clusters or lineages:\n{}"
+    return failure(fmt::format("the directory has backups of several clusters or lineages:\n{}"
                                            "Name a file with --from{}.",
                                            newest_files_table(selected), lineage.empty() ? ", or add --lineage" : ""));
   const auto& history = selected.begin()->second;
   const auto found =
       std::find_if(history.rbegin(), history.rend(), [&](const auto& each) { return is_intact(each.id); });
   if (found == history.rend())
-    return tl::make_unexpected("no backup passed verification. Use a copy from another host or from the bucket");
+    return failure("no backup passed verification. Use a copy from another host or from the bucket");
   return found->id;
 }
 

@@ -201,16 +201,16 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
   if (!std::filesystem::exists(s.data_dir + "/cluster.json"))
     return fail(err, fmt::format("{} is not a node's data directory", s.data_dir));
   auto lock = data_dir_lock::take(s.data_dir);
-  if (!lock) return fail(err, lock.error());
+  if (!lock) return fail(err, lock.error().message());
   auto node = load_instance(s.data_dir);
-  if (!node) return fail(err, node.error());
+  if (!node) return fail(err, node.error().message());
   if (!node->control_plane)
     return fail(err, fmt::format("{} is a worker: recover on a control-plane node", node->node_name));
   if (!node->components().has(component::store))
     return fail(err, fmt::format("{} does not run the store: recover on a node that does", node->node_name));
   const auto store = s.data_dir + "/store";
   auto found = s.yes ? recover_store(store, node->node_id) : look_at_survivor(store, node->node_id);
-  if (!found) return fail(err, found.error());
+  if (!found) return fail(err, found.error().message());
   if (found->others.empty() && !s.yes) {
     fmt::print(out, "{} is the only node with the store, so there is nothing to recover: start it\n", node->node_name);
     return 0;

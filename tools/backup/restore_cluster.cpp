@@ -349,21 +349,21 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
     if (kv && kv->key.starts_with(policies::cluster::node_records_prefix)) {
       auto record = policies::cluster::decode_node_record(*kv->value);
       if (record) known.nodes.push_back(std::move(*record));
-      else unreadable = record.error();
+      else unreadable = record.error().message();
     } else if (kv && kv->key == policies::cluster::shard_map_key) {
       auto map = policies::cluster::decode_shard_map(*kv->value);
       if (map) known.shards = std::move(*map);
-      else unreadable = map.error();
+      else unreadable = map.error().message();
     } else if (kv && kv->key == policies::cluster::backup_lineage_key) {
       auto lineage = policies::cluster::backup_lineage::decode(*kv->value);
       if (lineage) known.lineage = std::move(*lineage);
-      else unreadable = lineage.error();
+      else unreadable = lineage.error().message();
     } else if (kv && kv->key == policies::joining::last_id_key) {
       auto& text = *kv->value;
       std::from_chars(text.data(), text.data() + text.size(), known.last_id);
     }
   });
-  if (!found) return fail(err, found.error());
+  if (!found) return fail(err, found.error().message());
   if (found->head.about.empty()) return restore_store(s, *found, out, err);
   auto identity = policies::joining::decode_cluster_identity(found->head.about);
   if (!identity) return fail(err, fmt::format("{}: {}", s.file, identity.error()));

@@ -31,7 +31,7 @@ error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& fro
   std::error_code error;
   bool existed = fs::exists(target, error);
   if (existed && !fs::is_empty(target, error))
-    return tl::make_unexpected(fmt::format("{} is not empty: restore the snapshot into a new directory", target));
+    return failure(fmt::format("{} is not empty: restore the snapshot into a new directory", target));
   auto done = fill_store(from, target, config);
   if (done) return done;
   for (auto& entry : fs::directory_iterator(target, error))

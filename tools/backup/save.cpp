@@ -79,7 +79,7 @@ error_or<> from_running(const snapshot_settings& s, const piece_sink& sink) {
     if (failed) return;
     auto ok = sink(bytes);
     failed = !ok;
-    if (failed) return p.ended(ok.error());
+    if (failed) return p.ended(ok.error().message());
     std::lock_guard lock(p.mutex);
     ++p.pieces;
   };

@@ -59,7 +59,7 @@ int fail(std::ostream& err, const std::string& why) {
 
 int show_snapshot(const snapshot_settings& s, std::ostream& out, std::ostream& err) {
   auto found = verify(s.file);
-  if (!found) return fail(err, found.error());
+  if (!found) return fail(err, found.error().message());
   auto& about = found->head.about;
   auto cluster = about.empty() ? policies::joining::cluster_identity{} :
                                  policies::joining::decode_cluster_identity(about);

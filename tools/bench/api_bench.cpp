@@ -20,7 +20,7 @@ public:
       if (interrupted()) break;
       auto got = measure(mode);
       progress_.clear();
-      if (!got) return failure(fmt::format("{}: {}", name_of(mode), got.error()));
+      if (!got) return failure(fmt::format("{}", name_of(mode)), got.error());
       report_.sections.push_back(std::move(*got));
     }
     return {};
@@ -99,7 +99,7 @@ private:
     const auto kind = how();
     const auto watchers = dialer::make(api_.to(), protocols_of(kind)),
                writer = dialer::make(api_.to(), protocols_of(wire::h1));
-    if (!watchers || !writer) return failure(!watchers ? watchers.error() : writer.error());
+    if (!watchers || !writer) return failure(!watchers ? watchers.error().message() : writer.error().message());
     watch_options plan;
     plan.how = kind;
     plan.streams = spread(options_.watchers, 1, kind, options_.connections, usual_streams).front().streams;
@@ -142,15 +142,15 @@ int run_api(const api_options& options) {
   const auto modes = parse_modes(options.mode);
   if (!modes) return complain("unknown mode or output");
   auto to = resolve(options.server);
-  if (!to) return complain(to.error());
+  if (!to) return complain(to.error().message());
   catch_signals();
   raise_file_limit();
   auto out = open_report();
   auto api = api_client::connect(*to);
-  if (!api) return complain(api.error());
+  if (!api) return complain(api.error().message());
   out.facts.emplace_back("server", fmt::format("{} at {}", (*api)->server_version(), to->url()));
   auto where = bench_namespace::open(**api, options.name_space);
-  if (!where) return complain(where.error());
+  if (!where) return complain(where.error().message());
   api_session all(options, **api, *where, out);
   return finish(options, out, all.measure(*modes), [&] { return all.clean_up(); });
 }

@@ -184,9 +184,9 @@ void print_report(const report& out, const std::string& output) {
 
 int finish(const load_options& options, const report& out, const error_or<>& measured,
            const std::function<error_or<>()>& clean_up) {
-  int code = measured || interrupted() ? 0 : complain(measured.error());
+  int code = measured || interrupted() ? 0 : complain(measured.error().message());
   if (!options.keep)
-    if (auto ok = clean_up(); !ok) code = complain(ok.error());
+    if (auto ok = clean_up(); !ok) code = complain(ok.error().message());
   print_report(out, options.output);
   return interrupted() ? complain("interrupted") : code;
 }

@@ -134,7 +134,7 @@ private:
     where.lane.reset();
     auto made = open_lane(all_.to, all_.options.how, events_);
     if (!made) {
-      result.fatal = made.error();
+      result.fatal = made.error().message();
       return false;
     }
     where.lane = std::move(*made);

@@ -78,7 +78,7 @@ private:
   [[nodiscard]] std::string submit() {
     for (auto& lane : lanes_) {
       auto made = open_lane(to_, wire::h2, events_);
-      if (!made) return made.error();
+      if (!made) return made.error().message();
       lane = std::move(*made);
     }
     std::uint64_t number = 0;
@@ -130,7 +130,7 @@ public:
       if (interrupted() || (options_.mode != "all" && options_.mode != mode)) continue;
       auto got = mode == "put" ? loop("put", put_request()) : mode == "get" ? get() : watch();
       progress_.clear();
-      if (!got) return failure(fmt::format("{}: {}", mode, got.error()));
+      if (!got) return failure(fmt::format("{}", mode), got.error());
       report_.sections.push_back(std::move(*got));
     }
     return {};
@@ -221,15 +221,15 @@ int run_etcd(const etcd_options& options) {
                               .ca = options.ca,
                               .certificate = options.certificate,
                               .key = options.key});
-  if (!where) return complain(where.error());
+  if (!where) return complain(where.error().message());
   auto to = dialer::make(*where, protocols_of(wire::h2));
-  if (!to) return complain(to.error());
+  if (!to) return complain(to.error().message());
   catch_signals();
   raise_file_limit();
   auto out = open_report();
   out.facts.emplace_back("server", options.endpoint);
   etcd_session all(options, std::move(*to), out);
-  if (auto ok = all.greet(); !ok) return complain(ok.error());
+  if (auto ok = all.greet(); !ok) return complain(ok.error().message());
   return finish(options, out, all.measure(), [&] { return all.clean_up(); });
 }
 

@@ -84,7 +84,7 @@ private:
 
   loop_result create() const {
     const auto to = dialer::make(api_->to(), protocols_of(wire::h1));
-    if (!to) return {.fatal = to.error()};
+    if (!to) return {.fatal = to.error().message()};
     const auto run = new_run_name();
     const auto objects = options_.bare ? options_.pods : std::min(options_.deployments, options_.pods);
     const auto name = fmt::format("app-{}", numbered_text::place);
@@ -155,7 +155,7 @@ int run_hollow(const hollow_options& options) {
   catch_signals();
   auto out = open_report();
   auto cluster = own_cluster::prepare({options.data_root, "hollow", options.nodes});
-  if (!cluster) return complain(cluster.error());
+  if (!cluster) return complain(cluster.error().message());
   section figures;
   figures.name = "hollow";
   figures.about =
@@ -165,7 +165,7 @@ int run_hollow(const hollow_options& options) {
   const auto ok = hollow_session(options, **cluster, figures).run();
   if (!figures.figures.empty()) out.sections.push_back(std::move(figures));
   print_report(out, options.output);
-  return ok ? 0 : complain(ok.error());
+  return ok ? 0 : complain(ok.error().message());
 }
 
 } // namespace troupe::tools::bench

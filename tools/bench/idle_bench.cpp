@@ -74,7 +74,7 @@ int run_idle(const idle_options& options) {
   auto pid = static_cast<pid_t>(options.pid);
   if (pid == 0) {
     const auto found = pid_in(options.data_dir);
-    if (!found) return complain(found.error());
+    if (!found) return complain(found.error().message());
     pid = *found;
   }
   if (!read_process(pid)) return complain(fmt::format("there is no process {}", pid));

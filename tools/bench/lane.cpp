@@ -91,7 +91,7 @@ error_or<std::unique_ptr<lane>> open_lane(const dialer& to, wire how, poller& ev
   if (how == wire::h1) return std::make_unique<h1_lane>(std::move(*opened), events);
   // Without TLS the server must know beforehand that it is spoken to in HTTP/2.
   if (to.to().tls && (*opened)->alpn() != "h2")
-    return tl::unexpected(fmt::format("{} does not support HTTP/2; use --http1", to.to().authority()));
+    return failure(fmt::format("{} does not support HTTP/2; use --http1", to.to().authority()));
   return std::make_unique<h2_lane>(std::move(*opened), events, to.to());
 }
 

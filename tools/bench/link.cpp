@@ -96,7 +96,7 @@ error_or<std::unique_ptr<link>> dialer::open() const {
   made->channel_ = std::make_unique<tls::channel>(*fd, *tls_, tls::role::client,
                                                   to_.server_name.empty() ? to_.host : to_.server_name);
   if (auto ok = shake_hands(*made->channel_, *fd); !ok)
-    return failure(fmt::format("cannot connect to {}: {}", to_.authority(), ok.error()));
+    return failure(fmt::format("cannot connect to {}", to_.authority()), ok.error());
   return made;
 }
 

@@ -121,7 +121,7 @@ error_or<> own_cluster::spawn() {
   what.new_session = true;
   started_ = clock::now();
   auto made = process::start(what);
-  if (!made) return failure(fmt::format("cannot start troupe up: {}", made.error()));
+  if (!made) return failure("cannot start troupe up", made.error());
   child_ = std::move(*made);
   return {};
 }

@@ -132,23 +132,23 @@ private:
 
 int run_pods(const pods_options& options) {
   const auto to = resolve(options.server);
-  if (!to) return complain(to.error());
+  if (!to) return complain(to.error().message());
   catch_signals();
   auto out = open_report();
   auto api = api_client::connect(*to);
-  if (!api) return complain(api.error());
+  if (!api) return complain(api.error().message());
   out.facts.emplace_back("server", fmt::format("{} at {}", (*api)->server_version(), to->url()));
   auto where = bench_namespace::open(**api, options.name_space);
-  if (!where) return complain(where.error());
+  if (!where) return complain(where.error().message());
   const auto run = new_run_name();
   section figures{"pods"};
   figures.about = fmt::format(
       "created to Ready, {}, image {}",
       options.parallel == 1 ? "one at a time" : fmt::format("{} at a time", options.parallel), options.image);
   const auto measured = pods_session(options, **api, run, figures).measure();
-  int code = measured ? 0 : complain(measured.error());
+  int code = measured ? 0 : complain(measured.error().message());
   if (!options.keep)
-    if (auto ok = where->clean_up(**api, run, {"pods"}); !ok) code = complain(ok.error());
+    if (auto ok = where->clean_up(**api, run, {"pods"}); !ok) code = complain(ok.error().message());
   out.sections.push_back(std::move(figures));
   print_report(out, options.output);
   return code;

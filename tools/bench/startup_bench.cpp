@@ -91,7 +91,7 @@ public:
 
   error_or<> run() {
     for (std::size_t i = 0; i < options_.runs; ++i)
-      if (auto ok = once(i); !ok) return failure(interrupted() ? "interrupted" : ok.error());
+      if (auto ok = once(i); !ok) return failure(interrupted() ? "interrupted" : ok.error().message());
     return {};
   }
 
@@ -167,7 +167,7 @@ int run_startup(const startup_options& given) {
   const auto ok = all.run();
   all.report(out);
   print_report(out, options.output);
-  return ok ? 0 : complain(ok.error());
+  return ok ? 0 : complain(ok.error().message());
 }
 
 } // namespace troupe::tools::bench

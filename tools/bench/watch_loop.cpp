@@ -101,7 +101,7 @@ public:
     std::size_t asked = 0;
     for (const auto streams : options.streams) {
       auto made = open_lane(to, options.how, events_);
-      if (!made) return fail(made.error());
+      if (!made) return fail(made.error().message());
       lanes_.push_back(std::move(*made));
       for (std::size_t i = 0; i < streams; ++i) {
         watchers_.push_back(std::make_unique<watcher>(stage_));
@@ -118,7 +118,7 @@ public:
 
   bool open_writer(const dialer& to) {
     auto made = open_lane(to, wire::h1, events_);
-    if (!made) return fail(made.error());
+    if (!made) return fail(made.error().message());
     writer_ = made->get();
     lanes_.push_back(std::move(*made));
     return true;

@@ -75,7 +75,7 @@ error_or<policies::chaos::scenario> scenario_of(const run_settings& s,
   if (!scenario) return scenario;
   if (!s.time.empty()) {
     auto time = policies::chaos::read_duration(s.time);
-    if (!time) return tl::make_unexpected("--time: " + time.error());
+    if (!time) return failure("--time", time.error());
     scenario->run_ms = *time;
   }
   if (auto pods = policies::chaos::read_pod_kind(s.runtime)) scenario->cluster.pods = *pods;

@@ -28,14 +28,14 @@ std::string at_node(std::string_view what, const std::string& node) {
 /// The request that begins a fault; the error is a sentence.
 error_or<std::string> path_of(const injection& what) {
   auto time = rules::read_duration(what.time);
-  if (!time) return tl::make_unexpected("--for: " + time.error());
+  if (!time) return failure("--for", time.error());
   if (what.fault == rules::text(rules::fault_kind::loss)) {
     auto share = rules::read_share(what.by);
-    if (!share) return tl::make_unexpected("--by: " + share.error());
+    if (!share) return failure("--by", share.error());
     return live::order_path({what.fault, what.node, *time, *share, {}, what.other});
   }
   auto by = what.by.empty() ? error_or<std::int64_t>(0) : rules::read_signed_duration(what.by);
-  if (!by) return tl::make_unexpected("--by: " + by.error());
+  if (!by) return failure("--by", by.error());
   return live::order_path({what.fault, what.node, *time, *by, what.actor, what.other});
 }
 
@@ -180,9 +180,9 @@ int run_on_nodes(const cluster_choice& where, const std::string& node, fault_com
 
 int inject(const cluster_choice& where, const injection& what) {
   auto path = path_of(what);
-  if (!path) return complain(path.error());
+  if (!path) return complain(path.error().message());
   auto cluster = open_cluster(where);
-  if (!cluster) return complain(cluster.error());
+  if (!cluster) return complain(cluster.error().message());
   auto done = (*cluster)->post(*path, "{}");
   if (!done) return complain(done.error().message);
   if (where.json()) fmt::print("{}", where.text_of(*done));

@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds no_limit = 24h * 365;
 
 http::client_config config_for(const endpoint& to) {
   auto out = to.http_config();
-  if (!out) throw failure(out.error());
+  if (!out) throw failure(out.error().message());
   return std::move(*out);
 }
 

@@ -22,7 +22,7 @@ error_or<endpoint> resolve_flags(const server_options& from) {
     *to = std::move(*text);
   }
   if (out->certificate_pem.empty() != out->key_pem.empty())
-    return tl::unexpected<std::string>("--client-cert and --client-key must be used together");
+    return troupe::failure("--client-cert and --client-key must be used together");
   return out;
 }
 
@@ -53,7 +53,7 @@ endpoint resolve_kubeconfig(const server_options& from) {
     // A file in a directory that the user cannot enter also looks missing, so the reason comes from the system.
     if (!files.empty() && std::ranges::none_of(files, kubectl::path_exists, &kubectl::config_file::path))
       if (const auto bytes = read_bytes(files.front().path); !bytes)
-        kubectl::fail("cannot read {}; {}", bytes.error(), hint);
+        kubectl::fail("cannot read {}; {}", bytes.error().message(), hint);
     kubectl::fail("the kubeconfig has no current-context with a cluster; {}", hint);
   }
   if (!from.credential_plugins && kubectl::view(context.user)["exec"])

@@ -165,7 +165,7 @@ int run_program(const words& line, const words& more_environment, std::string* o
   what.files = {{output != nullptr ? ends[1] : STDOUT_FILENO, STDOUT_FILENO}, {STDERR_FILENO, STDERR_FILENO}};
   if (with_input) what.files.push_back({STDIN_FILENO, STDIN_FILENO});
   const auto child = net::process::start(what);
-  if (!child) fail("cannot run {}: {}", line.front(), child.error());
+  if (!child) fail("cannot run {}: {}", line.front(), child.error().message());
   writing = net::process::fd();
   if (output != nullptr) *output = read_all(reading.number());
   return net::process::reap(*child);

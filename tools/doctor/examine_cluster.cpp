@@ -44,7 +44,7 @@ error_or<api::time_point> node_time(api_client& cluster, const api::json::value&
       fmt::format("/api/v1/nodes/{}/proxy/stats/summary?only_cpu_and_memory=true", api::string_at(member, {"name"})));
   if (!summary) return tl::unexpected(summary.error().message);
   if (const auto time = api::parse_time(api::string_at(*summary, {"node", "memory", "time"}))) return *time;
-  return tl::unexpected<std::string>("the kubelet's statistics have no time");
+  return failure("the kubelet's statistics have no time");
 }
 
 rules::findings examine_clocks(api_client& cluster, const api::json::array& members) {
@@ -60,7 +60,7 @@ rules::findings examine_clocks(api_client& cluster, const api::json::array& memb
     if (time)
       reading.time = *time;
     else
-      reading.error = time.error();
+      reading.error = time.error().message();
   }
   return rules::check_clocks(readings);
 }
@@ -87,7 +87,7 @@ rules::finding examine_server(const joining::address& server, const std::string&
   if (!response)
     return {"join", verdict::failed, "Cannot reach the cluster at " + address,
             "Check that the node runs, that firewalls allow this port, and that the token is for this cluster.",
-            response.error()};
+            response.error().message()};
   joining::join_request request;
   request.program = program_version();
   request.clock = std::chrono::floor<std::chrono::seconds>(kubectl::now().time_since_epoch()).count();

@@ -66,10 +66,11 @@ rules::findings examine_cgroups() {
 rules::findings examine_runtime(const cluster_config& node) {
   rules::findings out;
   if (node.container_runtime().kind == runtime_kind::cri) {
-    if (const auto error = actors::cri::complaint(node.container_runtime().endpoint); !error.empty())
+    if (const auto reachable = actors::cri::check_endpoint(node.container_runtime().endpoint); !reachable)
       out.push_back({"runtime", verdict::failed,
                      "The runtime at " + node.container_runtime().endpoint + " is not ready",
-                     "Start the runtime, enable its CRI plugin, and run the command as root.", error});
+                     "Start the runtime, enable its CRI plugin, and run the command as root.",
+                     reachable.error().message()});
     return rules::or_passed(std::move(out), "runtime",
                             "The runtime at " + node.container_runtime().endpoint + " responds");
   }
@@ -158,7 +159,7 @@ std::vector<rules::certificate_period> read_certificates(const cluster_config& n
       out.push_back({name, std::chrono::floor<api::duration>(facts->not_before),
                      std::chrono::floor<api::duration>(facts->not_after)});
     else
-      out.push_back({.name = name, .error = pem ? facts.error().message : pem.error()});
+      out.push_back({.name = name, .error = pem ? facts.error().message : pem.error().message()});
   }
   return out;
 }

@@ -80,7 +80,7 @@ public:
   error_or<image_info> pull(const pull_request& wanted) override {
     auto found = cri::pull_image(client_, wanted);
     if (!found) return tl::unexpected(found.error());
-    if (!*found) return tl::unexpected("the runtime does not list " + wanted.image + " after pulling it");
+    if (!*found) return failure("the runtime does not list " + wanted.image + " after pulling it");
     return **found;
   }
   bool has(const std::string& name) override {
@@ -126,14 +126,14 @@ error_or<std::string> save_stream(const std::string& path, const std::string& fi
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) return files::failure("open");
   if (::isatty(from.number()))
-    return tl::unexpected<std::string>("the input is a terminal; try: docker save IMAGE | troupe image load -");
+    return failure("the input is a terminal; try: docker save IMAGE | troupe image load -");
   std::ofstream copy(file, std::ios::binary);
   std::vector<char> buffer(256 * 1024);
   ssize_t size = 0;
   while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) copy.write(buffer.data(), size);
   if (size < 0) return files::failure("read");
   if (!copy.flush()) return files::failure("write " + file);
-  if (copy.tellp() == 0) return tl::unexpected<std::string>("the input is empty");
+  if (copy.tellp() == 0) return failure("the input is empty");
   return file;
 }
 
@@ -220,7 +220,7 @@ error_or<std::vector<image_info>> list_on_all(const std::vector<std::string>& da
 error_or<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::failure("read");
-  if (!S_ISREG(status.st_mode)) return tl::unexpected<std::string>("not a regular file");
+  if (!S_ISREG(status.st_mode)) return failure("not a regular file");
   const auto version = fmt::format("{} {}.{}", status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
   const auto is_present = [&](const auto& name) { return name.is_string() && to.has(std::string(name.get_string())); };
   const auto* images = last ? api::array_at(*last, {"images"}) : nullptr;
@@ -276,7 +276,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
           const auto loaded = is_root ? node->load(path) : load_without_root(data_dir, path);
           return loaded ? add_short_names(*node, *loaded, source, is_local_cluster) : loaded;
         });
-    if (!names) code = report_error(err, source + ": " + names.error());
+    if (!names) code = report_error(err, source + ": " + names.error().message());
     for (auto& n : names.value_or(std::vector<std::string>())) out << "loaded " << n << "\n";
   }
   return code;
@@ -284,7 +284,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
 
 int list(const std::vector<std::string>& data_dirs, const std::string& format, std::ostream& out, std::ostream& err) {
   auto found = list_on_all(data_dirs);
-  if (!found) return report_error(err, found.error());
+  if (!found) return report_error(err, found.error().message());
   if (is_document(format)) {
     api::json::array all;
     for (auto& i : *found)
@@ -326,7 +326,7 @@ int pull(const std::vector<std::string>& data_dirs, const std::string& name, con
       for (const auto& login : policies::oci::logins_for(of_node.logins, name))
         request.secrets.push_back({login.user, login.password});
     image = images_of(data_dir)->pull(request);
-    if (!image) return report_error(err, image.error());
+    if (!image) return report_error(err, image.error().message());
   }
   out << "pulled " << (image->digests.empty() ? image->id : image->digests[0]) << "\n";
   return 0;

@@ -19,7 +19,7 @@ using output_files = std::map<fs::path, std::string>;
 
 json::object read_k3s_file(const arguments& flags, const fs::path& path) {
   const auto loaded = load_settings_file(path);
-  if (!loaded) throw failure(loaded.error());
+  if (!loaded) throw failure(loaded.error().message());
   inform(flags, "Read {}\n", path.string());
   return loaded->value().is_null() ? json::object() : loaded->value().get_object();
 }
@@ -56,7 +56,7 @@ std::vector<k3s::translation> read_k3s_service(const arguments& flags, const std
     return {{.source = "(service)", .note = "to translate its flags, name its unit with --k3s-service"}};
   const auto load = [&](const std::string& path) {
     const auto content = net::user_files::read_text(path);
-    if (!content) throw failure(content.error());
+    if (!content) throw failure(content.error().message());
     inform(flags, "Read {}\n", path);
     return *content + "\n\n";
   };
@@ -153,7 +153,7 @@ void import_k3s_config(const arguments& flags) {
   });
   for (const auto& path : registries.certificates)
     if (const auto content = net::user_files::read_bytes(path); !content)
-      refused.push_back(row("refused", "registry certificate", content.error()));
+      refused.push_back(row("refused", "registry certificate", content.error().message()));
   auto files = add_registries(registries, to, all);
   if (s3 && k3s::settings_of(all).contains("backup-s3-url")) {
     files[to / "s3-credentials"] = s3->credentials;

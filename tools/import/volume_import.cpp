@@ -31,7 +31,7 @@ void require_unmounted(view volume) {
 
 json::value node_of_data_dir(session& s, const std::string& data_dir) {
   const auto local = actors::cluster::load_instance(data_dir);
-  if (!local) fail("cannot copy its data: {}; set --data-dir to the directory of this host's node", local.error());
+  if (!local) fail("cannot copy its data: {}; set --data-dir to the directory of this host's node", local.error().message());
   auto node = s.server().find("/api/v1/nodes/" + local->node_name);
   if (node.is_null())
     fail("cannot copy its data: the node {} in {} is not in this cluster", local->node_name, data_dir);
@@ -82,7 +82,7 @@ void volume_import::copy() const {
   });
   if (const auto done = copied.and_then([&](const auto&) { return tree.sync(); }); !done)
     fail("cannot copy {}: {}\nNo object was created. Repeat the import, or delete {}/.import-* to free the space.",
-         source.string(), done.error(), draft.parent_path().string());
+         source.string(), done.error().message(), draft.parent_path().string());
 }
 
 void volume_import::publish() const {

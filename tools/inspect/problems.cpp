@@ -34,21 +34,21 @@ error_or<> check_local_readiness(const std::string& data_dir) {
   if (!node) return tl::unexpected(node.error());
   const auto client =
       local_endpoint(data_dir).and_then([&](const endpoint& to) { return api_client::open(to, timeout); });
-  if (!client) return tl::unexpected("the node does not respond: " + client.error());
+  if (!client) return failure("the node does not respond", client.error());
   const auto response = (*client)->get("/troupe/v1/upgrade/status?node=" + net::http::percent_encode(node->node_name));
-  if (!response) return tl::unexpected("the node does not respond: " + response.error().message);
+  if (!response) return failure("the node does not respond: " + response.error().message);
   for (const auto& status : objects_at(*response, "nodes"))
     if (api::bool_at(status, {"ready"})) return {};
-  return tl::unexpected(std::string("the node is still starting; its log shows what it is waiting for"));
+  return failure("the node is still starting; its log shows what it is waiting for");
 }
 
 inspection::health_report local_health(const std::string& data_dir) {
   constexpr std::chrono::seconds timeout{2};
   const auto node = load_instance(data_dir);
-  if (!node) return unknown_health("this node", node.error());
+  if (!node) return unknown_health("this node", node.error().message());
   const auto client =
       local_endpoint(data_dir).and_then([&](const endpoint& to) { return api_client::open(to, timeout); });
-  if (!client) return unknown_health(node->node_name, client.error());
+  if (!client) return unknown_health(node->node_name, client.error().message());
   const auto response = (*client)->get(problems_path_for(node->node_name));
   if (!response) return unknown_health(node->node_name, response.error().message);
   return inspection::read_health_report(*response);

@@ -318,7 +318,7 @@ void add_secrets_and_services(commands& to) {
                   create_secret(s, "kubernetes.io/tls", [&] {
                     const auto certificate = read_file(required(s, "cert")), key = read_file(required(s, "key"));
                     const auto pair = net::tls::context::server({.certificate_pem = certificate, .key_pem = key});
-                    if (!pair) fail("tls: {}", pair.error());
+                    if (!pair) fail("tls: {}", pair.error().message());
                     return entries{{"tls.crt", certificate}, {"tls.key", key}};
                   });
                 }});

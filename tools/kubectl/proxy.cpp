@@ -105,7 +105,7 @@ void run_proxy(session& s) {
   config.limits.stream_pending_bytes_max = std::size_t{1} << 30; // A large list can arrive faster than it is read.
   std::signal(SIGPIPE, SIG_IGN);
   const auto server = net::http::server::start(config, handle);
-  if (!server) throw failure(server.error());
+  if (!server) throw failure(server.error().message());
   say("Starting to serve on {}\n", text::join_host_port(config.address, (*server)->port()));
   for (;;)
     ::pause();

@@ -144,17 +144,17 @@ error_or<std::unique_ptr<etcd_process>> etcd_process::start(const serve_settings
   std::error_code error;
   fs::create_directories(s.data_dir, error);
   if (error)
-    return tl::make_unexpected(fmt::format("cannot create the data directory {}: {}", s.data_dir, error.message()));
+    return failure(fmt::format("cannot create the data directory {}: {}", s.data_dir, error.message()));
   auto config = config_of(s);
   auto files = actors::store::open_shard(config);
-  if (!files) return tl::make_unexpected(fmt::format("open {}: {}", s.data_dir, files.error().text()));
+  if (!files) return failure(fmt::format("open {}: {}", s.data_dir, files.error().text()));
   auto i = std::make_unique<impl>();
   actors::store::store_dependencies with{i->environment, std::move(*files), {}};
   i->shard = i->system.spawn(actors::store::store, std::move(with), config);
   i->shard->attach_functor([failed = i->failed](const caf::error& why) {
     if (why != caf::exit_reason::user_shutdown) *failed = true;
   });
-  if (!i->wait_until_leading()) return tl::make_unexpected("the store failed to start; see its log");
+  if (!i->wait_until_leading()) return failure("the store failed to start; see its log");
   net::etcd::server_config c;
   c.host = where->host;
   c.port = where->port;

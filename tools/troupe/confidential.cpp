@@ -45,10 +45,10 @@ error_or<std::string> read_secret_file(const std::string& flag, const std::strin
   struct stat facts{};
   // A pipe, as of a shell's <(…), has no readers but this one.
   if (stat(file.c_str(), &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & (S_IROTH | S_IWOTH)) != 0)
-    return tl::make_unexpected(
+    return failure(
         fmt::format("{0}: all users on this host can read {1}, and {2}: chmod 600 {1}", flag, file, danger));
   auto text = read_word(file);
-  if (!text) return tl::make_unexpected(fmt::format("{}: {}", flag, text.error()));
+  if (!text) return failure(fmt::format("{}", flag), text.error());
   return text;
 }
 
@@ -59,7 +59,7 @@ error_or<std::string> read_secret_input(const std::string& flag) {
     auto out = policies::documents::to_word(word);
     return out ? std::move(*out) : error_or<std::string>(tl::unexpect, out.error().text(flag));
   }
-  return tl::make_unexpected(fmt::format("{}: standard input is empty", flag));
+  return failure(fmt::format("{}: standard input is empty", flag));
 }
 
 } // namespace troupe::tools

@@ -84,7 +84,7 @@ error_or<std::optional<discovery::keys>> discovery_keys(const start_settings& s)
     return std::nullopt;
   }
   auto keys = discovery::parse_secret(text);
-  if (!keys) return tl::make_unexpected(fmt::format("{}: {}", where, keys.error()));
+  if (!keys) return failure(fmt::format("{}", where), keys.error());
   return std::move(*keys);
 }
 
@@ -94,7 +94,7 @@ error_or<discovered> discover(const discovery::keys& keys, const discovery::sear
   hunt h{keys};
   auto sent = discovery::search(how, [&] { return h.ask(); },
                                 [&](std::string_view datagram, const std::string&) { return h.hear(datagram); });
-  if (!sent) return tl::make_unexpected("--discover: " + sent.error());
+  if (!sent) return failure("--discover", sent.error());
   h.report.queries = *sent;
   if (h.found.empty())
     return tl::make_unexpected(joining::nobody_answers(

@@ -137,7 +137,7 @@ int run_down(const down_settings& s) {
     return complain(fmt::format("process {} did not exit, even after SIGKILL", *still));
   // A purge also deletes a directory whose cluster.json is damaged, and a reset can be repeated.
   if (!config && s.deletes != deletion::everything) {
-    if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error());
+    if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error().message());
     if (s.deletes == deletion::nothing) return complain("there is no cluster in " + folder);
   }
   const auto left = config ? tear_down(*config, s) : std::vector<std::string>();
@@ -150,7 +150,7 @@ int run_down(const down_settings& s) {
   error_or<> deleted;
   if (s.deletes == deletion::everything) deleted = purge_and_report(s, folder);
   if (s.deletes == deletion::membership && config) deleted = reset_data_dir(*config);
-  if (!deleted) return complain(deleted.error());
+  if (!deleted) return complain(deleted.error().message());
   print_down_result(s, folder, pid.has_value(), left, rejoin);
   return left.empty() ? 0 : 1;
 }
@@ -180,7 +180,7 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
   }
   if (removed && !is_document(format)) fmt::print("{}\n", removed_text(folder));
   if (pid && needs_ready)
-    if (const auto ready = inspect::check_local_readiness(folder); !ready) return complain(ready.error());
+    if (const auto ready = inspect::check_local_readiness(folder); !ready) return complain(ready.error().message());
   return pid ? 0 : 1;
 }
 
@@ -250,7 +250,7 @@ Examples:
         return local_cluster::print_status(*local, settings.format);
     if (settings.data_dir.empty()) {
       auto configured = data_dir_in_file(flags->config_file);
-      if (!configured) return complain(configured.error());
+      if (!configured) return complain(configured.error().message());
       settings.data_dir = std::move(*configured);
     }
     if (*status) return run_status(settings.data_dir, settings.format, flags->needs_ready);

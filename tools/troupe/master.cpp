@@ -49,7 +49,7 @@ error_or<endpoint> find_cluster(const cluster_choice& c) try {
       std::filesystem::exists(directory / "pki/ca.key", error) ||
       std::filesystem::exists(directory / "kubeconfig", error))
     return found;
-  return tl::make_unexpected(fmt::format("{}.\nThis node has no API server, so it has no kubeconfig. Run the command "
+  return failure(fmt::format("{}.\nThis node has no API server, so it has no kubeconfig. Run the command "
                                          "on a host with an API server, or copy <data-dir>/kubeconfig from there and "
                                          "set its server to that host's address.",
                                          found.error()));

@@ -40,7 +40,7 @@ std::chrono::seconds duration_flag(std::string_view flag, const std::string& val
 /// Every request reads the kubeconfig and connects again, because a step can replace the file and the CA.
 api_result<json::object> exchange_keys(const rotate_settings& s, const json::object* request) {
   const auto cluster = open_cluster(s, std::chrono::seconds(10));
-  if (!cluster) return tl::make_unexpected(api_error{0, cluster.error()});
+  if (!cluster) return tl::make_unexpected(api_error{0, cluster.error().message()});
   return request != nullptr ? (*cluster)->post(keys_path, json::serialize(*request)) : (*cluster)->get(keys_path);
 }
 

@@ -119,8 +119,8 @@ int exit_as_clone(const cluster_config& config, int ready_fd) {
 
 error_or<policies::authentication::review_webhook> read_webhook(const std::string& file) {
   const auto server = resolve({.kubeconfig = file, .credential_plugins = false});
-  if (!server) return tl::make_unexpected(fmt::format("the webhook's kubeconfig {}: {}", file, server.error()));
-  if (!server->tls) return tl::make_unexpected(fmt::format("the server of {} must begin with https://", file));
+  if (!server) return failure(fmt::format("the webhook's kubeconfig {}", file), server.error());
+  if (!server->tls) return failure(fmt::format("the server of {} must begin with https://", file));
   return policies::authentication::review_webhook{{.url = server->url(),
                                                    .authorities = server->ca_pem,
                                                    .unverified = !server->verify,
@@ -189,9 +189,7 @@ struct process_owner {
     return true;
   }
 
-  void set_serving() const {
-    if (!control->serving.exchange(true)) actors::notify(control->lifecycle.get(), actors::changed_atom::value);
-  }
+  void set_serving() const { control->set_serving(); }
 };
 
 int serve(cluster_process& cluster, const process_owner& owner, const sigset_t& signals) {
@@ -356,19 +354,19 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   actors::runtime::apply_program_settings(saved);
   start_upgrade_agent(owner.process, s.ready_fd);
   auto lock = data_dir_lock::take(saved.data_dir);
-  if (!lock) return fail(s, lock.error());
+  if (!lock) return fail(s, lock.error().message());
   storage::engine::disk_reserve reserve(saved.data_dir + "/store");
   saved.disabled = s.disabled.value_or(saved.disabled);
   const auto node = run_blocking(prepare_start({local_host()}, saved, s.cluster));
-  if (!node && policies::cluster::is_clone_error(node.error())) return exit_as_clone(saved, s.ready_fd);
+  if (!node && policies::cluster::is_clone_error(node.error().message())) return exit_as_clone(saved, s.ready_fd);
   if (!node && noted_removal(saved.data_dir)) {
-    starter(s.ready_fd).failed(node.error());
+    starter(s.ready_fd).failed(node.error().message());
     return leave(saved);
   }
-  if (!node) return fail(s, node.error());
+  if (!node) return fail(s, node.error().message());
   const auto& config = node->config;
   auto secret = serves_api(config) ? discovery_keys(s) : std::nullopt;
-  if (!secret) return fail(s, secret.error());
+  if (!secret) return fail(s, secret.error().message());
   forget_discovery_secret();
   const auto import_errors =
       actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
@@ -387,8 +385,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   options.discovery = *secret;
   options.notify_socket = manager.socket_name();
   auto cluster = cluster_process::start(*node, std::move(options));
-  if (!cluster && revert_settings(config, local_host(), cluster.error())) return owner.process.restart(s.ready_fd);
-  if (!cluster) return fail(s, cluster.error());
+  if (!cluster && revert_settings(config, local_host(), cluster.error().message())) return owner.process.restart(s.ready_fd);
+  if (!cluster) return fail(s, cluster.error().message());
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto warnings = wait_until_ready(**cluster, ready, signals, owner, s, manager);
   if (!warnings) return warnings.error();

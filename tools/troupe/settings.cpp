@@ -99,7 +99,7 @@ actors::settings::parsed_field components_field(std::optional<policies::cluster:
   const auto set = [&to, allowed](const std::string& list) {
     const auto parsed = policies::cluster::parse_components(list, allowed);
     if (parsed) to = *parsed;
-    return parsed ? std::string() : parsed.error();
+    return parsed ? std::string() : parsed.error().message();
   };
   return {.set = set, .get = [&to] { return to ? policies::cluster::to_text(*to) : ""; }, .repeats = true};
 }

@@ -121,14 +121,14 @@ std::string local_data_dir() {
   const char* file = std::getenv("TROUPE_CONFIG");
   auto found = data_dir_in_file(file != nullptr ? file : "");
   // The default directory may belong to another cluster.
-  if (!found) throw command_error("cannot get the data directory from TROUPE_CONFIG: " + found.error());
+  if (!found) throw command_error("cannot get the data directory from TROUPE_CONFIG: " + found.error().message());
   return std::move(*found);
 }
 
 void read_settings_file(CLI::App& app, const start_settings& s) {
   if (s.config_file.empty()) return;
   const auto loaded = load_settings_file(s.config_file);
-  if (!loaded) throw CLI::ConfigError(loaded.error());
+  if (!loaded) throw CLI::ConfigError(loaded.error().message());
   if (loaded->value().is_null()) return;
   for (const auto& each : loaded->value().get_object()) {
     const std::string name = each.key();

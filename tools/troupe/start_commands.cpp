@@ -45,10 +45,10 @@ error_or<component_set> requested_components(const start_settings& s) {
   std::istringstream words(s.roles);
   for (std::string word; std::getline(words, word, ',');) {
     if (word != "control-plane" && word != "worker")
-      return tl::make_unexpected(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
+      return failure(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
     out = out | policies::cluster::known_components(word);
   }
-  if (out.empty()) return tl::make_unexpected("--roles: give at least one of control-plane and worker");
+  if (out.empty()) return failure("--roles: give at least one of control-plane and worker");
   return out;
 }
 
@@ -109,7 +109,7 @@ std::string join_string_of(const start_settings& s) {
 
 error_or<cluster_config> join_now(const start_settings& s) try {
   const auto components = s.components.value_or(s.cluster.components());
-  if (auto error = etcd_refusal(s.cluster); !error.empty()) return tl::make_unexpected(error);
+  if (const auto valid = check_etcd_flag(s.cluster); !valid) return failure(valid.error());
   auto prepared = unwrap(prepare_node(s.cluster, local_host()));
   // A node whose certificate has expired joins again and keeps its saved options.
   if (auto known = load_instance(prepared.data_dir)) {
@@ -127,7 +127,7 @@ error_or<cluster_config> return_to(const start_settings& s) {
   auto known = load_instance(s.cluster.data_dir);
   if (!known) return known;
   if (known->founder)
-    return tl::make_unexpected(fmt::format("{0} belongs to the first node of a cluster; start it with 'troupe up "
+    return failure(fmt::format("{0} belongs to the first node of a cluster; start it with 'troupe up "
                                            "--data-dir {0}'", s.cluster.data_dir));
   auto config = complete_joined(std::move(*known), s.cluster, local_host());
   if (!config) return config;
@@ -189,7 +189,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
       member = false;
   auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
   forget_variable("TROUPE_JOIN");
-  if (!config) return turned_away(s, config.error());
+  if (!config) return turned_away(s, config.error().message());
   if (s.ready_fd < 0) {
     warn_about_overlaps(*config);
     warn_about_ignored_components(s, *config);
@@ -203,7 +203,7 @@ int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
   if (const auto settled = settle_components(s, false); !settled) return fail(s, settled.error().message());
   auto config = complete(s.cluster, local_host());
-  if (!config) return fail(s, config.error());
+  if (!config) return fail(s, config.error().message());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
   if (s.ready_fd < 0 && s.components) warn_about_ignored_components(s, *config);
   if (s.detach) return detach(config->data_dir, arguments);
@@ -244,7 +244,7 @@ void stop_unit(const std::string& instance) {
 
 int run_service(start_settings s, const std::vector<std::string>& arguments) {
   auto place = prepare_node(s.cluster, local_host());
-  if (!place) return complain(place.error());
+  if (!place) return complain(place.error().message());
   if (auto other = running_in(place->data_dir)) {
     fmt::print(stderr, "troupe: taking over from process {}; containers keep running\n", *other);
     if (!stop_process(*other, place->data_dir)) return complain(fmt::format("process {} did not exit", *other));

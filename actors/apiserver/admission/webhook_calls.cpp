@@ -108,7 +108,7 @@ task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op,
   const auto delay =
       std::min<caf::timespan>(faults ? faults->delay_of(name) : std::chrono::milliseconds(), review.timeout());
   if (delay.count() != 0) co_await env_.sleep(delay);
-  if (delay == review.timeout()) co_return review.judge(tl::unexpected<std::string>("context deadline exceeded"));
+  if (delay == review.timeout()) co_return review.judge(failure("context deadline exceeded"));
   auto request = outbound::review(review.destination(), review.request(), review.timeout());
   const auto response = co_await remote_.send(std::move(request));
   const auto body = response.success();
@@ -116,7 +116,7 @@ task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op,
   if (failed_open(verdict))
     health::reporter(*env_.self())
         .record({"WebhookSkipped", std::string(name),
-                 "a request was admitted without this webhook: " + (body ? "its response is invalid" : body.error()),
+                 "a request was admitted without this webhook: " + (body ? "its response is invalid" : body.error().message()),
                  "Repair the webhook, or set its failurePolicy to Fail."});
   co_return verdict;
 }
@@ -131,7 +131,7 @@ task<error_or<std::vector<api::object_ptr>>> dynamic_admission::read_parameters(
   const watch_cache::list_query wanted{.where = {source->ns, source->name}, .at_least = 0, .accepts_partial = true};
   auto all = co_await caches_.try_list(type->storage, wanted);
   if (!all)
-    co_return tl::unexpected(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
+    co_return failure(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
   if (!type->custom) { // Only selected objects are loaded, unless a conversion could change their labels.
     const auto chosen = admission_policy::choose_parameters(bound, {all->items.begin(), all->items.end()});
     if (!chosen) co_return tl::unexpected(chosen.error());
@@ -141,7 +141,7 @@ task<error_or<std::vector<api::object_ptr>>> dynamic_admission::read_parameters(
   try {
     all = co_await watch_cache::complete_list(bodies, all, all->revision);
   } catch (const request_error& error) {
-    co_return tl::unexpected(fmt::format("cannot read the parameters of kind `{}`: {}", type->gvk.kind, error.what()));
+    co_return failure(fmt::format("cannot read the parameters of kind `{}`: {}", type->gvk.kind, error.what()));
   }
   const auto items = co_await reader_.convert(type, all->items);
   if (!items) throw status_error{items.error()};

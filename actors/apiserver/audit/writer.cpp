@@ -104,7 +104,7 @@ void writer_state::write() {
     if (ok)
       written += together;
     else
-      from->failed(together), error = ok.error();
+      from->failed(together), error = ok.error().message();
     lines.clear();
     together = 0;
   };

@@ -71,7 +71,7 @@ task<error_or<user>> provider_client::identify(std::string_view token) {
   const auto issuer_url = authentication::issuer_url_of(api::string_at(claims, {"iss"}));
   const auto from = std::ranges::find(whom_->issuers, issuer_url, &authentication::issuer::url);
   if (from == whom_->issuers.end()) {
-    if (!whom_->of_tokens) co_return tl::unexpected<std::string>("invalid bearer token");
+    if (!whom_->of_tokens) co_return failure("invalid bearer token");
     const auto& webhook = whom_->of_tokens.value();
     const auto response = co_await review(webhook, authentication::token_review(token, webhook.version));
     co_return response.success().and_then(authentication::reviewed_user).map(as_sender);
@@ -85,12 +85,12 @@ task<error_or<user>> provider_client::identify(std::string_view token) {
     is_signed = known.keys.have_signed(parts.value(), whom_->algorithms);
   }
   const auto found =
-      is_signed ? from->user_of(claims, env_.now()) : tl::unexpected<std::string>("oidc: failed to verify signature");
+      is_signed ? from->user_of(claims, env_.now()) : failure("oidc: failed to verify signature");
   // The client does not learn the reason. Any client can send tokens, so the log gets only a sample.
   if (!found && env_.now() - known.complained >= complaint_period) {
     known.complained = env_.now();
     spdlog::warn("oidc: token_refused issuer={} why={}", from->url(),
-                 api::json::serialize(api::json::value(found.error())));
+                 api::json::serialize(api::json::value(found.error().message())));
   }
   co_return found.map(as_sender);
 }

@@ -82,7 +82,7 @@ task<api::json::object> review_handler::review_token(const api::json::object& bo
   }
   if (!providers_.knows_users()) co_return token_rejected("invalid bearer token");
   const auto external = co_await providers_.identify(token);
-  if (!external) co_return token_rejected(external.error());
+  if (!external) co_return token_rejected(external.error().message());
   co_return token_accepted(*external, own);
 }
 

@@ -245,7 +245,7 @@ caf::error committer::choose_target(commitment& c) const {
   if (!stores_.member(c.shard) || (env_.config().cipher && !stores_.map()))
     return make_error(errc::unavailable, policies::cluster::shard_problem(c.shard, "is not available"));
   const auto encryptable = shards::check_encryption_key(env_.config().cipher, stores_.map(), op.type->storage.text());
-  if (c.intent.body && !encryptable) throw status_error{api::internal_error(encryptable.error())};
+  if (c.intent.body && !encryptable) throw status_error{api::internal_error(encryptable.error().message())};
   return {};
 }
 

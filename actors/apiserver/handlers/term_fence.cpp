@@ -96,7 +96,7 @@ task<reply> term_fence::fence_shards(const std::string& lease) {
     const auto range = shards::map_range();
     const auto found = co_await stores_.range(first, range);
     auto stored = shards::stored_map_in(*found);
-    if (!stored) co_return failed(api::internal_error(stored.error()));
+    if (!stored) co_return failed(api::internal_error(stored.error().message()));
     map = std::move(stored->map);
   } catch (const request_error& error) {
     co_return failed(api::service_unavailable("cannot read the shard map: " + text_of(error.cause())));

@@ -179,7 +179,7 @@ void outbound_state::send_to_url(job& j) {
   auto url = http::parse_url(j.what.to.url);
   if (!url) return j.refuse({{}, "the URL is invalid"});
   auto tls = tls_for(j.what.to);
-  if (!tls) return j.refuse({{}, tls.error()});
+  if (!tls) return j.refuse({{}, tls.error().message()});
   auto& request = j.what.request;
   url->target += request.target;
   if (!url_client) url_client.emplace();
@@ -196,7 +196,7 @@ void outbound_state::send_to_url(job& j) {
 void outbound_state::send(job& j, const routing::service_end& end, const std::string& server_name) {
   if (!env->threads()) return j.refuse({{}, "a simulated cluster cannot connect to external servers"});
   auto tls = tls_for(j.what.to);
-  if (!tls) return j.refuse({{}, tls.error()});
+  if (!tls) return j.refuse({{}, tls.error().message()});
   if (!config.reaches_pods && !end.pod.empty()) {
     auto carrier = self->spawn(tunnel, directory,
                                tunnel_config{j.what.to.ns, end, *tls, server_name, std::move(j.what.request),

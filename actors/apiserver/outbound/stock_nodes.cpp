@@ -51,7 +51,7 @@ const stock_nodes_state::tls_contexts* stock_nodes_state::credentials() {
   auto issued = issue_kubelet_client(config);
   if (!issued) {
     health::reporter(*self).record({"KubeletClientCertificateFailed", "stock kubelets",
-                                    "cannot issue the certificate for logs, exec and metrics: " + issued.error(),
+                                    "cannot issue the certificate for logs, exec and metrics: " + issued.error().message(),
                                     "Check this node's certificates with 'troupe doctor'."});
     return nullptr;
   }

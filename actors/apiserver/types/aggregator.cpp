@@ -115,7 +115,7 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
   } else {
     const bool asked = got.reason.empty();
     write_status(*e.known.service, {"Available", "False", asked ? "FailedDiscoveryCheck" : got.reason,
-                                    (asked ? "failing or missing response: " : "") + body.error()});
+                                    (asked ? "failing or missing response: " : "") + body.error().message()});
   }
   e.failures = body ? 0 : e.failures + 1;
   check_again(service, body ? check_period : policies::queueing::backoff_delay(first_retry, longest_retry, e.failures));

@@ -60,7 +60,7 @@ task<> body_reader::read_all(const body_query& query, body_result& out) {
 task<> body_reader::read_one(const body_query& query, std::size_t index, body_result& out) {
   const auto stored = co_await read_version(*query.objects[index], query.at);
   const auto whole = shards::object_of(data_.cipher(), *stored);
-  if (!whole) throw request_error(make_error(errc::storage_failed, whole.error()));
+  if (!whole) throw request_error(make_error(errc::storage_failed, whole.error().message()));
   data_.recent().add(*whole);
   out.objects[index] = *whole;
 }

@@ -81,7 +81,7 @@ void speaker_state::look() {
       weak.notify(advertised_atom::value, std::move(said));
     });
     if (!opened) {
-      health::reporter(*self).raise({reason, "", "cannot announce load balancer addresses: " + opened.error(),
+      health::reporter(*self).raise({reason, "", "cannot announce load balancer addresses: " + opened.error().message(),
                                      "Run the node as root, and check its network interfaces."});
       return look_timer.start(config.retry);
     }

@@ -58,8 +58,8 @@ void vip_state::open_network() {
   auto opened = config.open([weak = weak_handle<vip_speaker_actor>(self)](net::lan::advertisement message) {
     weak.notify(advertised_atom::value, std::move(message));
   });
-  vip_unavailable.set(*self, config.node_name, opened ? "" : opened.error());
-  if (!opened) return reporter.report({"AnnouncementFailed", opened.error()});
+  vip_unavailable.set(*self, config.node_name, opened ? "" : opened.error().message());
+  if (!opened) return reporter.report({"AnnouncementFailed", opened.error().message()});
   network = std::move(*opened);
   reporter.report({});
 }

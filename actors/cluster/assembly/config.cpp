@@ -35,7 +35,7 @@ settings::normalizer normalized_by(error_or<std::string> (*parse)(std::string_vi
   return [parse](std::string& value) {
     const auto parsed = parse(value);
     if (parsed) value = *parsed;
-    return parsed ? std::string() : parsed.error();
+    return parsed ? std::string() : parsed.error().message();
   };
 }
 
@@ -45,9 +45,9 @@ error_or<std::string> parse_node_ips(std::string_view list) {
   for (const auto item : text::split(list, ',')) {
     const auto address = policies::services::parse_address(text::trim(item));
     if (!address || address->unspecified() || address->multicast() || (address->v6 && address->link_local()))
-      return tl::unexpected(fmt::format("\"{}\" is not a node address such as 192.168.1.10 or 2001:db8::10", item));
+      return failure(fmt::format("\"{}\" is not a node address such as 192.168.1.10 or 2001:db8::10", item));
     if (!policies::services::item_for(address->family(), out).empty())
-      return tl::unexpected(fmt::format("{}: give at most one IPv4 address and one IPv6 address", list));
+      return failure(fmt::format("{}: give at most one IPv4 address and one IPv6 address", list));
     out += (out.empty() ? "" : ",") + address->to_string();
   }
   return out;
@@ -103,14 +103,14 @@ void declare_identity(settings::table& table) {
 
 std::string s3_credentials_error(const std::string& content) {
   const auto parsed = policies::cluster::parse_s3_credentials(content);
-  return parsed ? "" : parsed.error();
+  return parsed ? "" : parsed.error().message();
 }
 
 constexpr settings::file_format s3_credentials_format{s3_credentials_error};
 
 std::string s3_url_error(const std::string& url) {
   const auto parsed = policies::cluster::parse_s3_url(url);
-  return parsed || url.empty() ? "" : parsed.error();
+  return parsed || url.empty() ? "" : parsed.error().message();
 }
 
 void declare_backups(settings::table& table) {

@@ -43,7 +43,7 @@ task<> new_store_state::run() {
     const auto response = co_await store_client().range(shards::map_range());
     const auto stored = shards::stored_map_in(*response);
     if (!stored) {
-      default_object_failed(*self, "store/0", "cannot read the shard map: " + stored.error());
+      default_object_failed(*self, "store/0", "cannot read the shard map: " + stored.error().message());
       co_return again();
     }
     if (!stored->map.encrypted) {

@@ -44,7 +44,7 @@ public:
   std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
     auto content = bucket_.get_range(name, offset, length, object_bytes_max);
     // With invalid credentials, the listing fails too.
-    if (!content && bucket_.was_denied() && bucket_.list_objects(name)) throw unreadable_backup(content.error());
+    if (!content && bucket_.was_denied() && bucket_.list_objects(name)) throw unreadable_backup(content.error().message());
     return unwrap(std::move(content));
   }
   void write(const std::string& name, std::string_view content) override {
@@ -55,7 +55,7 @@ public:
     };
     const auto open = [&] { return net::curl::body_stream{content.size(), source}; };
     const auto sent = bucket_.put(name, open, net::certificates::sha256(content));
-    if (!sent && bucket_.was_full()) throw destination_full(sent.error());
+    if (!sent && bucket_.was_full()) throw destination_full(sent.error().message());
     unwrap(sent);
   }
   void remove(const std::string& name) override { unwrap(bucket_.remove(name)); }
@@ -70,7 +70,7 @@ public:
 
   error_or<> copy(local_archive& from, const std::string& file, const std::string& name) override {
     const auto original = from.open(file).and_then(verified_fingerprint);
-    if (!original) return tl::unexpected(fmt::format("verify {}: {}", file, original.error()));
+    if (!original) return failure(fmt::format("verify {}", file), original.error());
     const auto open = [&] {
       return from.open(file).map(
           [&](auto source) { return net::curl::body_stream{original->bytes, std::move(source)}; });
@@ -83,9 +83,9 @@ public:
     });
     if (stored && found == *original) return {};
     const auto removed = bucket_.remove(name); // Otherwise the next round would take the copy for a good one.
-    return tl::unexpected(
-        fmt::format("verify the uploaded {}: {}{}", name, stored ? "it differs" : stored.error(),
-                    removed ? "" : "; delete it from the bucket, because Troupe could not: " + removed.error()));
+    return failure(
+        fmt::format("verify the uploaded {}: {}{}", name, stored ? "it differs" : stored.error().message(),
+                    removed ? "" : "; delete it from the bucket, because Troupe could not: " + removed.error().message()));
   }
 
 private:

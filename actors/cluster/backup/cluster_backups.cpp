@@ -59,7 +59,7 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
   backup.verified = now;
   backup.health = backup_health::verified;
   if (verified) return;
-  backup.set_damaged(text::valid_utf8(verified.error()));
+  backup.set_damaged(text::valid_utf8(verified.error().message()));
   spdlog::warn("backup: damaged name={} error={:?}", backup.id, backup.problem);
 }
 

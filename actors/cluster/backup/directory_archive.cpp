@@ -19,7 +19,7 @@ public:
     written_ += bytes.size();
     // The store and the pods often share this disk.
     if (written_ <= bytes_max_) return file_.write(bytes);
-    return tl::unexpected(fmt::format(
+    return failure(fmt::format(
         "write {}: the backup would use more than half of the disk's free space, or cause the eviction of pods",
         file_.part()));
   }
@@ -34,7 +34,7 @@ private:
     if (!source) return tl::unexpected(source.error());
     const auto verified = storage::backup::verify(std::move(*source));
     if (verified) return {};
-    return tl::unexpected(fmt::format("verify {}: {}", file_.part(), verified.error().text()));
+    return failure(fmt::format("verify {}: {}", file_.part(), verified.error().text()));
   }
 
   whole_file file_;

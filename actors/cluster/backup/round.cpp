@@ -14,7 +14,7 @@ class draft_outlet final : public outlet {
 public:
   explicit draft_outlet(std::unique_ptr<draft> to) : draft_(std::move(to)) {}
 
-  void refuse(const api::status& reason) override { written_ = tl::unexpected(reason.message); }
+  void refuse(const api::status& reason) override { written_ = failure(reason.message); }
   void begin(std::function<void()>, std::function<void()>) override {}
   bool write(std::string piece) override { return (written_ = draft_->write(piece)).has_value(); }
   [[nodiscard]] std::size_t pending() const override { return 0; }

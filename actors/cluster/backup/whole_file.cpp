@@ -11,8 +11,8 @@ namespace troupe::actors::backup {
 
 namespace {
 
-tl::unexpected<std::string> file_error(std::string_view action, const std::string& path) {
-  return tl::make_unexpected(fmt::format("{} {}: {}", action, path, std::strerror(errno)));
+tl::unexpected<error> file_error(std::string_view action, const std::string& path) {
+  return failure(fmt::format("{} {}: {}", action, path, std::strerror(errno)));
 }
 
 } // namespace

@@ -163,7 +163,7 @@ void capacity_monitor_state::read_limits() {
   stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
   if (config.options.storage > 0 || !config.has_store) return;
   const auto available = config.probe->free_disk_bytes();
-  capacity_unknown.set(problems, "disk", available ? "" : available.error());
+  capacity_unknown.set(problems, "disk", available ? "" : available.error().message());
   // History, the journal and compactions need the other half.
   if (available) stored.state.limit = std::max(least_quota, stored.state.used + (*available / 2));
 }
@@ -195,7 +195,7 @@ void capacity_monitor_state::update_pause() {
   pause.observe(memory.state.level, memory_weight(budget->data()), now());
   if (const auto count = pause.state_to_save(); count != saved_pauses) {
     const auto saved = config.probe->save_pauses(count);
-    capacity_unknown.set(problems, "state", saved ? "" : saved.error());
+    capacity_unknown.set(problems, "state", saved ? "" : saved.error().message());
     if (saved) saved_pauses = count;
   } else {
     problems.clear(capacity_unknown.reason, "state");

@@ -34,7 +34,7 @@ void beacon_state::go_on() {
   if (!started) {
     health::reporter(*self).raise({"DiscoveryUnavailable",
                                    {},
-                                   "cannot listen for discovery queries: " + started.error(),
+                                   "cannot listen for discovery queries: " + started.error().message(),
                                    "Free UDP port 6442, or join nodes with a token."});
     return retry();
   }

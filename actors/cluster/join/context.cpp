@@ -70,7 +70,7 @@ task<registry> registry_session::read(bool linearizable) {
 task<shards::stored_map> registry_session::read_shard_map() const {
   const auto found = co_await context_.store_client().range(shards::map_range());
   auto stored = shards::stored_map_in(*found);
-  if (!stored) reject(api::internal_error(stored.error()));
+  if (!stored) reject(api::internal_error(stored.error().message()));
   co_return std::move(*stored);
 }
 
@@ -101,7 +101,7 @@ void reject(api::status status) { throw rejection{std::move(status)}; }
 api::json::object posted_object(const question& request) {
   if (request.method != "POST") reject(api::bad_request("this endpoint requires a POST with a JSON object"));
   auto body = policies::documents::read_object(request.body);
-  if (!body) reject(api::bad_request("the body must be a JSON object: " + body.error()));
+  if (!body) reject(api::bad_request("the body must be a JSON object: " + body.error().message()));
   return std::move(*body);
 }
 

@@ -82,7 +82,7 @@ void check_usable(const cluster::shard_map& next, const registry& all, const sha
   if (next.encrypted)
     for (const auto& type : next.encrypted->types)
       if (const auto usable = shards::check_encryption_key(cipher, &next, type); !usable)
-        reject(api::internal_error(usable.error()));
+        reject(api::internal_error(usable.error().message()));
 }
 
 mvcc::range_request step_range(const std::string& type, const std::string& after) {
@@ -158,7 +158,7 @@ task<answer> encryption_service::rewrite_values(const question& request) const {
   const auto renew = [&](const store::client& owner, const mvcc::range_response& found) {
     for (const auto& kv : found.kvs) {
       const auto value = shards::renewed(context_.config.cipher, map, type, *kv);
-      if (!value) error = value.error();
+      if (!value) error = value.error().message();
       if (!value || !*value) continue;
       ++stale;
       if (should_write) writes.push_back(rewrite_value(owner, *kv, *value, written));

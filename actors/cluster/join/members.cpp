@@ -119,7 +119,7 @@ task<> readmit_node(const registrar_context& context, const registry_session& se
   if (!node) {
     health::reporter(context.core.self())
         .record({"NodeNotReadmitted", "nodes/" + identity.name,
-                 "it joined after the restored backup was taken, and " + node.error(),
+                 "it joined after the restored backup was taken, and " + node.error().message(),
                  "Run 'troupe node reset' on that host, and join it again."});
     reject(removed());
   }

@@ -84,7 +84,7 @@ error_or<std::vector<std::string>> host_names_in(const json::object& request) {
   const auto* hosts = request.if_contains("hosts");
   if (!hosts) return out;
   if (!hosts->is_array() || !std::ranges::all_of(hosts->get_array(), [](auto& each) { return each.is_string(); }))
-    return tl::make_unexpected("\"hosts\" must be a list of node names");
+    return failure("\"hosts\" must be a list of node names");
   for (const auto& each : hosts->get_array()) out.emplace_back(each.get_string());
   return out;
 }

@@ -25,7 +25,6 @@ namespace {
 namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
-using join::renewal_failure;
 using join::renewed;
 using policies::cluster::component;
 
@@ -43,21 +42,19 @@ auto credential_saver(const cluster_config& config, const std::string& name, nod
   };
 }
 
-task<tl::expected<renewed, renewal_failure>> renew_certificate(node_context context, const cluster_config& c,
+task<error_or<renewed>> renew_certificate(node_context context, const cluster_config& c,
                                                                std::string signing_request) {
   auto request = renew_request_of(c, context.host);
   request.signing_request = std::move(signing_request);
-  renewal_failure failed;
   try {
     const auto reply = co_await request_renewal(context, c, true, request, renewal_timeout);
     const renewed result{reply.certificate};
     co_return result;
   } catch (const node_removed& error) {
-    failed = {error.what(), true};
+    co_return troupe::failure(error_code::unauthenticated, error.what());
   } catch (const command_error& error) {
-    failed.message = error.what();
+    co_return troupe::failure(error.what());
   }
-  co_return tl::make_unexpected(failed);
 }
 
 task<error_or<cluster_response>> post_renew(node_context context, const joining::address& server, const trust& credentials,
@@ -143,7 +140,7 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     if (response && says_removed(*response)) throw node_removed(removed_text(c.data_dir, disk));
     throw_if_clone(response);
     if (!response || !response->ok()) {
-      error = fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error());
+      error = fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error().message());
       continue;
     }
     auto reply = unwrap(joining::decode_renew_reply(response->body));
@@ -288,12 +285,12 @@ join::renewal_config local_renewal(const cluster_config& config, const pki& keys
   const auto wanted = is_admin ? admin_request() : server_request(config);
   join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
   out.ask = [authority = keys.authority, wanted,
-             &host](const std::string& text) -> tl::expected<renewed, renewal_failure> {
+             &host](const std::string& text) -> error_or<renewed> {
     auto holder = certificates::verify_signing_request(text);
-    if (!holder) return tl::make_unexpected(renewal_failure{holder.error().message});
+    if (!holder) return failure(holder.error().message);
     auto made =
         certificates::issue_for(authority, *holder, wanted, {host.now(), leaf_life}, certificates::system_random());
-    if (!made) return tl::make_unexpected(renewal_failure{made.error().message});
+    if (!made) return failure(made.error().message);
     return renewed{std::move(*made)};
   };
   out.keep = credential_saver(config, is_admin ? "admin" : "apiserver", host.disk());

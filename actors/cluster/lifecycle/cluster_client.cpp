@@ -34,10 +34,10 @@ error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& respons
   out.program = api::string_at(document, {"program"});
   out.placement = api::bool_at(document, {"placement"});
   if (!response->ok() || out.authority_pem.empty())
-    return tl::make_unexpected("the server at this address is not a troupe cluster");
+    return failure("the server at this address is not a troupe cluster");
   auto hash = net::certificates::public_key_hash(out.authority_pem);
   if (!hash || *hash != ca_hash)
-    return tl::make_unexpected("it belongs to a different cluster: its CA does not match the join string");
+    return failure("it belongs to a different cluster: its CA does not match the join string");
   return out;
 }
 

@@ -50,10 +50,10 @@ std::string cause_in(const std::string& message) {
 error_or<json::object> read_json(const fs::path& file, node_disk& disk) {
   const auto content = disk.load(file);
   if (!content)
-    return tl::make_unexpected(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message)));
+    return failure(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message)));
   boost::system::error_code error;
   auto value = json::parse(*content, error);
-  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is damaged", file.string()));
+  if (error || !value.is_object()) return failure(fmt::format("{} is damaged", file.string()));
   return std::move(value.get_object());
 }
 
@@ -225,7 +225,7 @@ error_or<> save_instance(const cluster_config& c, node_host& host) {
     // A control-plane node must be able to start on a full disk.
     host.stores().release_reserve(c.data_dir);
     if (const auto saved = disk.save_public(file, content); !saved)
-      return tl::make_unexpected(fmt::format("cannot write {}{}", file.string(), cause_in(saved.error().message)));
+      return failure(fmt::format("cannot write {}{}", file.string(), cause_in(saved.error().message)));
   }
   // The entry is only a hint for other clusters on this machine, and /run may be read-only.
   if (const auto entry = instance_registry / (c.instance + ".json");
@@ -242,7 +242,7 @@ error_or<cluster_config> complete(cluster_config c, node_host& host) {
     if (!there) return there;
     // The first node stops being the founder when its store moves away, but its command line stays the same.
     if (!there->founder && there->generation <= 1)
-      return tl::make_unexpected(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
+      return failure(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
                                              "--data-dir {0}'",
                                              c.data_dir));
     if (auto applied = apply_restart_flags(*there, c, host); !applied) return tl::make_unexpected(applied.error());

@@ -109,7 +109,7 @@ void save_key_files(const std::filesystem::path& directory, const key_files& fil
 
 joining::keyring keyring_in(const key_files& files) {
   auto found = joining::find_keyring(files.authority_key);
-  if (!found) throw command_error("cannot read ca.key: " + found.error());
+  if (!found) throw command_error("cannot read ca.key: " + found.error().message());
   return std::move(*found);
 }
 

@@ -102,7 +102,7 @@ task<error_or<joining::join_reply>> try_join(node_context context, const joining
   const cluster_request get_ca{server, {}, "GET", "ca", {}, std::min(left, connect_timeout)};
   const auto described = co_await context.send(get_ca);
   const auto info = cluster_info_in(described, ca_hash);
-  if (!info) co_return tl::make_unexpected(prefix + info.error());
+  if (!info) co_return tl::make_unexpected(prefix + info.error().message());
   if (!info->placement && !joining::is_role_placement(request.components()))
     throw command_error(prefix +
                         "it runs a release without component placement: upgrade the cluster first, or use --roles");
@@ -111,11 +111,11 @@ task<error_or<joining::join_reply>> try_join(node_context context, const joining
   const cluster_request post_join{server, {info->authority_pem, {}}, "POST",
                                   "join", joining::encode(request),  std::clamp(left, connect_timeout, join_timeout)};
   const auto response = co_await context.send(post_join);
-  if (!response) co_return tl::make_unexpected(prefix + response.error() + skew_hint(info->clock, host));
+  if (!response) co_return tl::make_unexpected(prefix + response.error().message() + skew_hint(info->clock, host));
   if (response->code == 429 || response->code >= 500) co_return tl::make_unexpected(prefix + response->message());
   if (!response->ok()) throw command_error(response->message());
   auto reply = joining::decode_join_reply(response->body);
-  if (!reply) throw command_error(prefix + reply.error());
+  if (!reply) throw command_error(prefix + reply.error().message());
   check_join_reply(*reply, request, server, ca_hash);
   if (const auto valid =
           certificates::verify(reply->certificate, reply->authority, certificates::purpose::client, host.now());
@@ -135,7 +135,7 @@ task<joining::join_reply> find_and_join(node_context context, const joining::joi
       if (left.count() <= 0) break;
       auto reply = co_await try_join(context, token.addresses[i], token.ca, request, left);
       if (reply) co_return std::move(*reply);
-      errors[i] = reply.error();
+      errors[i] = reply.error().message();
     }
     if (context.time_until(deadline) <= join_backoff) break;
     co_await context.pause(join_backoff);

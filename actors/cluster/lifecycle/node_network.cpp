@@ -91,13 +91,13 @@ error_or<> choose_node_addresses(cluster_config& config, const cluster_config& f
                                                       node_host& host) {
   namespace services = policies::services;
   if (config.uses_ipv6() && !host.has_ipv6())
-    return tl::unexpected<std::string>("the cluster uses IPv6, but this host has it disabled; set the sysctls "
+    return failure("the cluster uses IPv6, but this host has it disabled; set the sysctls "
                                        "net.ipv6.conf.all.disable_ipv6 and net.ipv6.conf.default.disable_ipv6 to 0");
   const auto families = services::families_in(config.cluster_cidr);
   const auto given = flags.node_ips();
   // In a list, the address for a family that the cluster does not have yet is ignored.
   if (const auto only = services::families_in(given); only.size() == 1 && std::ranges::count(families, only[0]) == 0)
-    return tl::unexpected(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
+    return failure(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
                                       text::name_of(only[0]), config.cluster_cidr));
   auto choice = addresses_on(host, address_request_of(config, flags, saved_roster(config.data_dir, host.disk())));
   config.node_ip = std::move(choice.primary);
@@ -116,7 +116,7 @@ error_or<> adopt_network(cluster_config& config,
   const bool follows = joining::adds_family(settings_of(config), cluster);
   if (follows || joining::adds_family(settings_of(config), requested)) {
     if (!follows && !config.components().has(policies::cluster::component::apiserver))
-      return tl::unexpected<std::string>("the cluster is not dual-stack yet; first restart all control-plane nodes "
+      return failure("the cluster is not dual-stack yet; first restart all control-plane nodes "
                                          "with these --cluster-cidr and --service-cidr flags");
     const auto next = joining::with_second_family(settings_of(config), follows ? cluster : requested);
     if (!next) return tl::unexpected(next.error());

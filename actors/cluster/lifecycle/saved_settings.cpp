@@ -26,7 +26,7 @@ void read_flags(host_settings& state, const cluster_config& config) {
   for (const auto& [name, argument] : overriding_flags(config)) {
     auto value = read_setting(name, argument);
     if (value && bytes + value->size() > stored_settings::value_bytes_max)
-      value = tl::unexpected<std::string>("the files of this host's flags are too large");
+      value = troupe::failure("the files of this host's flags are too large");
     state.overrides[name] = value ? stored_settings::digest_of(*value) : "";
     if (value) {
       bytes += value->size();
@@ -165,7 +165,7 @@ task<std::optional<stored_settings::sync_response>> request_settings(node_contex
     if (response && response->ok())
       co_return unwrap(policies::documents::read_object(response->body).and_then(stored_settings::read_sync_response));
     if (!response || response->code != 404)
-      error = fmt::format("{}: {}", to_text(server), response ? response->message() : response.error());
+      error = fmt::format("{}: {}", to_text(server), response ? response->message() : response.error().message());
   }
   if (!error.empty()) throw command_error(error);
   co_return std::nullopt;

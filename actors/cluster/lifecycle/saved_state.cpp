@@ -74,7 +74,7 @@ error_or<> check_saved_state(const std::string& data_dir, bool joins_without_sto
   }
   const auto config = load_instance(data_dir, disk);
   if (!config && is_from_newer_release(data_dir, disk)) return tl::make_unexpected(config.error());
-  if (!config) return tl::make_unexpected(lost_state(remains_of_node(data_dir, disk), config.error()));
+  if (!config) return tl::make_unexpected(lost_state(remains_of_node(data_dir, disk), config.error().message()));
   // Other nodes receive their keys and roster when they join.
   if (!is_initializing(data_dir, disk) || !config->founder) repair_identity_files(with_backups(*config), host);
   if (const auto lost = first_lost_part(*config, host); !lost.empty())

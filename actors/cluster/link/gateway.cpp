@@ -43,7 +43,7 @@ void gateway_state::told(const std::string& encoded_nodes) {
   auto nodes = policies::cluster::decode_nodes(encoded_nodes);
   if (nodes) return told(share(std::move(*nodes)));
   health::reporter(*self).record({"PeerMessageInvalid", "nodes/" + peer.name,
-                                  "cannot read its list of nodes: " + nodes.error(),
+                                  "cannot read its list of nodes: " + nodes.error().message(),
                                   "Run the same version on all nodes."});
 }
 

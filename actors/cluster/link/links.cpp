@@ -83,7 +83,7 @@ void links_state::save_roster() {
   const auto saved = save_nodes(config.nodes_file, *nodes, *config.disk);
   if (saved) return health::reporter(*self).clear("RosterNotSaved");
   health::reporter(*self).raise(
-      {"RosterNotSaved", {}, saved.error(), "Free space on the disk of the data directory, or repair it."});
+      {"RosterNotSaved", {}, saved.error().message(), "Free space on the disk of the data directory, or repair it."});
   save_timer.start(std::chrono::seconds(2));
 }
 
@@ -180,7 +180,7 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
   auto fd = c->attach(judge_for(peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
-  if (!fd) return drop(number, fd.error());
+  if (!fd) return drop(number, fd.error().message());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
   if (dialed) connect(l, std::move(scribe));
   else publish(l, std::move(scribe));

@@ -49,9 +49,9 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
 error_or<node_list> load_nodes(const std::string& file, net::certificates::disk& disk) {
   if (!disk.exists(file)) return node_list{};
   const auto text = disk.load(file);
-  if (!text) return tl::make_unexpected(fmt::format("{}: cannot {}", file, text.error().message));
+  if (!text) return failure(fmt::format("{}: cannot {}", file, text.error().message));
   auto out = policies::cluster::decode_nodes(*text);
-  if (!out) return tl::make_unexpected(fmt::format("{}: {}", file, out.error()));
+  if (!out) return failure(fmt::format("{}", file), out.error());
   return out;
 }
 

@@ -28,7 +28,7 @@ error_or<apiserver::call_ptr> apply_call(const api::json::object& object,
   const std::string version(api_version.substr(slash + 1));
   const auto* type = types.find(api::group_version_kind{group, version, std::string(kind)});
   if (type == nullptr)
-    return tl::unexpected(fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
+    return failure(fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
   apiserver::call call{apiserver::verb::patch, apiserver::admin(), group, version, type->resource.resource};
   const auto ns = api::string_at(object, {"metadata", "namespace"});
   if (type->namespaced) call.ns = ns.empty() ? "default" : ns;

@@ -32,11 +32,11 @@ std::optional<fs::path> untrusted_directory(fs::path directory, const fs::path& 
 
 error_or<std::string> read_trusted_manifest(const fs::path& root, const fs::path& relative_file) {
   if (const auto directory = untrusted_directory(root, relative_file))
-    return tl::unexpected(fmt::format("other users can change {}; change its owner to root and run 'chmod go-w' on it",
+    return failure(fmt::format("other users can change {}; change its owner to root and run 'chmod go-w' on it",
                                       directory->string()));
   const auto path = root / relative_file;
   constexpr off_t bytes_max = 64 << 20;
-  const auto failed = [](const char* reason) { return tl::unexpected<std::string>(reason); };
+  const auto failed = [](const char* reason) { return failure(reason); };
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return failed(std::strerror(errno));
   if (!S_ISREG(status.st_mode)) return failed("not a regular file");

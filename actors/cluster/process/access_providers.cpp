@@ -14,7 +14,7 @@ read_review_webhook(const apiserver::review_webhook_options& c, const webhook_re
   if (!webhook) return webhook;
   const auto consent = settings::parse_duration(c.allowed_ttl),
              refusal = settings::parse_duration(c.denied_ttl.empty() ? c.allowed_ttl : c.denied_ttl);
-  if (!consent || !refusal) return tl::make_unexpected("a webhook's cache TTL must be a duration such as 30s");
+  if (!consent || !refusal) return failure("a webhook's cache TTL must be a duration such as 30s");
   webhook->version = c.version;
   webhook->keep_consent = *consent;
   webhook->keep_refusal = *refusal;
@@ -24,7 +24,7 @@ read_review_webhook(const apiserver::review_webhook_options& c, const webhook_re
 error_or<std::vector<authentication::issuer>> issuers_of(const apiserver::access_options& c) {
   const bool by_flags = !c.issuer_url.empty() || !c.client_id.empty();
   if (!c.configuration_file.empty()) {
-    if (by_flags) return tl::make_unexpected("--authentication-config cannot be used with the --oidc flags");
+    if (by_flags) return failure("--authentication-config cannot be used with the --oidc flags");
     return net::user_files::read_text(c.configuration_file)
         .and_then(authentication::read_issuers)
         .map_error([&](auto&& why) {
@@ -34,7 +34,7 @@ error_or<std::vector<authentication::issuer>> issuers_of(const apiserver::access
   if (!by_flags) return {};
   const auto authorities =
       c.ca_file.empty() ? error_or<std::string>() : net::user_files::read_pem(c.ca_file);
-  if (!authorities) return tl::make_unexpected("--oidc-ca-file " + authorities.error());
+  if (!authorities) return failure("--oidc-ca-file " + authorities.error().message());
   return authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix, c.groups_claim,
                                     c.groups_prefix, c.required_claims},
                                    *authorities)

@@ -98,7 +98,7 @@ private:
 error_or<json::object> read_kubeconfig_file(const std::string& file) {
   std::error_code error;
   if (!fs::exists(file, error) && !error) return json::object();
-  if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", file, error.message()));
+  if (error) return failure(fmt::format("cannot read {}: {}", file, error.message()));
   if (!fs::is_regular_file(file, error)) return tl::make_unexpected(file + " is not a regular file");
   const auto bytes = net::user_files::read_bytes(file, 64 << 20);
   if (!bytes) return tl::make_unexpected(bytes.error());
@@ -162,7 +162,7 @@ error_or<> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& 
   std::error_code error;
   const kubeconfig_lock lock(path);
   const auto file = fs::weakly_canonical(path, error).string(); // A symbolic link stays a link.
-  if (error) return tl::make_unexpected(fmt::format("{}: {}", path, error.message()));
+  if (error) return failure(fmt::format("{}: {}", path, error.message()));
   const auto before = read_kubeconfig_file(file);
   if (!before) return tl::make_unexpected(before.error());
   auto after = *before;
@@ -225,7 +225,7 @@ error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const st
   if (extra_file.empty()) return context;
   const auto path = fs::absolute(extra_file, error).string();
   if (auto written = edit_kubeconfig_file(path, merge); !written)
-    return tl::make_unexpected(fmt::format("cannot update --kubeconfig: {}", written.error()));
+    return failure("cannot update --kubeconfig", written.error());
   if (const auto saved = net::certificates::save_private(data_dir + std::string(merged_path_file), path); !saved)
     fmt::print(stderr, "troupe: warning: a purge will leave the context in {}: {}\n", path, saved.error().message);
   return context;

@@ -28,16 +28,16 @@ error_or<audit_log> open_audit_log(const process_config& config, const environme
     c.log_path = config.data_dir + "/logs/audit.log";
     if (c.rotation.backups == 0 && c.rotation.days == 0) c.rotation.backups = hardened_audit_backups;
   } else if (c.policy_file.empty())
-    return tl::make_unexpected("--audit-log-path needs --audit-policy-file to select the requests to log");
-  if (c.log_path.empty()) return tl::make_unexpected("--audit-policy-file needs --audit-log-path to name the log file");
+    return failure("--audit-log-path needs --audit-policy-file to select the requests to log");
+  if (c.log_path.empty()) return failure("--audit-policy-file needs --audit-log-path to name the log file");
   const auto text = is_unset ? std::string(hardened_audit_policy) : net::user_files::read_bytes(c.policy_file);
-  if (!text) return tl::make_unexpected("cannot read the audit policy: " + text.error());
+  if (!text) return failure("cannot read the audit policy", text.error());
   auto rules = policies::audit::read_policy(*text);
   if (!rules)
-    return tl::make_unexpected(fmt::format("the audit policy {} is invalid:\n{}", c.policy_file, rules.error()));
+    return failure(fmt::format("the audit policy {} is invalid:\n{}", c.policy_file, rules.error()));
   audit_log out;
   out.file = std::make_shared<audit::log_file>(c.log_path, c.rotation);
-  if (auto ok = out.file->open(); !ok) return tl::make_unexpected("the audit log: " + ok.error());
+  if (auto ok = out.file->open(); !ok) return failure("the audit log", ok.error());
   out.journal = std::make_shared<audit::journal>(std::move(*rules), env);
   return out;
 }

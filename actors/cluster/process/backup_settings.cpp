@@ -21,14 +21,14 @@ struct bucket_access {
 /// Reads the files each time, so that credentials can be replaced without a restart.
 error_or<bucket_access> read_bucket_access(const backup_options& options) {
   const auto location = policies::cluster::parse_s3_url(options.s3_url);
-  if (!location) return tl::unexpected("--backup-s3-url: " + location.error());
+  if (!location) return failure("--backup-s3-url", location.error());
   const auto credentials =
       net::user_files::read_text(options.s3_credentials_file).and_then(policies::cluster::parse_s3_credentials);
-  if (!credentials) return tl::unexpected("--backup-s3-credentials-file: " + credentials.error());
+  if (!credentials) return failure("--backup-s3-credentials-file", credentials.error());
   const auto bundle =
       options.s3_ca_file.empty() ? error_or<std::string>() : net::user_files::read_pem(options.s3_ca_file);
   const auto trust = bundle.and_then([](const std::string& pem) { return net::tls::context::client({.ca_pem = pem}); });
-  if (!trust) return tl::unexpected("--backup-s3-ca-file: " + trust.error());
+  if (!trust) return failure("--backup-s3-ca-file", trust.error());
   return bucket_access{{*location, options.s3_region, *credentials}, *trust};
 }
 

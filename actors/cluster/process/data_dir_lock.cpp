@@ -31,7 +31,7 @@ error_or<> write_own_pid(int lock, const std::string& file) {
   const auto line = std::to_string(getpid()) + "\n";
   // Overwriting keeps the file's block, which a full disk would not give back.
   if (pwrite(lock, line.data(), line.size(), 0) < 0 || ftruncate(lock, static_cast<off_t>(line.size())) != 0)
-    return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
+    return failure(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
   return {};
 }
 
@@ -69,11 +69,11 @@ error_or<data_dir_lock> data_dir_lock::take(const std::string& data_dir) {
   auto file = data_dir + "/lock";
   net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   const int fd = lock.number();
-  if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
+  if (fd < 0) return failure(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
   fchmod(fd, 0600); // Any user who can read the file can lock it. Earlier releases made it readable.
   if (!lock_exclusively(fd)) {
     auto pid = pid_in_lock(fd);
-    return tl::make_unexpected(
+    return failure(
         fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
                     "SIGTERM and wait for the process to exit; to also stop the pods, run 'troupe down --data-dir {}'",
                     data_dir, pid ? std::to_string(*pid) : "unknown", text::shell_word(data_dir)));

@@ -28,7 +28,7 @@ error_or<> delete_data_path(const fs::path& path) {
                            ? net::owned::directory(path).remove_self()
                            : net::owned::directory(path.parent_path()).remove(path.filename().string());
   if (deleted) return {};
-  return tl::make_unexpected(fmt::format("cannot delete {}: {}", path.string(), deleted.error()));
+  return failure(fmt::format("cannot delete {}", path.string()), deleted.error());
 }
 
 error_or<> delete_data_entries(const fs::path& directory,
@@ -37,7 +37,7 @@ error_or<> delete_data_entries(const fs::path& directory,
   for (const auto& entry : fs::directory_iterator(directory, error))
     if (selected(entry.path().filename().string()))
       if (auto deleted = delete_data_path(entry.path()); !deleted) return deleted;
-  if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", directory.string(), error.message()));
+  if (error) return failure(fmt::format("cannot read {}: {}", directory.string(), error.message()));
   return {};
 }
 
@@ -73,7 +73,7 @@ error_or<> close_to_others(const fs::path& path) {
   const auto mode = file->status().st_mode & 07777;
   if ((mode & (others | group_writes)) == 0) return {};
   if (auto done = file->set_mode(mode & ~(others | group_writes)); !done)
-    return tl::make_unexpected(fmt::format("cannot restrict the permissions of {}: {}", path.string(), done.error()));
+    return failure(fmt::format("cannot restrict the permissions of {}", path.string()), done.error());
   return {};
 }
 
@@ -170,7 +170,7 @@ error_or<> close_directories(const cluster_config& config) {
     if (is_troupe_entry(name) && std::find(open_names.begin(), open_names.end(), name) == open_names.end())
       note(close_to_others(it->path()));
   }
-  if (error) note(tl::make_unexpected(fmt::format("cannot read {}: {}", config.data_dir, error.message())));
+  if (error) note(failure(fmt::format("cannot read {}: {}", config.data_dir, error.message())));
   if (!config.run_dir.empty()) note(close_to_others(config.run_dir));
   return out;
 }

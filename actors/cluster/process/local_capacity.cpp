@@ -35,7 +35,7 @@ public:
       const auto space = std::filesystem::space(path, error);
       if (!error) return space.available;
     }
-    return tl::unexpected(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
+    return failure(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
   }
 
   unsigned saved_pauses() override {

@@ -112,10 +112,10 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
   if (!touches_kernel(config)) return {};
   auto left = actors::ingress::purge(config.run_dir);
   if (const auto ended = net::dns::end_handover(dns::standby_socket(config.run_dir), true); !ended)
-    left.push_back("the process troupe-dns: " + ended.error());
+    left.push_back("the process troupe-dns: " + ended.error().message());
   for (auto& more : actors::runtime::purge_runtime(config, purge))
     left.push_back(std::move(more));
-  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
+  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error().message());
   // Secret volumes are mounted below "pods", and the volumes that CSI drivers have staged are below "plugins".
   for (std::string_view name : {"pods", "plugins"}) {
     auto place = fmt::format("{}/{}", config.data_dir, name);

@@ -6,14 +6,14 @@
 
 namespace troupe::actors::cluster {
 
-tl::unexpected<std::string> restored_store::failed(const std::string& why) const {
-  return tl::make_unexpected(fmt::format("cannot restore into {}: {}", path_, why));
+tl::unexpected<error> restored_store::failed(const std::string& why) const {
+  return failure(fmt::format("cannot restore into {}: {}", path_, why));
 }
 
 error_or<std::unique_ptr<restored_store>>
 restored_store::create(const std::string& path, storage::backup::restore_config config, std::size_t buffer_bytes) {
   auto directory = storage::engine::directory::open(path);
-  if (!directory) return tl::make_unexpected(fmt::format("cannot restore into {}: {}", path, directory.error().text()));
+  if (!directory) return failure(fmt::format("cannot restore into {}: {}", path, directory.error().text()));
   bool fresh = directory->fresh();
   std::unique_ptr<restored_store> out(new restored_store(path, std::move(*directory)));
   if (!fresh) return out->failed("it already contains a store");

@@ -20,7 +20,7 @@ public:
 private:
   restored_store(std::string path, storage::engine::directory directory)
       : path_(std::move(path)), directory_(std::move(directory)) {}
-  [[nodiscard]] tl::unexpected<std::string> failed(const std::string& why) const;
+  [[nodiscard]] tl::unexpected<error> failed(const std::string& why) const;
 
   std::string path_;
   storage::engine::directory directory_; ///< outlives the rest

@@ -32,7 +32,7 @@ std::string first_missing_shard(const cluster_config& config) {
     return {};
   const auto map =
       open_shard_of(store, config.node_id).and_then([](const auto& files) { return map_in(*files->state); });
-  if (!map) return map.error();
+  if (!map) return map.error().message();
   const auto nodes = saved_roster(config.data_dir);
   std::set<std::uint32_t> present;
   for (const auto& shard : map->shards) {

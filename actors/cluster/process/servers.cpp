@@ -157,7 +157,7 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
   for (std::uint16_t port : {usual, std::uint16_t{0}}) {
     auto context = api_context(keys.node, keys.authority_pem);
     if (!context) {
-      why = context.error();
+      why = context.error().message();
       break;
     }
     net::http::server_config c;
@@ -176,7 +176,7 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
       config.kubelet_port = (*started)->port();
       return std::move(*started);
     }
-    why = started.error();
+    why = started.error().message();
   }
   spdlog::warn("troupe: kubelet_port_closed why=\"{}\"", why);
   return nullptr;
@@ -205,7 +205,7 @@ error_or<std::unique_ptr<net::etcd::server>>
 serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
                const memory_budget& budget) {
   auto where = etcd::parse_endpoint(config.options.get<store::etcd_options>().listen);
-  if (!where) return tl::make_unexpected("--etcd-listen: " + where.error());
+  if (!where) return failure("--etcd-listen", where.error());
   net::etcd::server_config c;
   c.host = where->host;
   c.port = where->port;
@@ -214,7 +214,7 @@ serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<et
   c.admits = etcd::is_master;
   c.buffered_bytes_max = request_buffer_bytes(budget);
   auto started = net::etcd::server::start(c, *entry);
-  if (!started) return tl::make_unexpected("--etcd-listen: " + started.error());
+  if (!started) return failure("--etcd-listen", started.error());
   config.etcd_port = (*started)->port();
   config.etcd_url = url_of(config, where->host, config.etcd_port);
   return started;
@@ -250,7 +250,7 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
   join::beacon_starter start = [keys, authority_pem, where,
                                 name = config.cluster_id]() -> error_or<join::address_publisher> {
     auto ca = net::certificates::public_key_hash(authority_pem.get());
-    if (!ca) return tl::make_unexpected("the cluster's CA: " + ca.error().message);
+    if (!ca) return failure("the cluster's CA: " + ca.error().message);
     auto made = join::answering::start(keys, *ca, name, where);
     if (!made) return tl::make_unexpected(made.error());
     return [s = std::shared_ptr<join::answering>(std::move(*made))](std::vector<std::string> addresses) {

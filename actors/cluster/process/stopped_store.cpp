@@ -97,7 +97,7 @@ error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& p
   }
   if ((*files)->log->last_index().value < (*files)->identity.admitted)
     return failure(fmt::format("the repair of {} has not finished, so its data is incomplete: use another node", path));
-  if (auto ok = apply_rest(**files, own); !ok) return failure(fmt::format("read {}: {}", path, ok.error()));
+  if (auto ok = apply_rest(**files, own); !ok) return failure(fmt::format("read {}", path), ok.error());
   return std::move(*files);
 }
 
@@ -105,7 +105,7 @@ error_or<stopped_store> open_stopped(const std::string& path, std::uint64_t own)
   auto first = open_shard_of(path, own);
   if (!first) return tl::unexpected(first.error());
   auto map = map_in(*(*first)->state);
-  if (!map) return failure(fmt::format("read {}: {}", path, map.error()));
+  if (!map) return failure(fmt::format("read {}", path), map.error());
   for (auto& m : map->moves)
     return failure(fmt::format("{} is being moved from shard {} to {}: start the cluster and let the move finish",
                                m.type, m.from, m.to));
@@ -123,7 +123,7 @@ error_or<stopped_store> open_stopped(const std::string& path, std::uint64_t own)
     auto files = s.id == 0 ? std::move(first) : open_shard_of(fmt::format("{}-{}", path, s.id), own);
     if (!files) return tl::unexpected(files.error());
     auto view = view_of(*files, s.id);
-    if (!view) return failure(fmt::format("read shard {}: {}", s.id, view.error()));
+    if (!view) return failure(fmt::format("read shard {}", s.id), view.error());
     out.shards.push_back(std::move(*view));
   }
   if (auto ok = check_complete(*map, out); !ok) return tl::unexpected(ok.error());

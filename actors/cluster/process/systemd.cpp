@@ -67,7 +67,7 @@ error_or<std::chrono::microseconds> watchdog_timeout() {
   const char* seconds = std::getenv("TROUPE_WATCHDOG_SECONDS");
   if (!seconds || *seconds == '\0') return std::chrono::microseconds(0);
   if (const auto value = text::parse_integer<std::uint32_t>(seconds)) return std::chrono::seconds(*value);
-  return tl::unexpected(fmt::format("TROUPE_WATCHDOG_SECONDS must be a number of seconds, not \"{}\"", seconds));
+  return failure(fmt::format("TROUPE_WATCHDOG_SECONDS must be a number of seconds, not \"{}\"", seconds));
 }
 
 systemd_watchdog::systemd_watchdog(caf::actor_system& system, options settings)

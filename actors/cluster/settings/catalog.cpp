@@ -30,7 +30,7 @@ error_or<std::string> parse_setting(const std::string& name, const std::string& 
   }
   const std::string word(text::trim(value, "\r\n")); // A YAML block or --from-file adds a line break.
   if (row.is_host_path() && !word.empty() && !word.starts_with('/') && (word != "-" || row.value_name == "DIR"))
-    return tl::unexpected<std::string>("the path must be absolute");
+    return failure("the path must be absolute");
   if (auto error = settings::assign(row, word); !error.empty()) return tl::unexpected(std::move(error));
   return row.value();
 }
@@ -61,7 +61,7 @@ error_or<std::string> read_setting(const std::string& name, const std::string& a
   process_config scratch;
   const auto table = bind_settings(scratch);
   const auto* row = stored_row(table, name);
-  return row ? settings::stored_value(*row, argument) : settings::text_or_error(argument);
+  return row ? settings::stored_value(*row, argument) : error_or<std::string>(argument);
 }
 
 stored_settings::value_map overriding_flags(process_config config) {

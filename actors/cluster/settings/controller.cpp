@@ -113,7 +113,7 @@ task<join::answer> settings_controller_state::change(const join::question& reque
       co_return join::json_response(stored_settings::describe(next));
     auto version = next.state.stable;
     if (!is_undo) version = join::or_bad_request(next.edited(objects.data(next.state.desired.requested), set, unset));
-    if (const auto accepted = next.propose(version); !accepted) join::reject(api::bad_request(accepted.error()));
+    if (const auto accepted = next.propose(version); !accepted) join::reject(api::bad_request(accepted.error().message()));
     next.state.invalid.clear();
     next.retry();
     next.advance(caf::timespan::zero());

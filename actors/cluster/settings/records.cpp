@@ -57,7 +57,7 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   const auto* map = &before.shard_map.map;
   const auto put = [&](const std::string& key, const api::json::object& document) {
     if (const auto usable = shards::check_encryption_key(config.cipher, map, "secrets"); !usable)
-      join::reject(api::internal_error(usable.error()));
+      join::reject(api::internal_error(usable.error().message()));
     join::replace(txn, key, before.revision_of(key),
                   *shards::value_of(config.cipher, map, "secrets", key, api::json::serialize(document)));
   };

@@ -47,9 +47,9 @@ void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each)
 
 error_or<> chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
   if (under_way.size() >= faults_max)
-    return tl::unexpected(fmt::format("too many active faults (the limit is {})", faults_max));
+    return failure(fmt::format("too many active faults (the limit is {})", faults_max));
   if (std::find(what.addresses.begin(), what.addresses.end(), config.node_ip) != what.addresses.end())
-    return tl::unexpected(std::string("the node cannot be partitioned from a node that has the same IP address"));
+    return failure("the node cannot be partitioned from a node that has the same IP address");
   auto number = ++last;
   milliseconds time(what.for_ms);
   error_or<> done;
@@ -95,11 +95,11 @@ void chaos_state::begin_late(std::uint64_t number) {
 json::object chaos_state::begin_on_app(const json::object& question, const std::string& by) {
   const auto* document = api::find(question, {"app"});
   const auto order = chaos_rules::app::read_order(document ? *document : json::value());
-  if (!order) return {{"error", order.error()}};
+  if (!order) return {{"error", order.error().message()}};
   const milliseconds time(order->for_ms);
   const app_faults::entry entry{.order = *order, .user = by, .until = now(self) + time};
   if (!on_apps.has(*order))
-    if (const auto begun = begin_entry(entry); !begun) return {{"error", begun.error()}};
+    if (const auto begun = begin_entry(entry); !begun) return {{"error", begun.error().message()}};
   return {{"done", entry.text()}};
 }
 
@@ -126,7 +126,7 @@ void chaos_state::reconcile() {
   if (const auto undone = config.how.undo_abandoned(); undone) {
     problems.clear("FaultNotUndone");
   } else {
-    problems.raise({"FaultNotUndone", {}, undone.error(), "Delete the pod that the file names."});
+    problems.raise({"FaultNotUndone", {}, undone.error().message(), "Delete the pod that the file names."});
     retry_undo.start(std::chrono::seconds(10));
   }
   std::map<std::string, std::string> active;
@@ -177,8 +177,8 @@ json::object chaos_state::answer(const json::object& question) {
   std::string by(api::string_at(question, {"by"}));
   if (what == "begin") {
     auto wanted = chaos_rules::read_order(question);
-    auto begun = wanted ? begin(*wanted, by) : error_or<>(tl::unexpect, wanted.error());
-    if (!begun) return {{"error", begun.error()}};
+    auto begun = wanted ? begin(*wanted, by) : error_or<>(tl::unexpect, wanted.error().message());
+    if (!begun) return {{"error", begun.error().message()}};
     return {{"done", chaos_rules::describe(*wanted)}};
   }
   if (what == "beginApp") return begin_on_app(question, by);
@@ -186,7 +186,7 @@ json::object chaos_state::answer(const json::object& question) {
   if (what == "heal") {
     auto count = under_way.size() + on_apps.active().size();
     heal();
-    if (const auto undone = config.how.undo_abandoned(); !undone) return {{"error", undone.error()}};
+    if (const auto undone = config.how.undo_abandoned(); !undone) return {{"error", undone.error().message()}};
     if (count == 0) return {{"done", "no fault was active"}};
     return {{"done", fmt::format("{} fault{} stopped", count, count == 1 ? " was" : "s were")}};
   }

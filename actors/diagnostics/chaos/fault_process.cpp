@@ -32,12 +32,12 @@ error_or<means::end_function> start_fault_process(const std::string& instance,
   auto record = document_of(fault);
   record["tag"] = path.substr(path.rfind('-') + 1);
   if (const auto written = runtime::files::put(path, api::json::serialize(record)); !written)
-    return tl::unexpected("cannot record the fault: " + written.error());
+    return failure("cannot record the fault", written.error());
   auto started = net::process::companion::start(helper_command(command, record));
   if (!started) return tl::unexpected(started.error());
   std::shared_ptr<net::process::companion> helper = std::move(*started);
   if (const auto reply = helper->read_line_or_kill(helper_timeout); reply != "ok") {
-    if (reply.empty()) return tl::unexpected(std::string("the fault injection process exited"));
+    if (reply.empty()) return failure("the fault injection process exited");
     ::unlink(path.c_str()); // The helper has changed nothing.
     return tl::unexpected(reply);
   }
@@ -69,7 +69,7 @@ error_or<> undo_abandoned_faults(const std::string& instance, const std::vector<
       record["undo"] = true;
       const auto done = net::process::run({.argv = helper_command(command, record), .limit = helper_timeout});
       if (!done.ok()) {
-        result = tl::unexpected(fmt::format("cannot undo the fault in {} (exit code {}): {}", path, done.code,
+        result = failure(fmt::format("cannot undo the fault in {} (exit code {}): {}", path, done.code,
                                             text::trim(done.out + done.err)));
         continue;
       }

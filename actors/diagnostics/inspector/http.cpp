@@ -104,7 +104,7 @@ tl::expected<asked, api::status> chaos_asked_by(const peer_table& peers, std::st
   }
   if (path == "begin") {
     auto order = policies::documents::read_object(net::http::first(query, "order"));
-    if (!order) return tl::unexpected(api::bad_request("invalid order: " + order.error()));
+    if (!order) return tl::unexpected(api::bad_request("invalid order: " + order.error().message()));
     out.question.insert({{"order", "beginApp"}, {"app", std::move(*order)}});
     out.of_a_node = !net::http::first(query, "node").empty();
     return out;

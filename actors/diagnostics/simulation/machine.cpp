@@ -35,8 +35,8 @@ https_call_actor::behavior_type https_call(stateful<https_call_state, https_call
           [finish](close_atom) { finish(); }};
 }
 
-task<error_or<cluster_response>> result_of(actor_core& caller, https_call_actor call,
-                                           std::shared_ptr<error_or<cluster_response>> result) {
+task<error_or<cluster::cluster_response>> result_of(actor_core& caller, https_call_actor call,
+                                           std::shared_ptr<error_or<cluster::cluster_response>> result) {
   constexpr caf::timespan timeout = std::chrono::hours(1);
   co_await send_request(caller, call, timeout, call_atom::value);
   co_return *result;
@@ -58,10 +58,10 @@ public:
   cluster::node_stores& stores() override { return *this; }
   std::chrono::system_clock::time_point now() override { return clock_.now(); }
   guarded_clock* clock() override { return &clock_; }
-  task<error_or<cluster_response>> send(actor_core* caller, cluster::cluster_request request) override {
-    const auto result = std::make_shared<error_or<cluster_response>>(tl::unexpect, "timed out");
+  task<error_or<cluster::cluster_response>> send(actor_core* caller, cluster::cluster_request request) override {
+    const auto result = std::make_shared<error_or<cluster::cluster_response>>(tl::unexpect, "timed out");
     const std::function begin = [this, request, result](const weak_handle<https_call_actor>& call) {
-      wires_.call(port_, request, [call, result](const error_or<cluster_response>& received) {
+      wires_.call(port_, request, [call, result](const error_or<cluster::cluster_response>& received) {
         *result = received;
         call.notify(close_atom::value);
       });

@@ -30,7 +30,7 @@ public:
   std::string address() const override { return wire_->ends[1 - side_].process->address + ":6440"; }
   error_or<int> attach(net::link::judge j, std::function<void()> closed) override {
     auto& mine = wire_->ends[side_];
-    if (!mine.open) return tl::make_unexpected("the connection is closed");
+    if (!mine.open) return failure("the connection is closed");
     mine.handle = ++network_.handles_;
     auto handle = connection_handle::from_int(mine.handle);
     auto& mpx = *mine.process->multiplexer;
@@ -91,7 +91,7 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   if (!alive(from)) return;
   auto refuse = [this, from, to](const char* why) {
     if (!alive(from)) return;
-    if (auto m = from->minder()) actors::notify(m, open_atom::value, std::string(why), to);
+    if (auto m = from->minder()) actors::notify(m, link::dial_error_atom::value, std::string(why), to);
   };
   if (lost) return refuse("timed out");
   auto target = processes_.find(to);
@@ -128,12 +128,12 @@ void network::close_untrusted(const process_ptr& process) {
 }
 
 void network::call(const process_ptr& from, const cluster::cluster_request& request,
-                   const std::function<void(const error_or<cluster_response>&)>& done) {
+                   const std::function<void(const error_or<cluster::cluster_response>&)>& done) {
   const auto address = request.server.host == "127.0.0.1" ? from->address : request.server.host;
   const auto found = std::ranges::find_if(processes_, [&](const auto& p) { return p.second->address == address; });
-  if (found == processes_.end()) return done(tl::unexpected<std::string>("connection refused"));
+  if (found == processes_.end()) return done(failure("connection refused"));
   const auto to = found->second;
-  const auto respond = [=, this](const error_or<cluster_response>& result) {
+  const auto respond = [=, this](const error_or<cluster::cluster_response>& result) {
     const auto resent = sent_again(to->node, from->node, resend_min);
     after(delay() + resent, [=, this] {
       if (alive(from) && !to->paused && !is_cut(to->node, from->node)) done(result);
@@ -143,10 +143,10 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
   // The request follows the handshakes of TCP and TLS.
   after(from == to ? moment{} : delay() * 5 + late, [=, this] {
     if (!alive(from) || to->paused || is_cut(from->node, to->node) || is_cut(to->node, from->node)) return;
-    if (!alive(to) || !to->serve) return respond(tl::unexpected<std::string>("connection refused"));
+    if (!alive(to) || !to->serve) return respond(failure("connection refused"));
     const auto& [trusted, own] = request.credentials;
     if (!tls_.accepts_api_server(trusted, *to->keys, from->now()))
-      return respond(tl::unexpected<std::string>("certificate verify failed"));
+      return respond(failure("certificate verify failed"));
     join::question received{request.method, request.path, request.body};
     received.address = from->address;
     if (own && tls_.accepts(to->keys->authority_pem, own->certificate_pem, to->now())) {
@@ -155,7 +155,7 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
     }
     to->serve(std::move(received), [respond](const join::answer* response) {
       if (response) respond(cluster::cluster_response{response->code, response->body});
-      else respond(tl::unexpected<std::string>("connection closed"));
+      else respond(failure("connection closed"));
     });
   });
 }

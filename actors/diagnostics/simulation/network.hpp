@@ -85,7 +85,7 @@ public:
   void close_untrusted(const process_ptr& process);
   /// Sends a request to an API server. `done` is not called if the request or its response is lost.
   void call(const process_ptr& from, const cluster::cluster_request& request,
-            const std::function<void(const error_or<cluster_response>&)>& done);
+            const std::function<void(const error_or<cluster::cluster_response>&)>& done);
   /// Takes what processes have written since. True if there was anything.
   bool collect(moment now);
   /// When the next thing arrives that nothing holds up; `never` if nothing is under way.

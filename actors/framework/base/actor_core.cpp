@@ -120,14 +120,6 @@ void actor_core::send(caf::abstract_actor* to, caf::message message) {
   to->enqueue(caf::make_mailbox_element(self_.ctrl(), caf::make_message_id(), {}, std::move(message)), self_.context());
 }
 
-void actor_core::delayed_send(caf::abstract_actor* to, caf::timespan delay, caf::message message) {
-  if (!to) return;
-  if (to == &self_) return timers_.add(self_, delay, caf::make_message_id(), std::move(message));
-  auto& clock = self_.clock();
-  clock.schedule_message(clock.now() + delay, to->ctrl(),
-                         caf::make_mailbox_element(self_.ctrl(), caf::make_message_id(), {}, std::move(message)));
-}
-
 caf::message_id actor_core::request(caf::abstract_actor* to, caf::timespan timeout, caf::message_priority priority,
                                     caf::message message) {
   const auto id = self_.new_request_id(priority);

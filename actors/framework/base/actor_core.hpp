@@ -44,7 +44,6 @@ public:
 
   // A null receiver drops a one-way message and fails a request.
   void send(caf::abstract_actor* to, caf::message message);
-  void delayed_send(caf::abstract_actor* to, caf::timespan delay, caf::message message);
   /// Returns the ID of the response.
   caf::message_id request(caf::abstract_actor* to, caf::timespan timeout, caf::message_priority priority,
                           caf::message message);

@@ -31,6 +31,7 @@ std::string_view describe(errc code) noexcept {
     case errc::unavailable: return "a needed component is not available";
     case errc::runtime_failed: return "the container runtime failed";
     case errc::unhandled_exception: return "a handler threw an exception";
+    case errc::attach_limit: return "the volume cannot be attached";
   }
   return "unknown error";
 }

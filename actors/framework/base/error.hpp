@@ -21,6 +21,7 @@ enum class errc : std::uint8_t {
   unavailable = 10,     ///< a peer that is needed is not there now
   runtime_failed = 11,  ///< a container runtime operation failed; the context says why
   unhandled_exception = 12,
+  attach_limit = 13, ///< The node cannot attach more volumes.
 };
 
 /// One sentence per code.

@@ -41,10 +41,8 @@ public:
     core_.send(internal::receiver(to), make_envelope(std::forward<Ts>(fields)...));
   }
 
-  template <class Handle, class... Ts> void delayed_send(const Handle& to, caf::timespan delay, Ts&&... fields) {
-    check_one_way<Handle, Ts...>();
-    core_.delayed_send(internal::receiver(to), delay, make_envelope(std::forward<Ts>(fields)...));
-  }
+  /// Use `after` or an `actor_timer`.
+  template <class... Ts> void delayed_send(Ts&&...) = delete;
 
   /// Sends to a handle that has no type because it came in a released message, such as a subscription.
   template <class... Ts> void send_untyped(const caf::actor& to, Ts&&... fields) {

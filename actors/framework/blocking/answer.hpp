@@ -12,7 +12,7 @@ inline void fulfil(const response_promise<void>& promise, const error_or<>& done
   if (done)
     promise.deliver();
   else
-    promise.deliver(make_error(code, done.error()));
+    promise.deliver(make_error(code, done.error().message()));
 }
 
 [[nodiscard]] inline caf::error no_container(const std::string& id) {

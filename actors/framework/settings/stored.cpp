@@ -76,7 +76,7 @@ const file_format ca_bundle_format{ca_bundle_error};
 error_or<std::string> read_setting_file(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error))
-    return tl::unexpected(fmt::format("{}: {}", path, error ? error.message() : "not a regular file"));
+    return failure(fmt::format("{}: {}", path, error ? error.message() : "not a regular file"));
   auto bytes = net::user_files::read_bytes(path, policies::stored_settings::value_bytes_max);
   if (!bytes) return bytes;
   auto utf8 = policies::documents::to_utf8(*bytes);
@@ -95,13 +95,13 @@ error_or<std::string> stored_value(const setting& row, const std::string& argume
 
 error_or<std::map<std::string, std::string>> directory_files(const std::string& content) {
   const auto document = policies::documents::read_object(content);
-  if (!document) return tl::unexpected<std::string>("the value must be a YAML mapping from paths to file contents");
+  if (!document) return failure("the value must be a YAML mapping from paths to file contents");
   std::map<std::string, std::string> out;
   for (const auto& each : *document) {
     const std::string path(each.key());
     const auto parts = text::split(path, '/');
     if (parts.size() != 2 || !std::ranges::all_of(parts, is_file_name) || !each.value().is_string())
-      return tl::unexpected(fmt::format("\"{}\" must be a path of the form DIRECTORY/FILE with a string value", path));
+      return failure(fmt::format("\"{}\" must be a path of the form DIRECTORY/FILE with a string value", path));
     out[path] = each.value().get_string();
   }
   return out;

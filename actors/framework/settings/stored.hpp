@@ -17,7 +17,7 @@ struct file_format {
   /// Returns why the content is invalid, or an empty string. The error must not quote a credential.
   std::string (*validate)(const std::string& content) = nullptr;
   /// Reads the file and embeds the files that it names. If null, the file is read as it is.
-  text_or_error (*read)(const std::string& path) = nullptr;
+  error_or<std::string> (*read)(const std::string& path) = nullptr;
   /// The content is a YAML mapping from relative paths to the contents of files.
   bool is_directory = false;
 };

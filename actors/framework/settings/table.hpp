@@ -69,7 +69,7 @@ struct setting {
   template <class Result> setting& accepted_by(Result (*parse)(std::string_view)) {
     return check([parse](const std::string& input) {
       const auto parsed = parse(input);
-      return parsed ? std::string() : parsed.error();
+      return parsed ? std::string() : parsed.error().message();
     });
   }
   /// The function may rewrite each value before it is checked.

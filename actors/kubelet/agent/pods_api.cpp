@@ -95,7 +95,7 @@ struct pods_api_state {
                                                            {"/v1alpha1.Pods/GetPod", unary(verb::get)},
                                                            {"/v1alpha1.Pods/WatchPods", {}, streaming}});
     });
-    if (!opened) return pods_api_unavailable.set(*self, home, opened.error());
+    if (!opened) return pods_api_unavailable.set(*self, home, opened.error().message());
     server = std::move(*opened);
   }
 

@@ -64,7 +64,7 @@ error_or<> mount_and_record(const driver& by, const Request& request, const std:
   if (is_first) write_record(directory, record);
   const auto done = by.client->call(request);
   if (done) record.erase(mounted_key);
-  if (!done && volumes::is_final_error(done.error())) record[mounted_key] = "no";
+  if (!done && volumes::is_final_error(done.error().message())) record[mounted_key] = "no";
   if (is_first) write_record(directory, record);
   if (!done) return tl::unexpected(done.error());
   return {};
@@ -151,7 +151,7 @@ template <class T, class Work> error_or<T> guarded(Work work) {
   try {
     return work();
   } catch (const std::exception& e) {
-    return tl::unexpected(std::string(e.what()));
+    return failure(std::string(e.what()));
   }
 }
 
@@ -180,7 +180,7 @@ error_or<std::optional<driver>> meet(const std::string& socket) {
   // The registrar logs the reason and restarts.
   const auto reject = [&](const std::string& reason) {
     const auto notified = welcome(socket, reason);
-    return tl::unexpected(notified ? reason : reason + "; the plugin was not notified: " + notified.error());
+    return tl::unexpected(notified ? reason : reason + "; the plugin was not notified: " + notified.error().message());
   };
   auto& versions = info->supported_versions();
   if (std::ranges::none_of(versions, [](auto& v) { return v.starts_with("1.") || v.starts_with("v1."); }))
@@ -190,13 +190,13 @@ error_or<std::optional<driver>> meet(const std::string& socket) {
   out.endpoint = info->endpoint().empty() ? socket : info->endpoint();
   out.client = std::make_shared<net::csi::client>(out.endpoint);
   auto node = out.client->call(v1::NodeGetInfoRequest{});
-  if (!node) return reject(node.error());
+  if (!node) return reject(node.error().message());
   out.about.node_id = node->node_id();
   out.about.volumes_max = node->max_volumes_per_node();
   auto& segments = node->accessible_topology().segments();
   out.about.topology = {segments.begin(), segments.end()};
   auto can = out.client->call(v1::NodeGetCapabilitiesRequest{});
-  if (!can) return reject(can.error());
+  if (!can) return reject(can.error().message());
   using rpc = v1::NodeServiceCapability::RPC;
   for (auto& each : can->capabilities()) {
     auto type = each.rpc().type();
@@ -235,7 +235,7 @@ error_or<> stage(const mount_order& o, bool already_staged) {
     create_record(place, stage_of(place), {{"driverName", name}, {"volumeHandle", handle}});
     fs::create_directories(holders_of(place));
     if (is_reserved_by_another_pod(o, holders_of(place)))
-      return tl::make_unexpected("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
+      return failure("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
     kubelet::write_file(fmt::format("{}/{}", holders_of(place), o.use->pod->uid()), "", 0600);
     if (!o.by->stages || already_staged) return {};
     fs::create_directories(stage_of(place));

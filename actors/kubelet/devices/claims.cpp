@@ -130,7 +130,7 @@ greeting meet_driver(const std::string& socket, const std::string& home) {
   else if (out.driver.service.empty())
     problem = "the plugin supports neither v1.DRAPlugin nor v1beta1.DRAPlugin";
   else if (auto kept = runtime::files::make_directories(home + "/drivers/" + out.name, 0700); !kept)
-    problem = kept.error();
+    problem = kept.error().message();
   net::csi::registration::RegistrationStatus status;
   status.set_plugin_registered(problem.empty());
   status.set_error(problem);

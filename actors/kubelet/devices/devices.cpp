@@ -106,7 +106,7 @@ void manager_state::prepare() {
   const weak_handle<manager_actor> me(self);
   const auto on_register = [me, home = config.home](const std::string& request, const auto& respond) {
     auto parsed = parse_registration(request, home);
-    if (!parsed) return respond(tl::unexpected(net::rpc::status{net::rpc::code::unknown, parsed.error()}));
+    if (!parsed) return respond(tl::unexpected(net::rpc::status{net::rpc::code::unknown, parsed.error().message()}));
     me.notify(open_atom::value, share(std::move(*parsed)));
     respond(std::string());
   };
@@ -115,7 +115,7 @@ void manager_state::prepare() {
   if (opened)
     server = std::move(*opened);
   else
-    device_plugins_unavailable.set(*self, config.home, opened.error());
+    device_plugins_unavailable.set(*self, config.home, opened.error().message());
 }
 
 void manager_state::discover(const std::string& socket) {
@@ -124,7 +124,7 @@ void manager_state::discover(const std::string& socket) {
     return [=, this]() -> std::function<void()> {
       return [=, this, found = register_from_registry(socket)] {
         if (!undiscovered.contains(socket)) return;
-        device_plugin_not_ready.set(*self, socket, found ? "" : found.error());
+        device_plugin_not_ready.set(*self, socket, found ? "" : found.error().message());
         if (!found) return;
         undiscovered.erase(socket);
         if (*found) open(**found);
@@ -213,7 +213,7 @@ void manager_state::tell() {
 
 void manager_state::save() const {
   auto done = files::write_durably(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
-  if (!done) device_allocations_not_saved.record(*self, config.home, done.error());
+  if (!done) device_allocations_not_saved.record(*self, config.home, done.error().message());
 }
 
 /// Each resource has a lane, so that two pods cannot get one device, and a plugin that hangs delays only its own pods.
@@ -228,13 +228,13 @@ caf::result<void> manager_state::allocate_one(const shared<device_request>& requ
     if (!living_pods.contains(request->who.pod)) return fail("the pod has terminated");
     if (self->clock().now() >= deadline) return fail("the plugin of " + request->resource + " is not responding");
     const auto choice = ledger.choose(request->who, request->resource, request->count);
-    if (!choice) return fail(choice.error());
+    if (!choice) return fail(choice.error().message());
     if (!*choice) return response.deliver(), nullptr;
     const auto found = plugins.find(request->resource);
     if (found == plugins.end()) return fail("unknown Device Plugin " + request->resource);
     return [=, this, client = found->second.client, options = found->second.options]() -> std::function<void()> {
       const auto allocated = allocate_at(*client, options, **choice);
-      if (!allocated) return [=] { fail(allocated.error()); };
+      if (!allocated) return [=] { fail(allocated.error().message()); };
       return [=, this] {
         ledger.give(
             {request->who.pod, request->who.container, request->resource, allocated->devices, allocated->answer});
@@ -261,7 +261,7 @@ task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> runn
         if (!ledger.knows(resource) || limit.second.value() == 0) continue;
         if (policies::dra::is_provided_by_claim(*pod, resource)) continue;
         if (const auto known = check_records(*this, who, resource, *running); !known)
-          throw request_error(make_error(errc::runtime_failed, known.error()));
+          throw request_error(make_error(errc::runtime_failed, known.error().message()));
         const auto request = share(device_request{who, resource, static_cast<std::size_t>(limit.second.value())});
         co_await self->request(me, 2 * allocation_timeout, allocate_one_atom::value, request);
       }
@@ -295,7 +295,7 @@ caf::result<shared<kubelet::device_grant>> manager_state::start(const std::strin
     return [=]() -> std::function<void()> {
       for (const auto& [client, ids] : to_prepare)
         if (const auto done = pre_start(*client, ids); !done)
-          return [=] { response.deliver(make_error(errc::runtime_failed, done.error())); };
+          return [=] { response.deliver(make_error(errc::runtime_failed, done.error().message())); };
       return [=] { response.deliver(grant); };
     };
   });

@@ -61,7 +61,7 @@ error_or<rules::id_set> preferred_devices(net::devices::client& plugin, const ru
   container.mutable_must_include_deviceids()->Add(candidates.given.begin(), candidates.given.end());
   container.set_allocation_size(static_cast<std::int32_t>(candidates.count));
   const auto response = plugin.call(request);
-  if (!response) return tl::unexpected("device plugin GetPreferredAllocation rpc failed with err: " + response.error());
+  if (!response) return failure("device plugin GetPreferredAllocation rpc failed with err", response.error());
   rules::id_set preferred;
   for (const auto& each : response->container_responses())
     preferred.insert(each.deviceids().begin(), each.deviceids().end());
@@ -76,11 +76,11 @@ template <class T> void add_if_path_is_free(std::vector<T>& all, T added) {
 
 error_or<plugin_registration> parse_registration(const std::string& request, const std::string& directory) {
   ::v1beta1::RegisterRequest parsed;
-  if (!parsed.ParseFromString(request)) return tl::make_unexpected("the message is not a valid RegisterRequest");
+  if (!parsed.ParseFromString(request)) return failure("the message is not a valid RegisterRequest");
   if (const auto valid = check_registration(parsed.version(), parsed.resource_name()); !valid)
     return failure(valid.error());
   if (parsed.endpoint().empty() || parsed.endpoint().find('/') != std::string::npos)
-    return tl::unexpected(fmt::format(
+    return failure(fmt::format(
         "the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory", parsed.endpoint()));
   return plugin_registration{parsed.resource_name(), directory + "/" + parsed.endpoint(), parsed.options()};
 }
@@ -88,7 +88,7 @@ error_or<plugin_registration> parse_registration(const std::string& request, con
 error_or<std::optional<plugin_registration>> register_from_registry(const std::string& socket) {
   net::csi::client plugin(socket);
   const auto info = plugin.call(net::csi::registration::InfoRequest{});
-  if (!info) return tl::unexpected("GetInfo: " + info.error());
+  if (!info) return failure("GetInfo", info.error());
   if (info->type() != "DevicePlugin") return std::nullopt;
   std::string_view version;
   for (const auto& each : info->supported_versions())
@@ -99,7 +99,7 @@ error_or<std::optional<plugin_registration>> register_from_registry(const std::s
   status.set_plugin_registered(valid.has_value());
   const auto notified = plugin.call(status);
   if (!valid) return failure(valid.error());
-  if (!notified) return tl::unexpected("NotifyRegistrationStatus: " + notified.error());
+  if (!notified) return failure("NotifyRegistrationStatus", notified.error());
   return plugin_registration{info->name(), info->endpoint().empty() ? socket : info->endpoint()};
 }
 
@@ -115,7 +115,7 @@ error_or<rules::allocation> allocate_at(net::devices::client& plugin, const ::v1
   const auto response = plugin.call(request);
   if (!response) return tl::unexpected(response.error());
   if (response->container_responses().empty())
-    return tl::make_unexpected("no containers return in allocation response");
+    return failure("no containers return in allocation response");
   out.answer = document_of(response->container_responses(0));
   out.answer["preStart"] = options.pre_start_required();
   return out;
@@ -127,8 +127,8 @@ error_or<> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
   ::v1beta1::PreStartContainerRequest request;
   request.mutable_devices_ids()->Add(ids.begin(), ids.end());
   if (const auto done = plugin.call(request); !done)
-    return tl::unexpected(std::string(policies::causes::device_plugin.text) +
-                          " PreStartContainer rpc failed with err: " + done.error());
+    return failure(std::string(policies::causes::device_plugin.text) +
+                          " PreStartContainer rpc failed with err: " + done.error().message());
   return {};
 }
 

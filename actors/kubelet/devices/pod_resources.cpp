@@ -61,7 +61,7 @@ struct pod_resources_state {
                                   {"/v1.PodResourcesLister/GetAllocatableResources", forward(verb::allocatable)},
                                   {"/v1alpha1.PodResourcesLister/List", forward(verb::list)}});
     });
-    if (!opened) return pod_resources_unavailable.set(*self, config.home, opened.error());
+    if (!opened) return pod_resources_unavailable.set(*self, config.home, opened.error().message());
     server = std::move(*opened);
   }
 

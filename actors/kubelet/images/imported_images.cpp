@@ -13,12 +13,12 @@ error_or<std::set<std::string>> imported_images(const std::string& data_dir) {
        it.increment(error))
     archives.push_back(it->path().filename());
   if (error && error != std::errc::no_such_file_or_directory)
-    return tl::unexpected("no image is removed, because " + data_dir + "/import is unreadable: " + error.message());
+    return failure("no image is removed, because " + data_dir + "/import is unreadable: " + error.message());
   const auto file = data_dir + "/image-imports.json";
   if (archives.empty() || (!std::filesystem::exists(file, error) && !error)) return names;
   const auto record = api::parse_stored(runtime::files::read(file).value_or(""));
   if (!record.is_object())
-    return tl::unexpected("no image is removed, because " + file + " is unreadable; a restart rebuilds it");
+    return failure("no image is removed, because " + file + " is unreadable; a restart rebuilds it");
   for (const auto& archive : archives)
     for (const auto& name : api::list_at(record, {archive, "images"}))
       if (name.is_string()) names.emplace(name.get_string());

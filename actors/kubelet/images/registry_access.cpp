@@ -57,13 +57,13 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   if (auto loaded = runtime::credential_providers::load(s.config.providers_file, s.config.providers_dir))
     s.providers = loaded->all();
   else
-    credential_providers_invalid.set(s.problems, s.config.providers_file, loaded.error());
+    credential_providers_invalid.set(s.problems, s.config.providers_file, loaded.error().message());
   using runtime::registry_settings;
   for (const auto& [setting, path] : {std::pair{registry_settings::auth_file, s.config.auth_file},
                                       std::pair{registry_settings::providers_dir, s.config.providers_dir},
                                       std::pair{registry_settings::providers_file, s.config.providers_file}})
     if (const auto saved = registry_settings(s.config.data_dir).record(setting, path); !saved)
-      registry_settings_not_saved.set(s.problems, setting, saved.error());
+      registry_settings_not_saved.set(s.problems, setting, saved.error().message());
   auto record = s.config.data_dir + "/image-access.json";
   tell_state(self, [self] { return api::json::object{{"providers", self->state.providers.size()}}; });
   return {

@@ -29,7 +29,7 @@ task<command_result> tools::run(std::string owner, policies::volumes::command_li
   const auto path = "PATH=" + net::process::search_path(path_);
   auto started = net::process::background::start(std::move(command), std::vector<std::string>(1, path));
   if (!started) {
-    result.output = started.error();
+    result.output = started.error().message();
     co_return result;
   }
   const auto& clock = self_.self().clock();

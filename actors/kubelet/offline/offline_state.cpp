@@ -81,7 +81,7 @@ state_log::tables state_log::load(const std::vector<api::group_resource>& types,
   if (bytes && bytes->empty()) return {};
   auto file = bytes.and_then([&](const std::string& content) { return offline::decode_file(owner_, content); });
   if (!file) {
-    problems.record({"OfflineStateIgnored", std::string(offline_state_file), file.error(),
+    problems.record({"OfflineStateIgnored", std::string(offline_state_file), file.error().message(),
                      "Connect the node to the control plane. It then replaces the file."});
     return {};
   }
@@ -110,7 +110,7 @@ error_or<> state_log::save(tables state) {
     written_ = std::move(state);
   } else if (!offline::may_keep_saved(written_, std::move(state))) {
     if (const auto removed = disk_->remove(); !removed)
-      return tl::unexpected(done.error() + "; the outdated file cannot be removed: " + removed.error());
+      return tl::unexpected(done.error().message() + "; the outdated file cannot be removed: " + removed.error().message());
     written_.clear();
     bytes_ = 0;
     obsolete_secret_ = false;
@@ -247,7 +247,7 @@ void offline_state_state::write() {
   auto state = offline::objects_to_save(known);
   known[offline::checkpoints_type] = state[offline::checkpoints_type];
   const auto done = log.save(std::move(state));
-  write_error = done ? std::string() : done.error();
+  write_error = done ? std::string() : done.error().message();
   offline_state_not_saved.set(*self, offline_state_file, write_error);
   done ? schedule_erase() : schedule_write();
 }
@@ -324,7 +324,7 @@ struct discard_state {
 task_actor::behavior_type discard(stateful<discard_state, task_actor::base>* self,
                                   const std::shared_ptr<state_disk>& disk) {
   if (const auto removed = disk->remove(); !removed)
-    offline_state_not_removed.record(*self, offline_state_file, removed.error());
+    offline_state_not_removed.record(*self, offline_state_file, removed.error().message());
   self->quit();
   return task_actor::behavior_type::make_empty_behavior();
 }

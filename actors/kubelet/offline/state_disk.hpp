@@ -44,13 +44,13 @@ struct memory_state_disk final : state_disk {
     return append(bytes);
   }
   error_or<> append(std::string_view bytes) override {
-    if (full) return tl::unexpected(std::string("No space left on device"));
+    if (full) return failure("No space left on device");
     content += bytes;
     ++writes;
     return {};
   }
   error_or<> remove() override {
-    if (read_only) return tl::unexpected(std::string("Read-only file system"));
+    if (read_only) return failure("Read-only file system");
     content.clear();
     return {};
   }

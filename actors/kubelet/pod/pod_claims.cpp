@@ -55,7 +55,7 @@ task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
   // This repeats if another container has called `recheck_remote_volumes` in the meantime.
   while (!all_published()) {
     auto volumes = node::claimed_volumes(*context_.pod_with_used_volumes(), source_of(found));
-    if (!volumes) throw volume_error(volumes.error());
+    if (!volumes) throw volume_error(volumes.error().message());
     std::vector<shared<volume_use>> missing;
     for (auto& volume : *volumes)
       if (!published_.contains(volume.name)) missing.push_back(use_of(std::move(volume), containers_run));

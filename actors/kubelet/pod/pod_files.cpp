@@ -56,7 +56,7 @@ std::optional<volume_files> present_files(const fs::path& root) {
 }
 
 void require(const error_or<>& done) {
-  if (!done) throw std::runtime_error(done.error());
+  if (!done) throw std::runtime_error(done.error().message());
 }
 
 /// The kubelet checks a pod's volumes again after a boot, so they need no sync.
@@ -72,7 +72,7 @@ void make_open_directories(const fs::path& path, std::int64_t group = -1) {
 /// Every user of every container may write into an emptyDir.
 void open_to_all(const std::string& path, std::int64_t group) {
   const auto volume = net::owned::directory(path).self();
-  if (!volume) throw std::runtime_error(volume.error());
+  if (!volume) throw std::runtime_error(volume.error().message());
   if (group >= 0)
     if (auto done = volume->set_owner(-1, group); !done && errno != EPERM) require(done);
   require(volume->set_mode(group < 0 ? 0777 : 02777));

@@ -65,7 +65,7 @@ bool bind(int fd, const std::string& pins, const std::string& name) {
   // The volume may have responded only after the pod was deleted.
   if (!fs::exists(fs::path(pins).parent_path())) throw std::runtime_error("the pod has terminated");
   // The mount of an earlier attempt goes first: creating the pin would otherwise truncate the file in the volume.
-  if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error());
+  if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error().message());
   fs::remove(pin); // The subPath may have changed between a file and a directory.
   struct stat st {};
   if (::fstat(fd, &st) != 0) return false;
@@ -119,7 +119,7 @@ void bind_directory(const std::string& source, const std::string& target) {
   // If the source was replaced, a mount on top of the old one would propagate to the old directory.
   const fs::path path(target);
   if (auto done = net::owned::directory(path.parent_path()).unmount(path.filename().string()); !done)
-    throw std::runtime_error(done.error());
+    throw std::runtime_error(done.error().message());
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) == 0) return;
   throw std::runtime_error(fmt::format("bind {}: {}", target, std::strerror(errno)));
 }

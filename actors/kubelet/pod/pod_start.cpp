@@ -320,7 +320,7 @@ private:
   }
 
   template <class T> [[nodiscard]] T checked(error_or<T> result) const {
-    if (!result) throw failed(config_error, result.error());
+    if (!result) throw failed(config_error, result.error().message());
     return std::move(*result);
   }
 

@@ -257,7 +257,7 @@ bool pod_volumes::use_saved_token(const node::token_need& need) {
 pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::vector<volume_error>& errors) const {
   const auto& pod = *context_.pod;
   const auto places = node::volume_places(*context_.pod_with_used_volumes(), context_.directory(), claims_.published());
-  if (!places) throw volume_error(places.error());
+  if (!places) throw volume_error(places.error().message());
   node::token_table tokens;
   for (const auto& [need, each] : tokens_)
     tokens.emplace(need, each.value);
@@ -280,7 +280,7 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::v
         if (!filled) content = tl::unexpected(filled.error());
       }
       if (!content) {
-        errors.push_back(set_up_failed(place.name, content.error()));
+        errors.push_back(set_up_failed(place.name, content.error().message()));
         continue;
       }
       volume.files = std::move(*content);

@@ -121,7 +121,7 @@ check_result fetch(network_check c, steady::time_point deadline) {
     const auto headers = request_headers(c, referer);
     const bool is_h2c = c.what == network_check::kind::h2c && !tls;
     const auto response = is_h2c ? get_h2c(wire, path, headers, deadline) : get_http1(wire, path, headers);
-    if (!response) return fail(response.error());
+    if (!response) return fail(response.error().message());
     const auto& a = *response;
     if (a.code < 200 || a.code >= 400)
       return {c.is_hook, fmt::format("HTTP probe failed with statuscode: {}", a.code)};

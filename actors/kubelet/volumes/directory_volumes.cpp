@@ -122,7 +122,7 @@ void prepare_volume_home(const std::string& home, std::string_view handle) {
     throw std::runtime_error(directory.string() + " must not be a symbolic link");
   throw_if_failed(storage::files::create_directories(directory, 0755, storage::files::durability::power_failure));
   // Containers see the mount, not the path to it.
-  if (const auto done = net::owned::directory(directory).set_mode(0700); !done) throw std::runtime_error(done.error());
+  if (const auto done = net::owned::directory(directory).set_mode(0700); !done) throw std::runtime_error(done.error().message());
 }
 
 bool is_volume_mounted(std::string_view name) {
@@ -194,7 +194,7 @@ void create_directory_volume(const std::string& home, const std::string& volume,
     fs::create_directory(draft);
     // Every user may write to the volume, as to an emptyDir.
     if (const auto done = net::owned::directory(handle.directory).set_mode(fresh, 0777); !done)
-      throw std::runtime_error(done.error());
+      throw std::runtime_error(done.error().message());
     throw_if_failed(storage::files::commit(draft, path, storage::files::durability::power_failure));
   }
   limit_directory(path, bytes);
@@ -209,7 +209,7 @@ void delete_directory_volume(const std::string& home, const std::string& volume)
   const net::owned::directory volumes_home(parent);
   auto erase = [&](const std::string& name) {
     if (auto done = volumes_home.unmount(name).and_then([&] { return volumes_home.remove(name); }); !done)
-      throw std::runtime_error(done.error());
+      throw std::runtime_error(done.error().message());
   };
   if (!handle.move_id.empty()) {
     erase(volumes::hidden_handle(handle.name, handle.move_id));

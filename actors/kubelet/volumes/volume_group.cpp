@@ -26,7 +26,7 @@ void give_to_group(const std::string& root, std::int64_t group, policies::node::
   if (change == group_change::none) return;
   const net::owned::directory volume(root);
   const auto top = volume.self();
-  if (!top) throw std::runtime_error(top.error());
+  if (!top) throw std::runtime_error(top.error().message());
   constexpr mode_t needed = 02770;
   if (change == group_change::on_root_mismatch && top->status().st_gid == static_cast<gid_t>(group) &&
       (top->status().st_mode & needed) == needed)
@@ -34,14 +34,14 @@ void give_to_group(const std::string& root, std::int64_t group, policies::node::
   std::size_t failures = 0;
   std::string first_error;
   const auto apply = [&](const net::owned::file& file) {
-    if (const auto done = give(file, group); !done && failures++ == 0) first_error = done.error();
+    if (const auto done = give(file, group); !done && failures++ == 0) first_error = done.error().message();
   };
   const auto walked = volume.walk([&](const net::owned::entry& e) {
     apply(e.self);
     return !stop.stop_requested();
   });
   if (stop.stop_requested()) throw std::runtime_error("the pod has terminated");
-  if (!walked) throw std::runtime_error(walked.error());
+  if (!walked) throw std::runtime_error(walked.error().message());
   apply(*top); // The root changes last, because its state says that the rest is done.
   // A share such as NFS with root_squash rejects the change, and can still be usable.
   if (failures > 0)

@@ -60,7 +60,7 @@ volume_size measure_volume(const std::string& path, const std::function<bool()>&
     size.complete = may_continue();
     return size.complete;
   });
-  return walked ? size : volume_size{size.bytes, false, walked.error()};
+  return walked ? size : volume_size{size.bytes, false, walked.error().message()};
 }
 
 std::uintmax_t disk_guard::eviction_reserve(const std::string& directory) const {

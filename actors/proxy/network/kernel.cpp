@@ -9,7 +9,7 @@ kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* s
   tell_state(self, [] { return api::json::object{}; });
   return {[self](write_atom, const kernel_job& job) -> caf::result<kernel_report> {
     auto done = reconcile(*job.cluster, self->state.filters);
-    if (!done) return make_error(errc::unavailable, done.error());
+    if (!done) return make_error(errc::unavailable, done.error().message());
     return std::move(*done);
   }};
 }

@@ -83,7 +83,7 @@ netlink::route to_kernel(const policy::route& r, const std::string& instance) {
 
 error_or<> put(const netlink::route& r, const std::string& device) {
   // Without an interface the kernel would look for one by itself.
-  if (r.index == 0 && !r.unreachable) return tl::unexpected("the interface " + device + " no longer exists");
+  if (r.index == 0 && !r.unreachable) return failure("the interface " + device + " no longer exists");
   return netlink::put_route(r);
 }
 
@@ -144,7 +144,7 @@ error_or<kernel_report> reconcile(const policy::cluster_view& cluster,
   out.needs_tunnel = plan.needs_tunnel;
   out.problems = std::move(plan.problems);
   auto note = [&](const error_or<>& done) {
-    if (!done) out.errors.push_back(done.error());
+    if (!done) out.errors.push_back(done.error().message());
   };
   net::nftables::passage passage{to_text(cluster.cluster), to_text(cluster.services), cluster.api_port};
   if (cluster.secondary) {
@@ -156,7 +156,7 @@ error_or<kernel_report> reconcile(const policy::cluster_view& cluster,
   if (auto why = net::nftables::filter_bridges(); !why.empty()) out.host.push_back({"NoBridgeFilter", std::move(why)});
   auto opened = net::nftables::open_firewall(cluster.instance, passage, filters);
   if (!opened) {
-    out.errors.push_back("accept pod traffic in the firewall: " + opened.error());
+    out.errors.push_back("accept pod traffic in the firewall: " + opened.error().message());
   } else {
     out.steps += opened->changed;
     for (auto& why : opened->closed) out.host.push_back({"FirewallClosed", std::move(why)});
@@ -187,15 +187,15 @@ std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip, s
 
 std::vector<std::string> purge(const std::string& instance) {
   auto state = read_machine(instance);
-  if (!state) return {"routes to other nodes: " + state.error()};
+  if (!state) return {"routes to other nodes: " + state.error().message()};
   std::vector<std::string> left;
   // wireguard-go exits when its device is removed.
-  if (auto done = netlink::remove_link(policy::wireguard_name(instance)); !done) left.push_back(done.error());
+  if (auto done = netlink::remove_link(policy::wireguard_name(instance)); !done) left.push_back(done.error().message());
   for (auto& step : policies::network::steps_between(state->present, {}))
-    if (auto done = carry_out(step, instance); !done) left.push_back("route to another node: " + done.error());
+    if (auto done = carry_out(step, instance); !done) left.push_back("route to another node: " + done.error().message());
   net::nftables::firewall_memory nothing;
   if (auto done = net::nftables::open_firewall(instance, {}, nothing); !done)
-    left.push_back("firewall rules that accept pod traffic: " + done.error());
+    left.push_back("firewall rules that accept pod traffic: " + done.error().message());
   return left;
 }
 

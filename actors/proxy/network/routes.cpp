@@ -25,14 +25,14 @@ constexpr health::problem_kind routes_not_written{
 error_or<policy::cluster_view> view_of(const routes_config& c) {
   const auto pods = policy::parse_subnets(c.pod_cidr), cluster = policy::parse_subnets(c.cluster_cidr),
              services = policy::parse_subnets(c.service_cidr);
-  if (pods.empty()) return tl::unexpected("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");
-  if (cluster.empty()) return tl::unexpected("invalid cluster CIDR: \"" + c.cluster_cidr + "\"");
-  if (services.empty()) return tl::unexpected("invalid Service CIDR: \"" + c.service_cidr + "\"");
+  if (pods.empty()) return failure("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");
+  if (cluster.empty()) return failure("invalid cluster CIDR: \"" + c.cluster_cidr + "\"");
+  if (services.empty()) return failure("invalid Service CIDR: \"" + c.service_cidr + "\"");
   const auto own_address = [&](const policy::subnet& cidr) {
     return policies::services::parse_address(policies::services::item_for(cidr.family(), c.node_ip));
   };
   const auto address = own_address(cluster[0]);
-  if (!address) return tl::unexpected("invalid address of this node: \"" + c.node_ip + "\"");
+  if (!address) return failure("invalid address of this node: \"" + c.node_ip + "\"");
   policy::cluster_view out{
       c.instance, c.cluster_id, {c.node_name, *address, pods[0]}, cluster[0], services[0], c.vxlan_port, c.direct, {},
       c.api_port, {}, c.wireguard};
@@ -179,7 +179,7 @@ routes_actor::behavior_type routes(routes_state::self_pointer self, directory::d
   self->link_to(s.kernel);
   if (!view) {
     spdlog::error("routes: bad_config error=\"{}\"", view.error());
-    self->quit(make_error(errc::invalid_argument, view.error()));
+    self->quit(make_error(errc::invalid_argument, view.error().message()));
     return routes_actor::behavior_type::make_empty_behavior();
   }
   s.cluster = std::move(*view);

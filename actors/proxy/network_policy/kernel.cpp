@@ -34,7 +34,7 @@ struct kernel_state {
 
   error_or<> run(const policies::network_policy::change& what) {
     const auto done = client->run(net::policy_table::commands(config, what));
-    if (!done) return tl::unexpected(done.error().substr(0, done.error().find('\n')));
+    if (!done) return tl::unexpected(done.error().message().substr(0, done.error().message().find('\n')));
     return {};
   }
 
@@ -46,7 +46,7 @@ struct kernel_state {
       config.log_group = drop_log->group();
       logged = run(what);
     }
-    failures.with_log([&](auto& log, auto) { log.drop_error = logged ? "" : logged.error(); });
+    failures.with_log([&](auto& log, auto) { log.drop_error = logged ? "" : logged.error().message(); });
     if (logged) return logged;
     config.log_group = 0;
     return run(what);
@@ -57,7 +57,7 @@ struct kernel_state {
     if (!client) client = std::make_unique<net::nftables::client>();
     auto before = net::nftables::generation();
     if (const auto done = what.before || what.after->idle() ? run(what) : create_table(self, what); !done)
-      return make_error(errc::unavailable, "nftables: " + done.error());
+      return make_error(errc::unavailable, "nftables: " + done.error().message());
     written = what.after;
     // The listing is spared while all changes of the packet filter are known to be ours.
     auto now = net::nftables::generation();
@@ -69,7 +69,7 @@ struct kernel_state {
     auto now = net::nftables::generation();
     if (!written || (now != 0 && now == generation)) return true;
     auto listing = client->list_rules();
-    network_policies_not_checked.set(self, config.instance, listing ? "" : listing.error());
+    network_policies_not_checked.set(self, config.instance, listing ? "" : listing.error().message());
     if (!listing) return true;
     bool complete = net::policy_table::is_complete(config, *written, *listing);
     generation = complete ? now : 0;
@@ -103,7 +103,7 @@ kernel_maker real_kernel(environment_ptr env, const net::policy_table::table_con
 
 std::vector<std::string> purge(const std::string& instance) {
   if (auto done = net::nftables::client().run(net::policy_table::no_table(instance)); !done)
-    return {"nftables table for NetworkPolicies: " + done.error()};
+    return {"nftables table for NetworkPolicies: " + done.error().message()};
   return {};
 }
 

@@ -64,7 +64,7 @@ void kernel_state::forget_clients(const net::nftables::change& c) {
       const auto commands = commands_for(listing);
       return commands.empty() ? error_or<std::string>() : client->run(commands);
     });
-    if (!done) stale_connections.record(*self, "session affinity", done.error());
+    if (!done) stale_connections.record(*self, "session affinity", done.error().message());
   };
   const auto lost = net::nftables::lost_endpoints(c);
   for (const bool udp : {false, true})
@@ -95,7 +95,7 @@ void kernel_state::fade() {
     (seconds_left-- > 0 ? young : old).insert(flow);
   std::erase_if(fading, [](const auto& each) { return each.second < 0; });
   for (const auto& done : {net::nftables::expire(young, std::chrono::seconds(1)), net::nftables::forget(old)})
-    if (!done) stale_connections.record(*self, "DNS", done.error());
+    if (!done) stale_connections.record(*self, "DNS", done.error().message());
   if (!fading.empty()) self->after("fade", std::chrono::seconds(1), [this] { fade(); });
 }
 
@@ -108,7 +108,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     const auto part = net::nftables::part_of(*job.what, family);
     for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
       if (script.empty()) continue;
-      if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error());
+      if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
   }
   if (job.replace) raise_conntrack_limits();
@@ -117,7 +117,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
                                    net::nftables::first_targets(*job.what));
   if (!cut) {
     // Rules are in place; such flows end by themselves when their clients fall silent.
-    stale_connections.record(*self, "UDP", cut.error());
+    stale_connections.record(*self, "UDP", cut.error().message());
     return std::uint64_t{0};
   }
   return static_cast<std::uint64_t>(*cut);
@@ -128,7 +128,7 @@ bool kernel_state::check() {
   auto now = nft::generation();
   if (!client || (now != 0 && now == generation)) return true;
   auto listing = client->list_rules();
-  service_rules_not_checked.set(*self, table, listing ? "" : listing.error());
+  service_rules_not_checked.set(*self, table, listing ? "" : listing.error().message());
   if (!listing) return true;
   const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, *client, *listing, config);
   const bool there = std::ranges::all_of(
@@ -175,7 +175,7 @@ std::vector<std::string> remove_rules(const std::string& instance) {
   const bool had_ipv4 = listing && nft::has_rule(*listing, table, "chain");
   if (listing) listing = client.run(commands);
   if (listing) listing = client.list_rules();
-  if (!listing) return {"nftables table: " + listing.error()};
+  if (!listing) return {"nftables table: " + listing.error().message()};
   spdlog::info("proxy: table_removed table={}", table);
   // The setting is unsafe without the rule that guards it. Other instances and kube-proxy have their own such rule.
   if (had_ipv4 && listing->find("ip saddr != 127.0.0.0/8") == std::string::npos &&
@@ -186,10 +186,10 @@ std::vector<std::string> remove_rules(const std::string& instance) {
 
 std::vector<std::string> purge(const std::string& instance, const std::string& dns_address) {
   std::vector<std::string> left;
-  if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error());
+  if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error().message());
   if (auto address = policies::services::parse_address(dns_address))
     if (auto done = net::dns::release_loopback_address(*address, 0); !done)
-      left.push_back("loopback address: " + done.error());
+      left.push_back("loopback address: " + done.error().message());
   return left;
 }
 

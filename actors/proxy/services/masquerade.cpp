@@ -54,7 +54,7 @@ bool keep_masquerade(caf::local_actor& self, nft::client& client, std::string_vi
   const auto done = client.run(nft::masquerade(config.instance, net::cni::bridge_name(config.instance), config.pod_cidr,
                                                {config.cluster_cidr, config.service_cidr}));
   if (done) spdlog::info("proxy: masquerading_written pods={}", config.pod_cidr);
-  masquerading_failed.set(self, config.pod_cidr, done ? "" : done.error());
+  masquerading_failed.set(self, config.pod_cidr, done ? "" : done.error().message());
   return false;
 }
 

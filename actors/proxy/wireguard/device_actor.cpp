@@ -37,7 +37,7 @@ error_or<std::string> output_of(const text::command_line& argv, std::string_view
   if (done.ok()) return std::string(text::trim(done.out));
   const auto error = text::trim(done.err);
   const auto reason = done.timed_out ? "timed out" : error.substr(error.rfind('\n') + 1);
-  return tl::unexpected(fmt::format("'{} {}' failed: {}", argv.program(), argv.words().at(1), reason));
+  return failure(fmt::format("'{} {}' failed: {}", argv.program(), argv.words().at(1), reason));
 }
 
 error_or<> execute(const text::command_line& argv, std::string_view input = {}) {
@@ -86,7 +86,7 @@ error_or<> host_device::load_key() {
   const auto loaded = net::certificates::load(config.key_file);
   if (!loaded) return tl::unexpected(loaded.error().message);
   const auto derived = output_of({"wg", "pubkey"}, *loaded);
-  if (!derived) return tl::unexpected(fmt::format("{}; delete {} to get a new key", derived.error(), config.key_file));
+  if (!derived) return failure(fmt::format("{}; delete {} to get a new key", derived.error(), config.key_file));
   private_key = *loaded;
   public_key = *derived;
   return {};
@@ -99,7 +99,7 @@ error_or<> host_device::create() const {
   if (*in_kernel) return {};
   const auto program = net::process::find_program("wireguard-go");
   if (program.empty())
-    return tl::unexpected<std::string>("the kernel does not support WireGuard; run 'apt-get install wireguard-go'");
+    return failure("the kernel does not support WireGuard; run 'apt-get install wireguard-go'");
   // In its own session, the daemon does not receive the signals that stop Troupe's process group.
   return execute({"setsid", program, interface});
 }
@@ -141,7 +141,7 @@ error_or<device_state> host_device::read() {
   if (done && state->port != wireguard_port) {
     // wireguard-go does not report a port conflict while it is still starting.
     if (!bind_socket(net::process::fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)), INADDR_ANY, wireguard_port))
-      return tl::unexpected(fmt::format("UDP port {} is in use; stop the process that uses it", wireguard_port));
+      return failure(fmt::format("UDP port {} is in use; stop the process that uses it", wireguard_port));
     done = execute({"wg", "set", interface, "listen-port", std::to_string(wireguard_port)});
   }
   if (!done) return tl::unexpected(done.error());
@@ -157,7 +157,7 @@ device_actor::behavior_type host_device_actor(stateful<host_device, device_actor
   tell_state(self, [&s] { return api::json::object{{"interface", s.interface}, {"publicKey", s.public_key}}; });
   return {[&s](read_atom) -> caf::result<device_state> {
             auto state = s.read();
-            if (!state) return make_error(errc::unavailable, state.error());
+            if (!state) return make_error(errc::unavailable, state.error().message());
             return std::move(*state);
           },
           [&s](write_atom, const device_job& job) -> caf::result<bool> {
@@ -166,7 +166,7 @@ device_actor::behavior_type host_device_actor(stateful<host_device, device_actor
             for (const auto& change : changes)
               argv.add({change});
             const auto done = changes.empty() ? error_or<>() : execute(argv);
-            if (!done) return make_error(errc::unavailable, done.error());
+            if (!done) return make_error(errc::unavailable, done.error().message());
             send_probes(policies::wireguard::probe_address(s.config.pods[0]), job.probes);
             return true;
           }};

@@ -365,7 +365,7 @@ void cri_backend::end_everything() {
 std::vector<std::string> cri_backend::purge_everything() {
   std::vector<std::string> left;
   auto note = [&](const error_or<>& done) {
-    if (!done) left.push_back(done.error());
+    if (!done) left.push_back(done.error().message());
   };
   if (const auto reachable = check_endpoint(config_.endpoint)) {
     auto found = recover();

@@ -32,7 +32,7 @@ error_or<container_record> cri_backend::make_container(const sandbox_record& s, 
   which.mutable_image()->set_image(ref);
   auto image = client_.call(which);
   if (!image) return tl::unexpected(text_of(image.error()));
-  if (!image->has_image()) return tl::unexpected(fmt::format("image \"{}\": not found", ref));
+  if (!image->has_image()) return failure(fmt::format("image \"{}\": not found", ref));
   auto known = image_of(image->image());
   config.limits = cgroups_.supported(std::move(config.limits));
   v1::CreateContainerRequest r;

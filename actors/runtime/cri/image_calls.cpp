@@ -8,7 +8,7 @@ using runtime::image_info;
 
 namespace {
 
-tl::unexpected<std::string> failed(const net::cri::failure& f) {
+tl::unexpected<troupe::error> failed(const net::cri::failure& f) {
   return tl::unexpected(error_text(f.status, f.message));
 }
 
@@ -25,9 +25,9 @@ error_or<std::optional<image_info>> find_image(net::cri::client& client, const s
 error_or<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
   v1::PullImageRequest r;
   r.mutable_image()->set_image(wanted.image);
-  auto attempt = [&]() -> error_or<><std::optional<image_info>> {
+  auto attempt = [&]() -> error_or<std::optional<image_info>> {
     auto done = client.call(r);
-    if (!done) return failed(done.error());
+    if (!done) return failed(done.error().message());
     return find_image(client, done->image_ref());
   };
   for (std::size_t i = 0; i < wanted.secrets.size(); ++i) {

@@ -17,7 +17,7 @@ constexpr std::chrono::minutes limit{10};
 error_or<std::string> archive_of(const std::string& directory) {
   auto out = fmt::format("{}/troupe-image-{}.tar", fs::temp_directory_path().string(), ::getpid());
   auto done = process::run({.argv = {"tar", "-C", directory, "-cf", out, "."}, .limit = limit});
-  if (!done.ok()) return tl::unexpected("tar: " + done.err);
+  if (!done.ok()) return failure("tar: " + done.err);
   return out;
 }
 
@@ -40,7 +40,7 @@ error_or<std::vector<std::string>> import_image(const std::string& endpoint, con
   constexpr std::string_view scheme = "unix://";
   auto socket = endpoint.starts_with(scheme) ? endpoint.substr(scheme.size()) : endpoint;
   if (process::find_program("ctr").empty())
-    return tl::unexpected<std::string>("loading images from files requires containerd's ctr command, which is not "
+    return failure("loading images from files requires containerd's ctr command, which is not "
                                        "installed; push the image to a registry instead");
   std::error_code error;
   const bool packed = fs::is_directory(path, error);

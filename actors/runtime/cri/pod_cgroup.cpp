@@ -52,7 +52,7 @@ error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& p
 
 std::vector<std::string> remove_pod_cgroup(const runtime::cgroups& groups, const runtime::owned_cgroup& group) {
   if (policies::oci::is_slice(group.path()) && groups.exists(group))
-    if (const auto stopped = net::systemd::stop_slice(unit_of(group.path())); !stopped) return {stopped.error()};
+    if (const auto stopped = net::systemd::stop_slice(unit_of(group.path())); !stopped) return {stopped.error().message()};
   return groups.remove(group);
 }
 

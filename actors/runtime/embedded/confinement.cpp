@@ -32,7 +32,7 @@ error_or<std::string> load_default_app_armor() {
   std::string name(oci::default_app_armor);
   if (replaced && is_loaded(name)) return name;
   auto loaded = net::process::run({.argv = {"apparmor_parser", "-Kr"}, .input = oci::default_app_armor_text()});
-  if (!loaded.ok()) return tl::unexpected(fmt::format("load apparmor profile {}: {}", name, loaded.err));
+  if (!loaded.ok()) return failure(fmt::format("load apparmor profile {}: {}", name, loaded.err));
   replaced = true;
   return name;
 }
@@ -61,7 +61,7 @@ error_or<std::string> app_armor_for(const oci::security& secure) {
   if (!name || name->empty()) return name;
   if (*name == oci::default_app_armor) return load_default_app_armor();
   if (is_loaded(*name)) return name;
-  return tl::unexpected(fmt::format("failed to get container spec opts: failed to generate apparmor spec opts: "
+  return failure(fmt::format("failed to get container spec opts: failed to generate apparmor spec opts: "
                                     "apparmor profile not found {}",
                                     *name));
 }
@@ -98,7 +98,7 @@ error_or<> settle_read_only(std::vector<oci::mount_point>& mounts) {
   for (auto& m : mounts) {
     if (known || m.below == oci::read_only_below::no) continue;
     if (m.below == oci::read_only_below::yes)
-      return tl::unexpected(fmt::format("volume mounted at \"{}\" requested recursive read-only mode, but it is not "
+      return failure(fmt::format("volume mounted at \"{}\" requested recursive read-only mode, but it is not "
                                         "supported by the runtime",
                                         m.container_path));
     m.below = oci::read_only_below::no;

@@ -54,7 +54,7 @@ error_or<std::uint32_t> read_answer(int n, const std::string& runtime_log) {
     auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd p{n, POLLIN, 0};
     if (left.count() <= 0 || ::poll(&p, 1, static_cast<int>(left.count())) == 0)
-      return tl::unexpected(std::string("timed out waiting for the runtime"));
+      return failure("timed out waiting for the runtime");
     char buffer[4096];
     auto got = ::read(n, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
@@ -62,10 +62,10 @@ error_or<std::uint32_t> read_answer(int n, const std::string& runtime_log) {
     text.append(buffer, static_cast<std::size_t>(got));
   }
   const auto doc = api::parse_stored(text.substr(0, text.find('\n'))); // The message can quote any bytes.
-  if (!doc.is_object()) return tl::unexpected(std::string("conmon exited without a response"));
+  if (!doc.is_object()) return failure("conmon exited without a response");
   auto pid = api::int_at(doc, {"data"}, api::int_at(doc, {"pid"}, -1));
   if (pid > 0) return static_cast<std::uint32_t>(pid);
-  return tl::unexpected("OCI runtime create failed: " +
+  return failure("OCI runtime create failed: " +
                         policies::oci::runtime_error_message(files::read(runtime_log).value_or(""),
                                                              api::string_at(doc, {"message"})));
 }
@@ -90,7 +90,7 @@ error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
   if (!started) return tl::unexpected(started.error());
   // It forks at once: the one started here only writes the pid of the one that stays.
   auto code = net::process::reap(*started);
-  if (code != 0) return tl::unexpected(fmt::format("conmon failed with exit code {}", code));
+  if (code != 0) return failure(fmt::format("conmon failed with exit code {}", code));
   return read_answer(in.number(), runtime_log_of(what));
 }
 

@@ -136,7 +136,7 @@ error_or<> fill_declared_volume(const std::string& source, const std::string& vo
         [&](const auto& made) { return made.set_owner(owner, owner); });
   auto copied = net::process::run(
       {.argv = {"cp", "-a", source + "/.", volume}, .env = {"LC_ALL=C"}, .limit = volume_copy_timeout});
-  if (copied.timed_out) return tl::unexpected(std::string("the copy timed out"));
+  if (copied.timed_out) return failure("the copy timed out");
   if (!copied.ok() && !only_whiteouts_failed(copied.err)) return tl::unexpected(copied.err);
   return {};
 }
@@ -149,11 +149,11 @@ create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::
   if (volumes.paths.empty()) return out;
   std::error_code error;
   const std::string root = fs::canonical(volumes.root, error);
-  if (error) return tl::unexpected(fmt::format("open {}: {}", volumes.root, error.message()));
+  if (error) return failure(fmt::format("open {}: {}", volumes.root, error.message()));
   std::set<std::string> wanted, taken;
   for (auto& path : volumes.paths) {
     const auto found = mount_destination(root, path);
-    if (!found) return tl::unexpected("failed to create the image's volume: " + found.error());
+    if (!found) return failure("failed to create the image's volume", found.error());
     wanted.insert(*found);
   }
   // A link that cannot be resolved in the image may be hidden by one of the pod's volumes.
@@ -167,7 +167,7 @@ create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::
     if (present && !fs::is_directory(root + path, error)) continue;
     auto volume = fmt::format("{}/{}", volumes.storage, out.size());
     if (auto done = fill_declared_volume(present ? root + path : "", volume, volumes.first_user); !done)
-      return tl::unexpected(fmt::format("failed to create the image's volume {}: {}", path, done.error()));
+      return failure(fmt::format("failed to create the image's volume {}", path), done.error());
     if (volumes.first_user != 0) {
       auto reachable = fmt::format("{}/volume-{}", volumes.mount_points, out.size());
       if (auto done = files::make_directories(reachable); !done) return tl::unexpected(done.error());
@@ -190,7 +190,7 @@ std::string go_text(int error) {
 /// A profile in the form of the OCI runtime configuration, as containerd takes it.
 error_or<api::json::object> seccomp_file(const std::string& path) {
   auto refuse = [&](std::string_view why) {
-    return tl::unexpected(fmt::format("cannot load seccomp profile \"{}\": {}", path, why));
+    return failure(fmt::format("cannot load seccomp profile \"{}\": {}", path, why));
   };
   auto text = files::read(path, 4 * 1024 * 1024);
   if (!text) return refuse(fmt::format("open {}: {}", path, go_text(errno)));
@@ -222,7 +222,7 @@ container_manager::container_manager(const embedded_config& config, const enviro
 error_or<std::string> container_manager::installed_program(const std::string& handler) const {
   const auto program = oci::program_of_handler(handler, config_.handlers);
   if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
-    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
+    return failure(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
                                       program.empty() ? "known" : "installed"));
   return std::string(program);
 }
@@ -260,7 +260,7 @@ error_or<> pin_below(const std::string& root, const std::string& path, const std
   auto found = files::open_in_root(root, path, O_PATH | O_CLOEXEC);
   struct stat s{};
   if (!found || ::fstat(found.number(), &s) != 0)
-    return tl::unexpected(fmt::format("subPath \"{}\" does not exist in the image volume", path));
+    return failure(fmt::format("subPath \"{}\" does not exist in the image volume", path));
   auto made = S_ISDIR(s.st_mode) ? files::make_directories(at) : files::write(at, "");
   if (!made) return made;
   auto from = fmt::format("/proc/self/fd/{}", found.number());
@@ -276,7 +276,7 @@ error_or<> container_manager::mount_image_volumes(container_record& c) {
   for (auto& m : c.status.config.mounts) {
     if (m.image.empty()) continue;
     auto image = images_.find(m.image);
-    if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", m.image));
+    if (!image) return failure(fmt::format("image \"{}\": not found", m.image));
     m.host_path = fmt::format("{}/{}", directory, number++);
     if (auto made = files::make_directories(m.host_path); !made) return made;
     auto lowers = stack_layers(images_.layers(), image->layers, m.host_path + ".implied");
@@ -374,7 +374,7 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
   auto& config = c.status.config;
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
-  if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", ref));
+  if (!image) return failure(fmt::format("image \"{}\": not found", ref));
   const auto program = installed_program(s.status.config.handler);
   if (!program) return tl::unexpected(program.error());
   auto directory = where_.container(c.status.id);
@@ -397,11 +397,11 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     c.status.groups.assign(in->who.groups.begin(), in->who.groups.end());
     auto spec = oci::container_spec(*in);
     if (!spec)
-      return tl::unexpected(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
+      return failure(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
                                         c.status.id, spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
-      return tl::unexpected("the container would violate its security context: " + error);
+      return failure("the container would violate its security context: " + error);
     if (!config.secure.privileged)
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     // A variable from a Secret can have any bytes.
@@ -425,7 +425,7 @@ error_or<container_record> container_manager::start(const container_record& c) {
   auto started = c;
   auto& status = started.status;
   auto bundle = where_.container(status.id);
-  auto fail = [&](std::string why) -> tl::unexpected<std::string> {
+  auto fail = [&](std::string why) -> tl::unexpected<error> {
     release(c);
     started.status.state = container_state::exited;
     started.status.exit_code = start_error_code;
@@ -435,7 +435,7 @@ error_or<container_record> container_manager::start(const container_record& c) {
     owner_.report(save(started), "save the exit of the container", status.id);
     return tl::unexpected(std::move(why));
   };
-  if (!files::exists(bundle + "/config.json")) return tl::unexpected("container " + status.id + " is not prepared");
+  if (!files::exists(bundle + "/config.json")) return failure("container " + status.id + " is not prepared");
   auto program = program_of(where_, status.id);
   auto pid = start_conmon({.id = status.id,
                            .name = status.config.name,
@@ -447,17 +447,17 @@ error_or<container_record> container_manager::start(const container_record& c) {
                            .tty = status.config.tty,
                            .in = status.config.in,
                            .in_once = status.config.in_once});
-  if (!pid) return fail("failed to create task: " + pid.error());
+  if (!pid) return fail("failed to create task: " + pid.error().message());
   if (auto done = check_device_mounts(program, *pid, status.config); !done)
-    return fail("failed to create task: " + done.error());
-  if (auto done = release_nested_volumes(bundle); !done) return fail(done.error());
+    return fail("failed to create task: " + done.error().message());
+  if (auto done = release_nested_volumes(bundle); !done) return fail(done.error().message());
   status.pid = *pid;
   started.start_ticks = start_ticks(*pid);
   status.state = container_state::running;
   status.started_us = now_us();
   // Saved before it runs: whoever finds it running must find it in the file too.
-  if (auto done = save(started); !done) return fail(done.error());
-  if (auto done = execute(started); !done) return fail("failed to start task: " + done.error());
+  if (auto done = save(started); !done) return fail(done.error().message());
+  if (auto done = execute(started); !done) return fail("failed to start task: " + done.error().message());
   exits_.watch(status.id, status.pid);
   exits_.watch(status.id, conmon_pid(bundle));
   return started;
@@ -469,7 +469,7 @@ error_or<> container_manager::execute(const container_record& c) const {
   const auto fifo = id + "/exec.fifo", fifo_path = root + "/" + fifo;
   const auto executed = [&]() -> error_or<> {
     if (wait_for_exec(c.status.pid, c.start_ticks)) return {};
-    return tl::unexpected(std::string("timed out waiting for the OCI runtime to execute the command"));
+    return failure("timed out waiting for the OCI runtime to execute the command");
   };
   // Without hooks, which only CDI devices add, `runc start` just reads and removes the FIFO. The reader is a separate
   // process, because the container would fail with EPIPE if this one died after opening it.
@@ -482,7 +482,7 @@ error_or<> container_manager::execute(const container_record& c) const {
       return done ? net::owned::directory(root).remove(fifo) : done;
     }
   const auto done = net::process::run({.argv = {program, "--root", root, "start", id}});
-  if (!done.ok()) return tl::unexpected("OCI runtime start failed: " + oci::program_message(done.err));
+  if (!done.ok()) return failure("OCI runtime start failed: " + oci::program_message(done.err));
   return executed();
 }
 

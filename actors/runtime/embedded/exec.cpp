@@ -61,7 +61,7 @@ public:
     out_.assign(o[0]);
     err_.assign(e[0]);
     auto started = net::process::start({.argv = argv, .files = {{o[1], 1}, {e[1], 2}}, .mask = container_mask});
-    if (!started) return fail(started.error());
+    if (!started) return fail(started.error().message());
     child_ = std::move(*started);
     handle_.assign(child_.handle.release());
     open_ = 2;
@@ -196,7 +196,7 @@ bool make_pipe(fd& read_end, fd& write_end) {
 std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const session_request& r, weak_handle<> s) {
   auto& what = r.what;
   auto process = process_file(where, r.container, what.command, what.tty);
-  if (!process) return fail(s, exec_failure, process.error());
+  if (!process) return fail(s, exec_failure, process.error().message());
   net::process::launch launch{.argv = exec_arguments(where, r.container, *process, what.tty), .mask = container_mask};
   stream_ends ends;
   fd in, out, err; // The child's sides; closed here when it has them.
@@ -213,7 +213,7 @@ std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const sessio
     launch.files.push_back({err.number(), 2});
   }
   auto started = net::process::start(launch);
-  if (!started) return fail(s, exec_failure, started.error());
+  if (!started) return fail(s, exec_failure, started.error().message());
   ends.child = std::move(*started);
   ends.started_file = *process + ".pid";
   const auto log = std::make_shared<std::string>();
@@ -282,7 +282,7 @@ void run_command(const layout& where, io_thread& io, const std::string& containe
                  const std::vector<std::string>& command, std::uint32_t limit_ms, std::function<bool(int)> in_container,
                  std::function<void(exec_result)> done) {
   const auto process = process_file(where, container, command, false);
-  if (!process) return done({.exit_code = -1, .err = process.error()});
+  if (!process) return done({.exit_code = -1, .err = process.error().message()});
   std::make_shared<exec_call>(io.context(), *process, std::move(in_container), std::move(done))
       ->start(exec_arguments(where, container, *process, false), limit_ms);
 }

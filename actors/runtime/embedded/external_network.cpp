@@ -35,21 +35,21 @@ error_or<cni::plugin_chain> external_network::load() const {
   if (!chain) return chain;
   for (const auto& plugin : *chain)
     if (const auto type = api::string_at(plugin, {"type"}); cni::find_plugin(bin_path_, type).empty())
-      return tl::make_unexpected(fmt::format("the CNI plugin \"{}\" is not installed in {}", type, bin_path_));
+      return failure(fmt::format("the CNI plugin \"{}\" is not installed in {}", type, bin_path_));
   return chain;
 }
 
 std::string external_network::problem() const {
   const auto chain = load();
-  if (!chain) return chain.error();
+  if (!chain) return chain.error().message();
   const auto ready = cni::chain_status(cni::plugins(bin_path_), *chain, cni_status_timeout);
-  return ready ? std::string() : ready.error();
+  return ready ? std::string() : ready.error().message();
 }
 
 error_or<std::vector<std::string>> external_network::attach(const sandbox_record& sandbox,
                                                                    const std::string& netns) const {
   auto chain = load();
-  if (!chain) return tl::make_unexpected("network is not ready: " + chain.error());
+  if (!chain) return failure("network is not ready", chain.error());
   return attach(sandbox, netns, std::move(*chain)).map([](const cni::result& added) { return added.ips; });
 }
 
@@ -83,7 +83,7 @@ error_or<> external_network::detach(const std::string& id, const std::string& ne
   const cni::attachment to{.id = id, .netns = netns, .args = std::string(api::string_at(request, {"args"}))};
   const auto done = cni::delete_chain(binaries, chain, to, read_saved(directory + "/result.json"), cni_delete_timeout);
   if (!done)
-    return tl::make_unexpected(fmt::format("failed to destroy network for sandbox \"{}\": {}", id, done.error()));
+    return failure(fmt::format("failed to destroy network for sandbox \"{}\": {}", id, done.error()));
   return forget(id);
 }
 
@@ -98,11 +98,11 @@ std::vector<std::string> external_network::detach_orphans(bool last_attempt) {
     if (const auto done = detach(id, {}); !done) {
       const bool added = files::exists(where_.attachment(id) + "/result.json");
       if (added || !last_attempt)
-        errors.push_back(done.error());
+        errors.push_back(done.error().message());
       else
         spdlog::warn("runtime: network_cleanup_abandoned error=\"{}\"", done.error());
       if (added || (!last_attempt && ++failures_[id] < unfinished_deletes_max)) continue;
-      if (const auto removed = forget(id); !removed) errors.push_back(removed.error());
+      if (const auto removed = forget(id); !removed) errors.push_back(removed.error().message());
     }
     failures_.erase(id);
   }

@@ -33,7 +33,7 @@ std::vector<std::string> in_parallel(const std::vector<Item>& items, Remove remo
     thread.get();
   std::vector<std::string> errors;
   for (const auto& done : outcomes)
-    if (!done) errors.push_back(done.error());
+    if (!done) errors.push_back(done.error().message());
   return errors;
 }
 
@@ -126,7 +126,7 @@ void machine::end_everything() {
 std::vector<std::string> machine::purge_everything(bool images) {
   std::vector<std::string> left;
   auto note = [&](const error_or<>& done) {
-    if (!done) left.push_back(done.error());
+    if (!done) left.push_back(done.error().message());
   };
   auto found = recover();
   std::vector<net::owned::process> watchers;
@@ -148,7 +148,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
   const auto stop = [&](const auto& s) {
     const auto stopped = stop_sandbox(s);
     if (stopped || !files::exists(where_.attachment(s.status.id))) return stopped;
-    warn(stopped.error());
+    warn(stopped.error().message());
     return error_or<>();
   };
   for (auto& error : in_parallel(found.sandboxes, stop)) left.push_back(error);

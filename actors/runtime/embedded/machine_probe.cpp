@@ -67,7 +67,7 @@ std::vector<condition> probe_machine(const embedded_config& config) {
   check_rights(out);
   check_programs(config, out);
   if (auto subnet = net::cni::parse_pod_cidrs(config.pod_cidr); !subnet)
-    out.push_back({"BadSubnet", subnet.error(), true});
+    out.push_back({"BadSubnet", subnet.error().message(), true});
   bool v2 = cgroups().version() == policies::oci::cgroup_version::v2;
   if (!v2 && !files::exists("/sys/fs/cgroup/memory"))
     out.push_back({"NoCgroups", "no cgroups are mounted at /sys/fs/cgroup", true});

@@ -107,10 +107,10 @@ error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
   if (auto program = containers_.installed_program(config.handler); !program) return tl::unexpected(program.error());
   for (auto& p : config.ports)
     if (p.host_port != 0 && p.proto == oci::protocol::sctp && !config_.external_network)
-      return tl::unexpected(fmt::format(
+      return failure(fmt::format(
           "failed to setup network for sandbox \"{}\": host port {}: SCTP is not supported", s.status.id, p.host_port));
   if (config.first_user != 0 && config.share_processes)
-    return tl::unexpected(std::string("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime"));
+    return failure("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime");
   auto make = [&]() -> error_or<> {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
     // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a pod

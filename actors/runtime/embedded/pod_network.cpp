@@ -35,7 +35,7 @@ error_or<> pod_network::masquerade(bool on) const {
   auto script = on ? net::nftables::masquerade(instance_, cni::bridge_name(instance_), cidr_, cluster_cidrs_)
                    : net::nftables::no_masquerade(instance_, cidr_);
   auto done = net::process::run({.argv = {"nft", "-f", "-"}, .input = script});
-  if (!done.ok()) return tl::unexpected("nft: " + done.err);
+  if (!done.ok()) return failure("nft: " + done.err);
   return {};
 }
 
@@ -70,9 +70,9 @@ void pod_network::doubt() {
 
 std::vector<std::string> pod_network::remove() {
   std::vector<std::string> left;
-  if (auto done = netlink::remove_link(cni::bridge_name(instance_)); !done) left.push_back(done.error());
+  if (auto done = netlink::remove_link(cni::bridge_name(instance_)); !done) left.push_back(done.error().message());
   std::lock_guard guard(mutex_);
-  if (auto done = masquerade(false); !done) left.push_back(done.error());
+  if (auto done = masquerade(false); !done) left.push_back(done.error().message());
   return left;
 }
 

@@ -96,7 +96,7 @@ error_or<published_network::extension> published_network::sync(const cni::bridge
   const auto written = list == found ? error_or<>() : files::make_directories(config_.cni_conf_dir).and_then([&] {
     return files::write(path(), api::json::serialize(list), 0644);
   });
-  cni_not_published.set(problems, path(), written ? "" : written.error());
+  cni_not_published.set(problems, path(), written ? "" : written.error().message());
 
   auto file = find_wrapper(network, problems);
   if (file.empty() && list == plain) return {};
@@ -104,13 +104,13 @@ error_or<published_network::extension> published_network::sync(const cni::bridge
     file = path();
   } else {
     const auto copied = cni::copy_plugins(config_.cni_path, config_.cni_bin_dir);
-    cni_not_published.set(problems, "plugins", copied ? "" : copied.error());
+    cni_not_published.set(problems, "plugins", copied ? "" : copied.error().message());
   }
   auto chain = cni::load_network_file(file);
-  if (!chain) return tl::unexpected(fmt::format("{}: {}", file, chain.error()));
+  if (!chain) return failure(fmt::format("{}", file), chain.error());
   for (const auto& plugin : *chain)
     if (const auto type = api::string_at(plugin, {"type"}); cni::find_plugin(config_.cni_bin_dir, type).empty())
-      return tl::unexpected(
+      return failure(
           fmt::format("{} needs the plugin \"{}\", which is not in {}", file, type, config_.cni_bin_dir));
   return extension{std::move(file), std::move(*chain)};
 }

@@ -50,8 +50,8 @@ error_or<> mount_nested_volumes(const std::string& tree, const api::json::array&
     mounts.push_back({.source = std::string(api::string_at(each, {"source"})),
                       .path = std::string(api::string_at(each, {"destination"}).substr(1)),
                       .options = api::strings_at(each, {"options"})});
-  return net::owned::create_mount_tree(tree, mounts).map_error([](const auto& error) {
-    return "cannot mount a nested volume: " + error;
+  return net::owned::create_mount_tree(tree, mounts).map_error([](const error& cause) {
+    return error("cannot mount a nested volume", cause);
   });
 }
 
@@ -67,7 +67,7 @@ error_or<> check_system_directories(const std::string& root) {
 error_or<std::string> mount_destination(const std::string& root, const std::string& path) {
   std::string failure;
   const auto found = layout_of_root(root, failure).resolve(std::filesystem::path(path).lexically_normal().native());
-  if (!found || !failure.empty()) return tl::unexpected(found ? failure : found.error());
+  if (!found || !failure.empty()) return tl::unexpected(found ? failure : found.error().message());
   return found->path;
 }
 

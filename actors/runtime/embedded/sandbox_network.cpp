@@ -38,7 +38,7 @@ void sandbox_network::start_monitor() {
 error_or<published_network::extension> sandbox_network::publish() {
   constexpr health::problem_kind invalid{"CNIConfigurationInvalid", "Correct or remove the file."};
   auto extension = published_.sync(bridge_.description(bridge_.cidr()), owner_.problems);
-  invalid.set(owner_.problems, config_.cni_conf_dir, extension ? "" : extension.error());
+  invalid.set(owner_.problems, config_.cni_conf_dir, extension ? "" : extension.error().message());
   return extension;
 }
 
@@ -47,7 +47,7 @@ error_or<> sandbox_network::attach(sandbox_record& s) {
     const auto netns = netns_for_plugins(s.status.id);
     if (auto pinned = netlink::pin_shared(where_.network_namespace(s.status.id), netns); !pinned) return pinned;
     auto ips = external_.attach(s, netns);
-    if (!ips) return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + ips.error());
+    if (!ips) return failure("failed to setup network for sandbox \"" + s.status.id + "\": " + ips.error().message());
     s.status.ips = std::move(*ips);
     return {};
   }
@@ -56,7 +56,7 @@ error_or<> sandbox_network::attach(sandbox_record& s) {
   auto done = attach_to_bridge(s);
   if (!done) {
     bridge_.doubt();
-    return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + done.error());
+    return failure("failed to setup network for sandbox \"" + s.status.id + "\": " + done.error().message());
   }
   s.status.ips = done->ips;
   s.network = api::json::serialize(done->document);
@@ -76,7 +76,7 @@ error_or<cni::result> sandbox_network::attach_to_bridge(const sandbox_record& s)
   auto added = external_.attach(s, netns, extension->chain);
   if (added) return added;
   start_monitor(); // DEL is likely to fail too.
-  return tl::unexpected(fmt::format("{}: {}", extension->file, added.error()));
+  return failure(fmt::format("{}", extension->file), added.error());
 }
 
 error_or<> sandbox_network::detach(const sandbox_record& s) {
@@ -111,7 +111,7 @@ error_or<> sandbox_network::keep_ports(const sandbox_record& s) {
   for (const auto family : policies::services::families_in(s.pod_cidr)) {
     const std::string program = family == text::ip_family::ipv6 ? "ip6tables" : "iptables";
     const auto rules = net::process::run({.argv = {program, "-w", "5", "-t", "nat", "-S"}});
-    if (!rules.ok()) return tl::unexpected(fmt::format("{}: {}", program, rules.err));
+    if (!rules.ok()) return failure(fmt::format("{}: {}", program, rules.err));
     complete = complete && rules.out.find(s.status.id) != std::string::npos;
   }
   if (complete) return {};

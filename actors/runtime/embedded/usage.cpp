@@ -63,7 +63,7 @@ error_or<> check_memory_limits(const cgroups& groups, const sandbox_record& pod,
     if (limit <= 0) return {};
     const auto used = groups.read(cgroup, detail::resources).working_set_bytes;
     if (std::cmp_less_equal(used, limit)) return {};
-    return tl::unexpected(
+    return failure(
         fmt::format("attempting to set {} memory limit ({}) below current usage ({})", owner, limit, used));
   };
   if (auto fits = check("pod", pod.cgroup, pod.status.config.limits.memory_limit_bytes); !fits) return fits;

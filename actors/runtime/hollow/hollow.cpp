@@ -61,7 +61,7 @@ image_actor::behavior_type hollow_images(hollow_images_state::self_pointer self,
   return {
     [=](load_atom, const std::string& path) -> caf::result<std::vector<std::string>> {
       auto ref = oci::parse_reference(path.substr(path.rfind('/') + 1));
-      if (!ref) return make_error(errc::invalid_argument, ref.error());
+      if (!ref) return make_error(errc::invalid_argument, ref.error().message());
       self->state.add(*ref);
       return std::vector<std::string>{ref->text()};
     },

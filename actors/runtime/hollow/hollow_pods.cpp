@@ -292,7 +292,7 @@ runtime_actor::behavior_type hollow_pods(hollow_state::self_pointer self, enviro
   s.begun_us = s.now_us();
   auto use = [](hollow_state& state, const std::string& cidr) -> caf::result<void> {
     auto cidrs = net::cni::parse_pod_cidrs(cidr);
-    if (!cidrs) return make_error(errc::invalid_argument, cidrs.error());
+    if (!cidrs) return make_error(errc::invalid_argument, cidrs.error().message());
     if (!state.taken.empty() && *cidrs != state.cidrs)
       return make_error(errc::invalid_argument, "existing pods have addresses from a different pod CIDR");
     state.cidrs = std::move(*cidrs);

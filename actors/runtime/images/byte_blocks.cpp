@@ -26,7 +26,7 @@ error_or<block_source> blocks_of_file(const std::string& path, const std::string
     if (n > 0) return out;
     from->ended = true;
     if (auto found = digest.empty() ? digest : from->sum.text(); found != digest)
-      return tl::unexpected(fmt::format("the layer's digest is {}, not {}", found, digest));
+      return failure(fmt::format("the layer's digest is {}, not {}", found, digest));
     return out;
   };
 }
@@ -57,11 +57,11 @@ block_source unzipped(block_source packed) {
       }
       z.next_out = s->out.get();
       z.avail_out = block_pipe::block_size;
-      if (auto r = isal_inflate(&z); r < 0) return tl::unexpected(fmt::format("gzip: invalid data ({})", r));
+      if (auto r = isal_inflate(&z); r < 0) return failure(fmt::format("gzip: invalid data ({})", r));
       if (auto n = block_pipe::block_size - z.avail_out; n > 0)
         return std::string_view(reinterpret_cast<char*>(s->out.get()), n);
       if (s->ended && z.avail_in == 0 && z.block_state != ISAL_BLOCK_FINISH)
-        return tl::unexpected(std::string("gzip: unexpected EOF"));
+        return failure("gzip: unexpected EOF");
     }
   };
 }

@@ -13,7 +13,7 @@ namespace {
 /// Returns the files that a hosts.toml names. Relative names get the prefix "REGISTRY/".
 error_or<std::set<std::string>> files_named_in(const std::string& toml, const std::string& registry) {
   const auto hosts = policies::oci::parse_hosts(toml, registry, registry == "_default" ? "docker.io" : registry);
-  if (!hosts) return tl::unexpected(fmt::format("{}/hosts.toml: {}", registry, hosts.error()));
+  if (!hosts) return failure(fmt::format("{}/hosts.toml", registry), hosts.error());
   std::set<std::string> out;
   for (const auto& host : *hosts) {
     out.insert(host.ca_files.begin(), host.ca_files.end());
@@ -69,12 +69,12 @@ error_or<std::string> pack_hosts_directory(const std::string& root) try {
     out[path] = content;
   return api::json::serialize(out);
 } catch (const std::filesystem::filesystem_error& error) {
-  return tl::unexpected(fmt::format("{}: {}", error.path1().string(), error.code().message()));
+  return failure(fmt::format("{}: {}", error.path1().string(), error.code().message()));
 }
 
 std::string hosts_directory_error(const std::string& content) {
   const auto files = settings::directory_files(content);
-  if (!files) return files.error();
+  if (!files) return files.error().message();
   for (const auto& [path, toml] : *files) {
     if (!path.ends_with("/hosts.toml")) continue;
     const auto named = files_named_in(toml, path.substr(0, path.find('/')));

@@ -99,24 +99,24 @@ public:
     auto digest = top->digest;
     for (int depth = 0; depth < 3 && is_index(*top); ++depth) {
       auto index = oci::parse_index(top->text);
-      if (!index) return end(index.error());
+      if (!index) return end(index.error().message());
       auto best = oci::manifest_for(machine_platform(), *index);
-      if (!best) return end(best.error(), true);
+      if (!best) return end(best.error().message(), true);
       top = from_.manifest(best->digest);
       if (!top) return end(pull_step::rest, top.error());
     }
     auto manifest = oci::parse_manifest(top->text);
-    if (!manifest) return end(manifest.error());
+    if (!manifest) return end(manifest.error().message());
     auto config = from_.blob(manifest->config.digest);
     if (!config) return end(pull_step::rest, config.error());
-    if (auto done = fetch(*manifest, *config); !done) return end(done.error());
+    if (auto done = fetch(*manifest, *config); !done) return end(done.error().message());
     auto size = config->size();
     for (auto& l : manifest->layers)
       size += l.size;
     auto image =
         store_.record(*config, size, ref_.digest.empty() ? image_store::names{ref_.text()} : image_store::names{},
                       {ref_.name() + "@" + digest});
-    if (!image) return end(image.error());
+    if (!image) return end(image.error().message());
     return std::move(*image);
   }
 
@@ -201,10 +201,10 @@ error_or<stored_image> image_store::pull(const pull_request& request) {
   const registry_settings registries(own.parent_path());
   const auto configured =
       hosts_directory_.empty() ? registries.path_of(registry_settings::hosts_dir) : hosts_directory_;
-  if (!configured) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, configured.error()));
+  if (!configured) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, configured.error().message()));
   auto hosts =
       registry::hosts_of(ref->domain, {own.string(), *configured, "/etc/containerd/certs.d", "/etc/docker/certs.d"});
-  if (!hosts) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, hosts.error()));
+  if (!hosts) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, hosts.error().message()));
   auto of_node = registries.read_logins();
   for (auto& host : *hosts) {
     if (!host.mirror) continue;

@@ -117,7 +117,7 @@ error_or<stored_image> image_store::add(const source& from) {
   auto config = oci::parse_config(from.config);
   if (!config) return tl::unexpected(config.error());
   if (config->diff_ids.size() != from.layer_files.size())
-    return tl::unexpected(fmt::format("the image has {} layers, but its configuration lists {}",
+    return failure(fmt::format("the image has {} layers, but its configuration lists {}",
                                       from.layer_files.size(), config->diff_ids.size()));
   layer_store::hold held(layers_);
   auto size = from.config.size();
@@ -165,7 +165,7 @@ error_or<stored_image> image_store::record(const std::string& text, std::uint64_
 error_or<> image_store::add_tag(const std::string& image, const std::string& tag) {
   lock held(directory_);
   const auto found = find(image);
-  if (!found) return tl::unexpected("no such image: " + image);
+  if (!found) return failure("no such image: " + image);
   auto all = list();
   for (auto& each : all) {
     std::erase(each.tags, tag);

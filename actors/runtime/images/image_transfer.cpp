@@ -20,9 +20,9 @@ std::string blob_path(const std::string& directory, const std::string& digest) {
 error_or<std::string> read_blob(const std::string& path, const std::string& digest) {
   constexpr std::size_t document_limit = 8 * 1024 * 1024;
   auto text = files::read(path, document_limit);
-  if (!text) return tl::unexpected(fmt::format("the image does not contain {}", digest));
+  if (!text) return failure(fmt::format("the image does not contain {}", digest));
   if (digest_of(*text) != digest)
-    return tl::unexpected(fmt::format("the digest of {} does not match its content", digest));
+    return failure(fmt::format("the digest of {} does not match its content", digest));
   return std::move(*text);
 }
 
@@ -50,7 +50,7 @@ error_or<image_store::source> image_store::read_layout(const std::string& direct
   auto media_type = at.media_type;
   for (int depth = 0; oci::is_index(media_type); ++depth) {
     if (depth == nested_indexes_max)
-      return tl::unexpected(fmt::format("the image has more than {} nested indexes", nested_indexes_max));
+      return failure(fmt::format("the image has more than {} nested indexes", nested_indexes_max));
     auto index = oci::parse_index(*text);
     if (!index) return tl::unexpected(index.error());
     auto best = oci::manifest_for(machine_platform(), *index);
@@ -74,7 +74,7 @@ error_or<image_store::source> image_store::read_layout(const std::string& direct
 
 error_or<image_store::names> image_store::load_layout(const std::string& directory) {
   auto text = files::read(directory + "/index.json");
-  if (!text) return tl::unexpected(fmt::format("{} has no index.json", directory));
+  if (!text) return failure(fmt::format("{} has no index.json", directory));
   auto index = oci::parse_index(*text);
   if (!index) return tl::unexpected(index.error());
   auto images = oci::images_for(machine_platform(), *index);
@@ -93,24 +93,24 @@ error_or<image_store::names> image_store::load_layout(const std::string& directo
     if (!added) return tl::unexpected(added.error());
     out.push_back(name.empty() ? added->id : name);
   }
-  if (out.empty()) return tl::unexpected(fmt::format("{} has no image", directory));
+  if (out.empty()) return failure(fmt::format("{} has no image", directory));
   return out;
 }
 
 error_or<image_store::names> image_store::load_saved(const std::string& directory) {
   auto text = files::read(directory + "/manifest.json");
-  if (!text) return tl::unexpected(std::string("the archive is neither an OCI layout nor a docker archive"));
+  if (!text) return failure("the archive is neither an OCI layout nor a docker archive");
   auto images = oci::parse_saved(*text);
   if (!images) return tl::unexpected(images.error());
   names out;
   for (auto& image : *images) {
     source from;
     auto config = files::read(resolve(directory, image.config));
-    if (!config) return tl::unexpected(fmt::format("the archive does not contain {}", image.config));
+    if (!config) return failure(fmt::format("the archive does not contain {}", image.config));
     from.config = std::move(*config);
     for (auto& l : image.layers) {
       from.layer_files.push_back(resolve(directory, l));
-      if (from.layer_files.back().empty()) return tl::unexpected(fmt::format("the archive does not contain {}", l));
+      if (from.layer_files.back().empty()) return failure(fmt::format("the archive does not contain {}", l));
     }
     for (auto& t : image.tags)
       if (auto name = oci::name_of_annotation(t); !name.empty()) from.tags.push_back(name);
@@ -126,7 +126,7 @@ error_or<image_store::names> image_store::load(const std::string& path) {
   std::error_code ec;
   if (std::filesystem::is_directory(path, ec)) return load_layout(path);
   if (!std::filesystem::is_regular_file(path, ec))
-    return tl::unexpected(fmt::format("{}: no such file or directory", path));
+    return failure(fmt::format("{}: no such file or directory", path));
   work_directory work(directory_);
   if (auto done = unpack_archive(path, work.path()); !done) return tl::unexpected(done.error());
   // docker writes both forms into one archive; only its own has all names.

@@ -53,7 +53,7 @@ struct plain_source {
   template <auto Next> static la_ssize_t on_read(archive* a, void* self, const void** out) {
     auto block = (static_cast<plain_source*>(self)->*Next)();
     if (!block) {
-      archive_set_error(a, EIO, "%s", block.error().c_str());
+      archive_set_error(a, EIO, "%s", block.error().message().c_str());
       return -1;
     }
     *out = block->data();
@@ -144,7 +144,7 @@ error_or<> write_entry(archive* from, archive* to, archive_entry* entry) {
     while ((r = archive_read_data_block(from, &block, &n, &offset)) == ARCHIVE_OK)
       // libarchive reports a failed write, such as on a full disk, only as a warning.
       if (archive_write_data_block(to, block, n, offset) < ARCHIVE_OK)
-        return tl::unexpected(fmt::format("{}: {}", text_of(to), std::generic_category().message(archive_errno(to))));
+        return failure(fmt::format("{}: {}", text_of(to), std::generic_category().message(archive_errno(to))));
     if (r != ARCHIVE_EOF) return tl::unexpected(text_of(from));
   }
   if (archive_write_finish_entry(to) < ARCHIVE_WARN) return tl::unexpected(text_of(to));
@@ -177,7 +177,7 @@ error_or<> unpack_layer(const block_source& from, const std::string& diff_id, co
   source->pads = !diff_id.empty(); // Only the digest tells such a layer from one that was cut off.
   if (auto opened = source->open(from); !opened) return opened;
   auto tar = source->tar();
-  if (!tar) return tl::unexpected(std::string("the layer is not a tar archive"));
+  if (!tar) return failure("the layer is not a tar archive");
   layer_writer to(directory);
   // This runs in the "C" locale, where libarchive leaves names as they are. In a UTF-8 locale it would normalize them.
   archive_entry* entry = nullptr;
@@ -187,7 +187,7 @@ error_or<> unpack_layer(const block_source& from, const std::string& diff_id, co
   }
   if (auto done = source->read_rest(); !done) return done;
   if (auto found = source->plain.text(); !diff_id.empty() && found != diff_id)
-    return tl::unexpected(fmt::format("the unpacked layer's digest is {}, not {}", found, diff_id));
+    return failure(fmt::format("the unpacked layer's digest is {}, not {}", found, diff_id));
   auto created = to.finish();
   if (implied) *implied = std::move(created);
   return {};
@@ -205,14 +205,14 @@ error_or<> unpack_files(archive* from) {
     if (r < ARCHIVE_WARN) return tl::unexpected(text_of(from));
     auto* name = archive_entry_pathname(entry);
     auto safe = name ? oci::safe_path(name) : std::nullopt;
-    if (!safe) return tl::unexpected(std::string("the archive has an entry outside of its root"));
+    if (!safe) return failure("the archive has an entry outside of its root");
     auto type = archive_entry_filetype(entry);
     if (safe->empty() || (type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK)) continue;
     archive_entry_set_pathname(entry, ("/" + *safe).c_str());
     archive_entry_set_perm(entry, type == AE_IFDIR ? 0700 : 0600);
     if (auto* link = archive_entry_hardlink(entry)) {
       auto target = oci::safe_path(link);
-      if (!target) return tl::unexpected(std::string("the archive has a link outside of its root"));
+      if (!target) return failure("the archive has a link outside of its root");
       archive_entry_set_hardlink(entry, ("/" + *target).c_str());
     }
     if (auto done = write_entry(from, to.get(), entry); !done) return done;
@@ -226,9 +226,9 @@ error_or<> unpack_archive(const std::string& file, const std::string& directory)
   auto source = std::make_unique<plain_source>();
   if (auto opened = source->open(*from); !opened) return tl::unexpected(opened.error());
   auto tar = source->tar();
-  if (!tar) return tl::unexpected(fmt::format("{} is not a tar archive", file));
+  if (!tar) return failure(fmt::format("{} is not a tar archive", file));
   auto done = in_own_root(directory, [&] { return unpack_files(tar.get()); });
-  if (!done) return tl::unexpected(fmt::format("{}: {}", file, done.error()));
+  if (!done) return failure(fmt::format("{}", file), done.error());
   return done;
 }
 

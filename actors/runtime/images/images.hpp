@@ -34,7 +34,7 @@ struct images_state {
       return [=]() -> std::function<void()> {
         return [answer, done = verb()] {
           if (!done)
-            answer.deliver(make_error(errc::runtime_failed, done.error()));
+            answer.deliver(make_error(errc::runtime_failed, done.error().message()));
           else if constexpr (std::is_void_v<T>)
             answer.deliver();
           else

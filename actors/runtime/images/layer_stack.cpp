@@ -145,7 +145,7 @@ error_or<std::vector<std::string>>
 stack_layers(const layer_store& store, const std::vector<std::string>& diff_ids, const std::string& scratch) {
   std::error_code error;
   const auto base = std::filesystem::canonical(store.root(), error);
-  if (error) return tl::unexpected(fmt::format("open {}: {}", store.root(), error.message()));
+  if (error) return failure(fmt::format("open {}: {}", store.root(), error.message()));
   stacked_layers layers;
   for (auto& id : diff_ids)
     layers.push_back({base / layer_store::name_of(id), store.implied_in(id)});

@@ -24,9 +24,9 @@ constexpr int layer_directory_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CL
 
 /// "a/../b" is "b". Fails for a name that leaves the root.
 error_or<std::string> entry_path(const char* name) {
-  if (!name) return tl::unexpected(std::string("an entry of the layer has no readable name"));
+  if (!name) return failure("an entry of the layer has no readable name");
   auto safe = oci::safe_path(std::filesystem::path(name).lexically_normal().native());
-  if (!safe) return tl::unexpected(fmt::format("the layer has an entry outside of its root: \"{}\"", name));
+  if (!safe) return failure(fmt::format("the layer has an entry outside of its root: \"{}\"", name));
   return std::move(*safe);
 }
 
@@ -59,7 +59,7 @@ error_or<> write_regular_file(archive* from, archive_entry* entry, int parent, c
     }
   if (result != ARCHIVE_EOF) {
     auto* reason = archive_error_string(from);
-    return tl::unexpected(std::string(reason ? reason : "the archive is damaged"));
+    return failure(std::string(reason ? reason : "the archive is damaged"));
   }
   // A sparse file can end with a hole.
   if (end < archive_entry_size(entry) && ::ftruncate(file.number(), archive_entry_size(entry)) != 0)
@@ -86,7 +86,7 @@ error_or<> set_entry_xattrs(archive_entry* entry, int parent, const std::string&
 error_or<> set_entry_metadata(archive_entry* entry, int parent, const std::string& name) {
   const auto uid = archive_entry_uid(entry), gid = archive_entry_gid(entry);
   if (uid < 0 || uid > UINT32_MAX || gid < 0 || gid > UINT32_MAX)
-    return tl::unexpected(fmt::format("owner {}:{} is out of range", uid, gid));
+    return failure(fmt::format("owner {}:{} is out of range", uid, gid));
   struct stat s{};
   if (::fchownat(parent, name.c_str(), static_cast<uid_t>(uid), static_cast<gid_t>(gid), AT_SYMLINK_NOFOLLOW) != 0 ||
       ::fstatat(parent, name.c_str(), &s, AT_SYMLINK_NOFOLLOW) != 0)
@@ -123,14 +123,14 @@ error_or<layer_writer::directory> layer_writer::resolve(const std::string& path,
     if (next) {
       at.path = name == ".." ? parent_and_name(at.path.substr(0, at.path.size() - 1)).first : at.path + name + "/";
       at.handle = std::move(next);
-      if (at.path.size() >= PATH_MAX) return tl::unexpected(std::string("file name too long"));
+      if (at.path.size() >= PATH_MAX) return failure("file name too long");
       continue;
     }
     auto failed = files::failure("open directory " + at.path + name);
     std::string target(PATH_MAX, '\0');
     const auto size = ::readlinkat(parent, name.c_str(), target.data(), target.size());
     if (size <= 0) return failed;
-    if (++links > layer_links_max) return tl::unexpected(std::string("too many levels of symbolic links"));
+    if (++links > layer_links_max) return failure("too many levels of symbolic links");
     target.resize(static_cast<std::size_t>(size));
     if (target.starts_with('/')) at = top();
     prepend_components(pending, target);
@@ -210,7 +210,7 @@ error_or<> layer_writer::write(archive* from, archive_entry* entry) {
                             : ::mknodat(parent, name.c_str(), S_IFCHR, 0) == 0 || errno == EEXIST;
     return marked ? error_or<>{} : files::failure("create whiteout");
   });
-  return done.map_error([&](const std::string& reason) { return fmt::format("unpack \"{}\": {}", *path, reason); });
+  return done.map_error([&](const error& cause) { return error(fmt::format("unpack \"{}\"", *path), cause); });
 }
 
 implied_directories layer_writer::finish() {

@@ -28,7 +28,7 @@ error_or<credential_providers> credential_providers::load(const std::string& fil
                                                                            const std::string& directory) {
   if (file.empty()) return credential_providers();
   const auto content = files::read(file);
-  if (!content) return tl::unexpected(std::string("the file cannot be read"));
+  if (!content) return failure("the file cannot be read");
   const auto document = policies::documents::read_object(*content);
   if (!document) return tl::unexpected(document.error());
   auto found = policies::oci::parse_credential_providers(*document);
@@ -46,7 +46,7 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
       return known->second.response;
   // The second comparison ends the backoff if the clock has stepped back.
   if (const auto until = backoff_until_[provider.name]; now < until && until - now <= provider_timeout_backoff * 2)
-    return tl::unexpected(std::string("the credential provider timed out for an earlier pull"));
+    return failure("the credential provider timed out for an earlier pull");
   net::process::command invocation{.argv = {directory_ + "/" + provider.name}};
   invocation.argv.append(text::command_line::trusted(provider.args));
   for (auto** variable = ::environ; variable && *variable; ++variable)
@@ -63,12 +63,12 @@ credential_providers::call(const policies::oci::credential_provider& provider, c
   const auto done = net::process::run(invocation);
   if (done.timed_out) {
     backoff_until_[provider.name] = now + provider_timeout + provider_timeout_backoff;
-    return tl::unexpected(std::string("the credential provider timed out"));
+    return failure("the credential provider timed out");
   }
-  if (done.code < 0) return tl::unexpected("the credential provider did not start: " + done.err);
+  if (done.code < 0) return failure("the credential provider did not start: " + done.err);
   if (!done.ok()) {
     const auto output = text::escape_controls(without_token(done.err, sent));
-    return tl::unexpected(fmt::format("exit code {}: {}", done.code, text::trim(text::first_bytes(output, 500))));
+    return failure(fmt::format("exit code {}: {}", done.code, text::trim(text::first_bytes(output, 500))));
   }
   auto response = policies::oci::parse_provider_answer(provider, image, done.out, sent);
   if (!response) return response;

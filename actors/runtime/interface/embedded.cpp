@@ -48,7 +48,7 @@ handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_
   auto store = std::make_shared<image_store>(m->where().images(), hosts_directory);
   const registry_settings registries(std::filesystem::path(m->where().images()).parent_path());
   if (const auto saved = registries.record(registry_settings::hosts_dir, hosts_directory); !saved)
-    found.incidents.push_back({"RegistrySettingsNotSaved", std::string(registry_settings::hosts_dir), saved.error(),
+    found.incidents.push_back({"RegistrySettingsNotSaved", std::string(registry_settings::hosts_dir), saved.error().message(),
                                "Check the node's disk, and restart the node."});
   if (store->has_lost_index())
     found.incidents.push_back({"ImageIndexLost", m->where().images(), "neither copy of the image index can be read",

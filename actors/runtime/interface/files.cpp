@@ -17,8 +17,8 @@ namespace troupe::actors::runtime::files {
 
 using net::process::fd;
 
-tl::unexpected<std::string> failure(std::string_view what) {
-  return tl::unexpected(fmt::format("{}: {}", what, std::strerror(errno)));
+tl::unexpected<troupe::error> failure(std::string_view what) {
+  return troupe::failure(error::from_errno(what, errno));
 }
 
 namespace {

@@ -34,6 +34,6 @@ namespace troupe::actors::runtime::files {
 [[nodiscard]] bool has_bytes(int descriptor);
 
 /// Text of errno after `what`.
-[[nodiscard]] tl::unexpected<std::string> failure(std::string_view what);
+[[nodiscard]] tl::unexpected<troupe::error> failure(std::string_view what);
 
 } // namespace troupe::actors::runtime::files

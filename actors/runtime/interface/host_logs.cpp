@@ -87,7 +87,7 @@ void host_logs::unlink(const policies::oci::container_config& container, const s
 std::vector<std::string> host_logs::remove_all() const {
   std::vector<std::string> errors;
   for (auto& pod : files::names(own_))
-    if (auto done = remove_pod_logs(own_, pod); !done) errors.push_back(done.error());
+    if (auto done = remove_pod_logs(own_, pod); !done) errors.push_back(done.error().message());
   return errors;
 }
 

@@ -23,7 +23,7 @@ error_or<> registry_settings::record(std::string_view setting, const std::string
     return files::read(file) == absolute ? error_or<>() : files::write_durably(file, absolute);
   }
   if (!files::exists(file) || ::unlink(file.c_str()) == 0) return {};
-  return tl::unexpected(fmt::format("remove {}: {}", file, std::generic_category().message(errno)));
+  return failure(fmt::format("remove {}: {}", file, std::generic_category().message(errno)));
 }
 
 error_or<std::string> registry_settings::path_of(std::string_view setting) const {
@@ -45,7 +45,7 @@ void registry_settings::add_provider_logins(const std::string& image, node_login
   if (providers)
     providers->add_logins(image, {}, to);
   else
-    to.errors[std::string(providers_file)] = providers.error();
+    to.errors[std::string(providers_file)] = providers.error().message();
 }
 
 node_logins registry_settings::read_logins(const std::string& auth_path) const {
@@ -65,7 +65,7 @@ node_logins registry_settings::read_logins(const std::string& auth_path) const {
   if (configured)
     add(*configured, login_file::config_json, *configured != stored_path(auth_file));
   else
-    out.errors[std::string(auth_file)] = configured.error();
+    out.errors[std::string(auth_file)] = configured.error().message();
   add("/root/.docker/config.json", login_file::config_json, false);
   add("/root/.dockercfg", login_file::dockercfg, false);
   return out;

@@ -26,7 +26,7 @@ error_or<> check_encryption_key(const cipher_ptr& with, const policies::cluster:
                                                      std::string_view type) {
   if (!with || !map || !map->encrypted || !map->encrypted->needs_keyring) return {};
   if (with->is_independent(map->encrypted->key) || policies::cluster::key_for(*map, type).empty()) return {};
-  return tl::make_unexpected("this API server lacks the current encryption secret; copy pki/ca.key from another API "
+  return failure("this API server lacks the current encryption secret; copy pki/ca.key from another API "
                              "server host and restart it, or restore a backup");
 }
 

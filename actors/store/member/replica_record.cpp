@@ -99,7 +99,7 @@ storage::engine::result<void> save_identity(const std::string& path, policies::c
     return storage::engine::to_result(
         storage::files::replace(path + "/MEMBER", identity_line(identity), storage::files::durability::power_failure));
   if (const auto removed = net::owned::directory(path).remove("MEMBER"); !removed)
-    return tl::unexpected(storage::engine::error{storage::engine::errc::io, removed.error()});
+    return tl::unexpected(storage::engine::error{storage::engine::errc::io, removed.error().message()});
   return storage::engine::sync_directory(path);
 }
 

@@ -45,7 +45,7 @@ error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with,
   };
   auto& log = *with.files->log;
   auto fsm = raft::fsm::start(settings, log, {log.hard(), {kv.applied_index()}}, std::move(random));
-  if (!fsm) return tl::unexpected(std::string("the raft log can't be used"));
+  if (!fsm) return failure("the raft log can't be used");
   return std::move(*fsm);
 }
 
@@ -312,7 +312,7 @@ shard_actor::behavior_type store(shard_pointer self, store_dependencies with, st
   if (auto damage = with.files->damage(); !damage.empty()) return give_up(std::move(damage));
   const auto writer_id = with.files->take_over();
   auto fsm = start_raft(with, config);
-  if (!fsm) return give_up(fsm.error());
+  if (!fsm) return give_up(fsm.error().message());
   self->state.core = std::make_unique<shard>(self, std::move(with), std::move(config), std::move(*fsm), writer_id);
   return self->state.core->start();
 }

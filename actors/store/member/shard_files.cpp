@@ -285,7 +285,7 @@ engine::result<std::shared_ptr<shard_files>> open_shard(const store_config& c) {
   // A crash may have left files. The databases create their directories again.
   if (c.forgetful && !memory)
     if (const auto removed = net::owned::directory(c.path).remove_self(); !removed)
-      return engine::failure(engine::error{engine::errc::io, removed.error()});
+      return engine::failure(engine::error{engine::errc::io, removed.error().message()});
   if (keeps && (fs::exists(incoming_path(c)) || fs::exists(incoming_mark(c)) || fs::exists(c.path + "/state.old"))) {
     auto log = open_log(c);
     if (!log) return tl::unexpected(log.error());

@@ -69,7 +69,7 @@ bool map_tracker::take(const store::mvcc::range_response& found) {
     health::reporter(*host_.self)
         .raise({"ShardMapUnreadable",
                 {},
-                stored.error(),
+                stored.error().message(),
                 "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
     return false;
   }

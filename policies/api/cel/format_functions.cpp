@@ -20,7 +20,7 @@ complaints format_complaints(std::string_view name, std::string text) {
   if (name == "qualifiedName") return validation::is_qualified_name(text);
   if (name == "labelValue") return validation::is_label_value(text);
   if (has_format(name, text)) return {};
-  if (name == "uri") return {parse_url(text).error()};
+  if (name == "uri") return {parse_url(text).error().message()};
   return {name == "uuid"   ? "does not match the UUID format"
           : name == "byte" ? "invalid base64"
                            : "invalid " + std::string(name)};

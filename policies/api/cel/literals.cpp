@@ -39,7 +39,7 @@ struct literal_pass {
     if (compiled)
       n.regex = std::move(*compiled);
     else if (how.check_literals)
-      report(*n.children[1], n.name == "matches" ? "invalid matches argument" : compiled.error());
+      report(*n.children[1], n.name == "matches" ? "invalid matches argument" : compiled.error().message());
   }
 
   void prepare_call(node& n) {

@@ -84,7 +84,7 @@ value is_global_unicast(const call& c) {
 
 value url_from(const call& c) {
   const auto parsed = parse_url(c[0].text());
-  if (!parsed) return c.run.error("URL parse error during conversion from string: " + parsed.error());
+  if (!parsed) return c.run.error("URL parse error during conversion from string: " + parsed.error().message());
   return c.run.opaque(library_type("URL"), c[0].text());
 }
 

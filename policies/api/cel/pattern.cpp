@@ -54,7 +54,7 @@ std::size_t count_unicode_classes(std::string_view source) {
 error_or<pattern> pattern::compile(std::string_view source) {
   constexpr std::size_t pattern_bytes_max = 100'000, unicode_classes_max = 500;
   if (source.size() > pattern_bytes_max || count_unicode_classes(source) > unicode_classes_max)
-    return tl::unexpected<std::string>("error parsing regexp: expression too large");
+    return troupe::failure("error parsing regexp: expression too large");
   RE2::Options how;
   how.set_log_errors(false);
   auto compiled = std::make_shared<const RE2>(re2::StringPiece(source.data(), source.size()), how);

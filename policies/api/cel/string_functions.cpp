@@ -160,17 +160,17 @@ error_or<pattern> pattern_of(const call& c) {
 
 value regex_matches(const call& c) {
   const auto regex = pattern_of(c);
-  return regex ? bool_value(regex->matches(c[0].text())) : c.run.error(regex.error());
+  return regex ? bool_value(regex->matches(c[0].text())) : c.run.error(regex.error().message());
 }
 
 value regex_find(const call& c) {
   const auto regex = pattern_of(c);
-  return regex ? text_value(regex->find(c[0].text()).value_or("")) : c.run.error("Illegal regex: " + regex.error());
+  return regex ? text_value(regex->find(c[0].text()).value_or("")) : c.run.error("Illegal regex: " + regex.error().message());
 }
 
 value regex_find_all(const call& c) {
   const auto regex = pattern_of(c);
-  if (!regex) return c.run.error("Illegal regex: " + regex.error());
+  if (!regex) return c.run.error("Illegal regex: " + regex.error().message());
   const auto text = c[0].text();
   std::vector<value> all;
   for (std::size_t from = 0, previous_end = text.npos; from <= text.size() && all.size() < count_limit(c, 2);) {

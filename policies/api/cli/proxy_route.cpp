@@ -10,7 +10,7 @@ std::vector<cel::pattern> flag_patterns(const arguments& flags, std::string_view
   std::vector<cel::pattern> out;
   for (const auto& source : flags.given(name) ? flags.all(name) : split(defaults, ',')) {
     auto compiled = cel::pattern::compile(source);
-    if (!compiled) fail("--{}: {}", name, compiled.error());
+    if (!compiled) fail("--{}: {}", name, compiled.error().message());
     out.push_back(std::move(*compiled));
   }
   return out;

@@ -32,7 +32,7 @@ json::value describe_device(std::string_view driver, resourcev1::device device) 
 
 error_or<selector> selector::compile(std::string_view expression) {
   auto compiled = cel::compile_device_selector(expression);
-  if (!compiled) return tl::unexpected("compilation failed: " + compiled.error());
+  if (!compiled) return tl::unexpected("compilation failed: " + compiled.error().message());
   if (auto& type = compiled->result_type(); type.kind != cel::kind::boolean && type.kind != cel::kind::dyn)
     return tl::unexpected("must evaluate to bool or the unknown type, not " + cel::to_text(type));
   selector out;

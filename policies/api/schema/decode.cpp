@@ -121,7 +121,7 @@ api::result<void> apply_validation(const request& r, decoded& out, std::vector<s
 /// The tree in the form of its type; `warnings` has what strict decoding refuses.
 api::result<decoded> conform_builtin(const request& r, const node& root, const self_description& self) {
   auto gvk = complete(r, self);
-  if (!gvk) return unrecognized(r, gvk.error());
+  if (!gvk) return unrecognized(r, gvk.error().message());
   auto type = find_type(r, *gvk);
   if (!type) return api::failure(std::move(type.error()));
   decoded out{.gvk = std::move(*gvk), .type = *type};
@@ -142,7 +142,7 @@ api::result<decoded> conform_custom(const request& r, const node& root, const se
                                      self.api_version, r.expected->api_version())));
   decoded out{.gvk = api::group_version_kind::parse(self.api_version, self.kind), .type = r.custom};
   auto done = r.custom->custom->conform(std::move(to_json(root).get_object()));
-  if (!done) return unfit(r, out.gvk, done.error());
+  if (!done) return unfit(r, out.gvk, done.error().message());
   out.body = std::move(done->body);
   out.warnings = duplicate_members(root);
   out.warnings.insert(out.warnings.end(), done->strict_errors.begin(), done->strict_errors.end());
@@ -158,11 +158,11 @@ api::result<decoded> decode_text(const request& r) {
     // An object's body is described without the step in which an apply patch fails.
     constexpr std::string_view step = "error converting YAML to JSON: ";
     if (r.format != body_format::yaml)
-      return unrecognized(r, "couldn't get version/kind; json parse error: " + read.error());
-    return unrecognized(r, read.error().substr(read.error().starts_with(step) ? step.size() : 0));
+      return unrecognized(r, "couldn't get version/kind; json parse error: " + read.error().message());
+    return unrecognized(r, read.error().message().substr(read.error().message().starts_with(step) ? step.size() : 0));
   }
   auto self = describe(*tree.root);
-  if (!self) return unrecognized(r, "couldn't get version/kind; json parse error: " + self.error());
+  if (!self) return unrecognized(r, "couldn't get version/kind; json parse error: " + self.error().message());
   auto found = r.custom ? conform_custom(r, *tree.root, *self) : conform_builtin(r, *tree.root, *self);
   if (!found) return found;
   auto& out = *found;
@@ -177,13 +177,13 @@ api::result<decoded> decode_text(const request& r) {
 
 api::result<decoded> decode_binary(const request& r) {
   auto envelope = open_envelope(r.bytes);
-  if (!envelope) return unrecognized(r, envelope.error());
+  if (!envelope) return unrecognized(r, envelope.error().message());
   auto gvk = complete(r, {envelope->api_version, envelope->kind});
-  if (!gvk) return unrecognized(r, gvk.error());
+  if (!gvk) return unrecognized(r, gvk.error().message());
   auto type = find_type(r, *gvk);
   if (!type) return api::failure(std::move(type.error()));
   auto message = decode_message(envelope->raw, **type, r.limits);
-  if (!message) return unfit(r, *gvk, message.error());
+  if (!message) return unfit(r, *gvk, message.error().message());
   if (auto fits = check_expected(r, *gvk, **type); !fits) return api::failure(std::move(fits.error()));
   decoded out{.gvk = std::move(*gvk), .type = *type};
   out.body.reserve(message->size() + 2);

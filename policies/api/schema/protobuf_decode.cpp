@@ -287,7 +287,7 @@ private:
     document_tree tree;
     auto read = read_json(raw, limits_, tree);
     values_ += tree.count();
-    if (!read) return fail(read.error()), false;
+    if (!read) return fail(read.error().message()), false;
     out = to_json(*tree.root);
     return true;
   }

@@ -16,7 +16,7 @@ public:
   error_or<> add(std::string_view key, std::string_view content) {
     if (key == "hosts") return add_hosts(content);
     if (key != "stubDomains" && key != "upstreamNameservers")
-      return tl::unexpected<std::string>("unknown key; use hosts, stubDomains or upstreamNameservers");
+      return troupe::failure("unknown key; use hosts, stubDomains or upstreamNameservers");
     const auto document = documents::document::read(content, {.as_written = true});
     if (!document) return tl::unexpected(document.error().text());
     if (document->value().is_null()) return {};
@@ -55,7 +55,7 @@ private:
   }
 
   error_or<> add_stub_domains(const api::json::value& domains) {
-    if (!domains.is_object()) return tl::unexpected<std::string>("expected a map from domains to lists of servers");
+    if (!domains.is_object()) return troupe::failure("expected a map from domains to lists of servers");
     for (const auto& entry : domains.get_object()) {
       auto added =
           domain_name(entry.key()).and_then([&](const auto& name) { return add_servers(name, entry.value()); });
@@ -67,7 +67,7 @@ private:
   error_or<> add_servers(const std::string& domain, const api::json::value& list) {
     if (domain.empty() && list == api::json::array()) return {};
     if (!list.is_array() || list.get_array().empty())
-      return tl::unexpected<std::string>("expected a list of servers, such as [10.0.0.2, 10.0.0.3]");
+      return troupe::failure("expected a list of servers, such as [10.0.0.2, 10.0.0.3]");
     name_servers servers;
     for (const auto& item : list.get_array()) {
       const auto written = item.is_string() ? std::string(item.get_string()) : api::json::serialize(item);
@@ -81,7 +81,7 @@ private:
       if (address == parse_any_ip(dns_address_) || address == parse_any_ip("0.0.0.0") || address == parse_any_ip("::"))
         return tl::unexpected(host + " is cluster DNS itself");
       if (!servers.addresses.empty() && *port != servers.port)
-        return tl::unexpected<std::string>("all servers in a list must use the same port");
+        return troupe::failure("all servers in a list must use the same port");
       servers.addresses.push_back(*address);
       servers.port = *port;
     }

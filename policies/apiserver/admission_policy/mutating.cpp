@@ -30,7 +30,7 @@ void find_atomic_parts(const json::value& part, const shape& declared, const std
 
 error_or<json::value> with_configuration(const json::value& object, const json::value& configuration, const shape& type) {
   if (!configuration.is_object())
-    return tl::unexpected<std::string>("unsupported return type from ApplyConfiguration expression");
+    return troupe::failure("unsupported return type from ApplyConfiguration expression");
   if (auto wrong = managed_fields::complaints_about(configuration, type); !wrong.empty())
     return tl::unexpected("error applying patch: failed to convert patch object to typed object: " + wrong);
   std::vector<std::string> atomic;
@@ -46,7 +46,7 @@ error_or<json::value> with_operations(const json::value& object, const json::val
   auto whole = patch::apply_json_patch(object, operations);
   if (whole) return std::move(*whole);
   const auto why = webhooks::why_not(object, operations, whole.error());
-  return why.of_test ? changed_object(object) : tl::unexpected("JSON Patch: " + why.text);
+  return why.of_test ? error_or<json::value>(object) : tl::unexpected("JSON Patch: " + why.text);
 }
 
 /// Changes the object in `request` by one run of the policy; the first error, if any.
@@ -56,7 +56,7 @@ std::string run_mutations(const evaluation& asked, json::value& request, const j
   {
     auto scope = scope_of(asked, request, home, parameter);
     const auto wanted = rules.conditions.hold_in(scope);
-    if (!wanted || !*wanted) return wanted ? "" : wanted.error();
+    if (!wanted || !*wanted) return wanted ? "" : wanted.error().message();
   }
   auto& declared = webhooks::type_of_object(asked.of, asked.version);
   const auto type = shape::of(declared);
@@ -72,11 +72,11 @@ std::string run_mutations(const evaluation& asked, json::value& request, const j
     // A field with a slip in its name would be dropped without a word.
     if (next && patch && !declared.custom)
       if (auto read = schema::conform(*next, declared); read && !read->strict_errors.empty())
-        next = tl::unexpected("strict decoding error: " + read->strict_errors.front());
+        next = troupe::failure("strict decoding error: " + read->strict_errors.front());
     if (next)
       object = std::move(*next);
     else if (failure.empty())
-      failure = next.error();
+      failure = next.error().message();
   }
   return failure;
 }
@@ -96,7 +96,7 @@ webhooks::verdict mutate(const evaluation& asked) {
   const bool lenient = asked.bound.rules->fails_open();
   if (!asked.object || (!asked.parameters && lenient)) return {};
   if (!asked.parameters)
-    return refusal_of(asked, "failed to configure binding: " + asked.parameters.error(), "Forbidden");
+    return refusal_of(asked, "failed to configure binding: " + asked.parameters.error().message(), "Forbidden");
   auto request = webhooks::admission_request(asked.of, asked.version, asked.object, asked.old, "");
   const auto before = request.at("object");
   for (auto& each : *asked.parameters)
@@ -104,7 +104,7 @@ webhooks::verdict mutate(const evaluation& asked) {
       return refusal_of(asked, failure, "Invalid");
   auto changed = webhooks::read_back(before, request.at("object"), webhooks::type_of_object(asked.of, asked.version));
   if (changed) return {.changed = std::move(*changed)};
-  return lenient ? webhooks::verdict{} : refusal_of(asked, changed.error(), "Invalid");
+  return lenient ? webhooks::verdict{} : refusal_of(asked, changed.error().message(), "Invalid");
 }
 
 } // namespace troupe::policies::admission_policy

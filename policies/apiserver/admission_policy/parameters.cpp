@@ -20,15 +20,15 @@ error_or<parameter_query> parameter_query_of(const bound_policy& bound, const sc
   parameter_query out{types.find(kind), std::string(api::string_at(*reference, {"namespace"})),
                       std::string(api::string_at(*reference, {"name"}))};
   if (!out.type || !out.type->stored())
-    return tl::unexpected(fmt::format("failed to find resource referenced by paramKind: '{}/{}, Kind={}'", kind.group,
+    return failure(fmt::format("failed to find resource referenced by paramKind: '{}/{}, Kind={}'", kind.group,
                                       kind.version, kind.kind));
   if (!out.type->namespaced) {
     if (out.ns.empty()) return out;
-    return tl::unexpected<std::string>("paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
+    return failure("paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
   }
   if (out.ns.empty()) out.ns = ns;
   if (!out.ns.empty()) return out;
-  return tl::unexpected<std::string>(
+  return failure(
       "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources");
 }
 
@@ -40,7 +40,7 @@ error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bou
     std::erase_if(found, [&](auto& each) { return !selector->matches(each->labels()); });
   }
   if (found.empty() && api::string_at(spec, {"paramRef", "parameterNotFoundAction"}) == "Deny")
-    return tl::unexpected<std::string>("no params found for policy binding with `Deny` parameterNotFoundAction");
+    return failure("no params found for policy binding with `Deny` parameterNotFoundAction");
   return found;
 }
 

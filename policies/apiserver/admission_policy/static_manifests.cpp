@@ -28,7 +28,7 @@ error_or<api::object_ptr> decode_static_manifest(const api::json::value& documen
   const auto kind =
       api::group_version_kind::parse(api::string_at(document, {"apiVersion"}), api::string_at(document, {"kind"}));
   if (kind.api_version() != "admissionregistration.k8s.io/v1" || !schema::registry::builtin().find(kind))
-    return tl::unexpected<std::string>("expected a policy, binding or webhook of admissionregistration.k8s.io/v1");
+    return troupe::failure("expected a policy, binding or webhook of admissionregistration.k8s.io/v1");
   auto decoded =
       schema::decode(schema::body_format::json, api::json::serialize(document), kind, schema::field_validation::strict);
   if (!decoded) return tl::unexpected(decoded.error().message);
@@ -53,7 +53,7 @@ error_or<std::vector<api::json::value>> manifest_documents(std::string_view cont
 
 error_or<std::vector<std::string>> manifest_directories(const api::json::value& configuration) {
   const auto* plugins = api::array_at(configuration, {"plugins"});
-  if (!plugins) return tl::unexpected<std::string>("an AdmissionConfiguration needs a list of plugins");
+  if (!plugins) return troupe::failure("an AdmissionConfiguration needs a list of plugins");
   std::vector<std::string> out;
   for (const auto& plugin : *plugins) {
     const auto name = api::string_at(plugin, {"name"});
@@ -75,7 +75,7 @@ error_or<std::vector<std::string>> manifest_directories(const api::json::value& 
 error_or<std::vector<api::object_ptr>> read_static_manifests(std::string_view content) {
   const auto parsed = manifest_documents(content);
   if (!parsed) return tl::unexpected(parsed.error());
-  if (parsed->empty()) return tl::unexpected<std::string>("found no policy or webhook configuration");
+  if (parsed->empty()) return troupe::failure("found no policy or webhook configuration");
   std::vector<api::object_ptr> out;
   std::set<std::pair<std::string_view, std::string_view>> names;
   for (const auto& document : *parsed) {

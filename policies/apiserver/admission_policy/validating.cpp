@@ -22,7 +22,7 @@ public:
 
   void run(webhooks::request_scope& scope) {
     const auto wanted = rules_.conditions.hold_in(scope);
-    if (!wanted) return broken(0, wanted.error());
+    if (!wanted) return broken(0, wanted.error().message());
     if (!*wanted) return;
     for (std::size_t i = 0; i < rules_.compiled.validations.size(); ++i) {
       const auto result = scope.evaluate(rules_.compiled.validations[i]);
@@ -105,7 +105,7 @@ private:
 webhooks::verdict validate(const evaluation& asked) {
   judgement all(asked);
   if (!asked.parameters) {
-    all.misconfigured(asked.parameters.error());
+    all.misconfigured(asked.parameters.error().message());
     return std::move(all.said);
   }
   const auto request = webhooks::admission_request(asked.of, asked.version, asked.object, asked.old, "");

@@ -87,7 +87,7 @@ error_or<user> issuer::user_of(const json::object& token_claims, api::time_point
   std::string failure;
   auto values = [&](const json::object* mapping) {
     auto found = mapped(mapping, claims);
-    if (!found) failure = found.error();
+    if (!found) failure = found.error().message();
     return found.value_or(std::vector<std::string>());
   };
   const auto names = values(api::object_at(declared_, {"claimMappings", "username"})),

@@ -65,7 +65,7 @@ struct entry_reader {
     const bool of_user = at.starts_with("userValidationRules"), is_rule = !at.starts_with("claimMappings");
     const cel::variable about[] = {{of_user ? "user" : "claims", of_user ? user_type() : cel::dyn_type()}};
     auto made = cel::compile(source, about);
-    if (!made) return errors.push_back(wrong_field(at, "compilation failed: " + made.error()));
+    if (!made) return errors.push_back(wrong_field(at, "compilation failed: " + made.error().message()));
     if (const auto gives = made->result_type().kind; is_rule && gives != cel::kind::boolean && gives != cel::kind::dyn)
       errors.push_back(wrong_field(at, "must evaluate to bool"));
     const bool of_name = at.starts_with("claimMappings.username");
@@ -174,7 +174,7 @@ error_or<std::vector<issuer>> read_issuers(std::string_view text) {
 
 error_or<issuer> issuer_of(const oidc_flags& flags, std::string_view authorities) {
   if (flags.issuer_url.empty() || flags.client_id.empty())
-    return tl::unexpected<std::string>("--oidc-issuer-url and --oidc-client-id must be specified together");
+    return failure("--oidc-issuer-url and --oidc-client-id must be specified together");
   // Names of different issuers must not meet each other, nor those of the cluster.
   const auto prefix = flags.username_prefix == "-"                                       ? ""
                       : flags.username_prefix.empty() && flags.username_claim != "email" ? flags.issuer_url + "#"
@@ -190,7 +190,7 @@ error_or<issuer> issuer_of(const oidc_flags& flags, std::string_view authorities
   auto& rules = entry["claimValidationRules"].emplace_array();
   for (auto& pair : flags.required_claims) {
     const auto cut = pair.find('=');
-    if (cut == pair.npos) return tl::unexpected(fmt::format("--oidc-required-claim {}: must be key=value", pair));
+    if (cut == pair.npos) return failure(fmt::format("--oidc-required-claim {}: must be key=value", pair));
     rules.push_back(json::object{{"claim", pair.substr(0, cut)}, {"requiredValue", pair.substr(cut + 1)}});
   }
   return issuer::read(entry).map_error([](auto&& e) { return fmt::format("--oidc-…: {}: {}", e.field, e.detail); });

@@ -27,7 +27,7 @@ error_or<admission::user> reviewed_user(std::string_view answer) {
   const auto review = api::parse_or_null(text::valid_utf8(answer));
   auto* who = api::object_at(review, {"status", "user"});
   if (!api::bool_at(review, {"status", "authenticated"}) || !who || api::string_at(*who, {"username"}).empty())
-    return tl::unexpected(std::string(api::string_at(review, {"status", "error"}, "invalid bearer token")));
+    return failure(std::string(api::string_at(review, {"status", "error"}, "invalid bearer token")));
   admission::user out{std::string(api::string_at(*who, {"username"})),
                       api::strings_at(review, {"status", "user", "groups"}),
                       std::string(api::string_at(*who, {"uid"}))};

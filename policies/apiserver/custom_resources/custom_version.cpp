@@ -165,7 +165,7 @@ error_or<schema::conformed> custom_version::conform(json::object body) const {
   auto out = prune(std::move(body), root());
   if (!out) return out;
   if (!set_defaults(out->body, root()))
-    return tl::unexpected(
+    return failure(
         fmt::format("the defaults of the schema would add more than {} bytes to the object", defaults_bytes_max));
   make_integers(out->body);
   return out;

@@ -90,12 +90,12 @@ private:
     const auto text = api::string_at(*rule.source, {"rule"});
     if (is_blank(text)) return out_.required(at / "rule", "rule is not specified");
     check_wording(out_, at, *rule.source, of);
-    if (!rule.test) return out_.invalid(at / "rule", text, rule.test.error());
+    if (!rule.test) return out_.invalid(at / "rule", text, rule.test.error().message());
     const double times = around.times.value_or(static_cast<double>(most_in_a_request(of)));
     check_cost(at / "rule", "estimated rule cost", static_cast<double>(rule.test->max_cost()) * times);
     if (rule.message && !*rule.message)
       out_.invalid(at / "messageExpression", api::string_at(*rule.source, {"messageExpression"}),
-                   rule.message->error());
+                   rule.message->error().message());
     else if (rule.message)
       check_cost(at / "messageExpression", "estimated messageExpression cost",
                  static_cast<double>((*rule.message)->max_cost()));

@@ -103,9 +103,9 @@ void check_selectable(report& out, const field_path& at, const json::array* fiel
       continue;
     }
     auto path = text.find('[') == text.npos ? parse_member_path(text, &root)
-                                            : tl::unexpected<std::string>("array notation is not allowed");
+                                            : failure("array notation is not allowed");
     if (!path) {
-      out.invalid(path_at, text, "is an invalid path: " + path.error());
+      out.invalid(path_at, text, "is an invalid path: " + path.error().message());
       continue;
     }
     if (path->names.front() == "metadata") out.invalid(path_at, text, "must not point to fields in metadata");

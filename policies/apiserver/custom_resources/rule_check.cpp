@@ -64,7 +64,7 @@ private:
       out_.push_back({field_error_type::invalid, shown_path(at),
                       validation::shown(api::string_at(*of.source, {"type"})), std::move(why)});
     };
-    if (!rule.test) return broken("rule compile error: " + rule.test.error());
+    if (!rule.test) return broken("rule compile error: " + rule.test.error().message());
     const bool compares = rule.test->uses("oldSelf");
     if (compares ? !before && !api::bool_at(*rule.source, {"optionalOldSelf"}) : unchanged) return;
     const cel::binding bindings[] = {{"self", &value}, {"oldSelf", before}};

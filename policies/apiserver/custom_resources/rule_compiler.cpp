@@ -65,16 +65,16 @@ error_or<cel::program> compile_as(std::string_view source, std::span<const cel::
                                                    bool is_message) {
   auto made = cel::compile(source, variables);
   if (!made)
-    return tl::unexpected(
+    return failure(
         fmt::format("{}compilation failed: {}", is_message ? "messageExpression " : "", made.error()));
   if (made->result_type().kind == (is_message ? cel::kind::string : cel::kind::boolean)) return made;
-  return tl::unexpected<std::string>(is_message ? "messageExpression must evaluate to a string"
+  return failure(is_message ? "messageExpression must evaluate to a string"
                                                 : "cel expression must evaluate to a bool");
 }
 
 cel_rule compile_rule(const json::object& source, const structural& of, const cel::type_ptr& self) {
   if (!self)
-    return {&source, tl::unexpected(fmt::format("rule declared on schema that does not support validation rules type: "
+    return {&source, failure(fmt::format("rule declared on schema that does not support validation rules type: "
                                                 "'{}' x-kubernetes-preserve-unknown-fields: '{}'",
                                                 api::string_at(*of.source, {"type"}), of.keeps_unknown))};
   const cel::variable variables[] = {

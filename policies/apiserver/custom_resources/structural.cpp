@@ -104,7 +104,7 @@ void write_canonical(const json::value& value, std::string& out) {
 /// Takes `['name']` off the front of `text`.
 error_or<std::string> take_quoted(std::string_view& text) {
   if (!text.starts_with("['"))
-    return tl::unexpected(fmt::format("expected single quoted string but got {}", text.substr(1)));
+    return failure(fmt::format("expected single quoted string but got {}", text.substr(1)));
   std::string name;
   for (std::size_t at = 2; at < text.size(); ++at) {
     if (text.substr(at).starts_with("']")) {
@@ -113,7 +113,7 @@ error_or<std::string> take_quoted(std::string_view& text) {
     }
     name += text[text[at] == '\\' && at + 1 < text.size() ? ++at : at];
   }
-  return tl::unexpected<std::string>("unexpected end of JSON path");
+  return failure("unexpected end of JSON path");
 }
 
 } // namespace
@@ -153,14 +153,14 @@ error_or<member_path> parse_member_path(std::string_view text, const structural*
       out.names.push_back(std::move(*name));
     } else if (text[0] == '.') {
       const auto end = std::min(text.find_first_of(".[", 1), text.size());
-      if (end == 1) return tl::unexpected<std::string>("unexpected end of JSON path");
+      if (end == 1) return failure("unexpected end of JSON path");
       out.names.emplace_back(text.substr(1, end - 1));
       text.remove_prefix(end);
     } else {
-      return tl::unexpected(fmt::format("expected [ or . but got: {}", text.substr(0, text.find_first_of(".["))));
+      return failure(fmt::format("expected [ or . but got: {}", text.substr(0, text.find_first_of(".["))));
     }
     if (schema) out.found = out.found->member(out.names.back());
-    if (schema && !out.found) return tl::unexpected<std::string>("does not refer to a valid field");
+    if (schema && !out.found) return failure("does not refer to a valid field");
   }
   return out;
 }

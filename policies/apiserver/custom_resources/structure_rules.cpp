@@ -39,7 +39,7 @@ void check_keywords(report& out, const field_path& at, const structural& of) {
     out.invalid(at / "x-kubernetes-preserve-unknown-fields", keeps, "must be true or undefined");
   if (of.pattern && !*of.pattern)
     out.invalid(at / "pattern", api::string_at(*of.source, {"pattern"}),
-                "must be a valid regular expression, but isn't: " + of.pattern->error());
+                "must be a valid regular expression, but isn't: " + of.pattern->error().message());
 }
 
 void check_map_keys(report& out, const field_path& at, const structural& list) {

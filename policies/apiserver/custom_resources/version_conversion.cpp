@@ -25,13 +25,13 @@ bool is_in_version(const schema::descriptor& type, const json::object& body) {
 error_or<json::object> accept_converted(const schema::descriptor& to, const api::object& original,
                                                          const json::value& converted, bool apply_defaults) {
   if (auto said = api::string_at(converted, {"apiVersion"}); said != to.gvk.api_version())
-    return tl::unexpected(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
+    return failure(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
   if (auto said = api::string_at(converted, {"kind"}); said != original.kind())
-    return tl::unexpected(fmt::format("invalid kind (expected {}, received {})", original.kind(), said));
+    return failure(fmt::format("invalid kind (expected {}, received {})", original.kind(), said));
   for (auto name : {"name", "namespace", "uid"})
     if (auto was = api::string_at(original.metadata(), {name}), is = api::string_at(converted, {"metadata", name});
         was != is)
-      return tl::unexpected(fmt::format("must have the same {}: {} != {}", name, was, is));
+      return failure(fmt::format("must have the same {}: {} != {}", name, was, is));
   json::object out(converted.get_object(), json::storage_ptr());
   auto& metadata = out["metadata"].emplace_object();
   metadata = original.metadata();
@@ -96,23 +96,23 @@ std::string conversion_review::request() const {
 error_or<std::vector<api::object_ptr>> conversion_review::read(std::string_view answer) const {
   constexpr schema::decode_limits of_lists{.bytes_max = 1U << 30U, .values_max = 100'000'000};
   auto review = schema::parse_document(schema::body_format::json, answer, of_lists);
-  if (!review) return tl::unexpected("failed: " + review.error().message);
+  if (!review) return failure("failed: " + review.error().message);
   auto* response = api::object_at(*review, {"response"});
-  if (!response) return tl::unexpected<std::string>("failed: no response provided");
+  if (!response) return failure("failed: no response provided");
   if (auto uid = api::string_at(*response, {"uid"}); uid != uid_)
-    return tl::unexpected(fmt::format(R"(failed: expected response.uid="{}", got "{}")", uid_, uid));
+    return failure(fmt::format(R"(failed: expected response.uid="{}", got "{}")", uid_, uid));
   if (auto status = api::string_at(*response, {"result", "status"}); status != "Success") {
     const auto otherwise = fmt::format("response.result.status was '{}', not 'Success'", status);
-    return tl::unexpected(fmt::format("failed: {}", api::string_at(*response, {"result", "message"}, otherwise)));
+    return failure(fmt::format("failed: {}", api::string_at(*response, {"result", "message"}, otherwise)));
   }
   auto* converted = api::array_at(*response, {"convertedObjects"});
   if (!converted || converted->size() != sent_.size())
-    return tl::unexpected(
+    return failure(
         fmt::format("returned {} objects, expected {}", converted ? converted->size() : 0, sent_.size()));
   auto out = objects_;
   for (std::size_t i = 0; i < sent_.size(); ++i) {
     auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i], apply_defaults_);
-    if (!body) return tl::unexpected(fmt::format("returned invalid converted object at index {}: {}", i, body.error()));
+    if (!body) return failure(fmt::format("returned invalid converted object at index {}", i), body.error());
     out[sent_[i]] = api::object::make(std::move(*body));
   }
   return out;
@@ -120,7 +120,7 @@ error_or<std::vector<api::object_ptr>> conversion_review::read(std::string_view 
 
 api::result<std::vector<api::object_ptr>>
 conversion_review::objects(const error_or<std::string>& answer) const {
-  auto out = answer ? read(*answer) : tl::unexpected("failed: " + answer.error());
+  auto out = answer ? read(*answer) : failure("failed", answer.error());
   if (out) return std::move(*out);
   auto& first = *objects_[sent_.front()];
   api::status refusal;

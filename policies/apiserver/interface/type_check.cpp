@@ -82,7 +82,7 @@ json::object check_types(const json::object& spec, const schema::registry& types
                             parameters ? declared.of(*parameters->type) : cel::dyn_type());
     auto note = [&](std::size_t i, std::string_view member, const expression& one) {
       if (one.program || one.source.empty()) return;
-      std::string_view why = one.program.error();
+      std::string_view why = one.program.error().message();
       if (why.starts_with(preamble)) why.remove_prefix(preamble.size());
       found[{i, member}] +=
           fmt::format("{}/{}, Kind={}: {}\n", type->gvk.group, type->gvk.version, type->gvk.kind, why);

@@ -22,7 +22,7 @@ api::result<read_configuration> read(std::string_view text) {
     return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
   read_configuration out;
   if (auto ok = schema::read_yaml(text, limits, tree, out.duplicates); !ok)
-    return api::failure(api::bad_request("error decoding YAML: " + ok.error()));
+    return api::failure(api::bad_request("error decoding YAML: " + ok.error().message()));
   out.document = schema::to_json(*tree.root);
   if (out.document.is_null()) out.document.emplace_object();
   if (!out.document.is_object())

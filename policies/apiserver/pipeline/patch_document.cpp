@@ -59,7 +59,7 @@ api::result<patch_document> read_patch(std::string_view media_type, std::string_
   if (text.size() > limits.bytes_max)
     return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
   schema::document_tree tree;
-  if (auto read = schema::read_json(text, limits, tree); !read) return refuse(read.error());
+  if (auto read = schema::read_json(text, limits, tree); !read) return refuse(read.error().message());
   patch_document out{schema::to_json(*tree.root), {}};
   const bool nothing = out.value.is_null();
   if (merges && nothing) return api::failure(api::bad_request("Invalid JSON Patch"));

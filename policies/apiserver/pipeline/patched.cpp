@@ -162,7 +162,7 @@ api::result<patched> apply_patch(std::string_view content_type, std::string_view
   };
   if (!conformed) {
     auto why = strategic ? schema::restore_error(*result, type) : std::string();
-    return refuse(why.empty() ? conformed.error() : why);
+    return refuse(why.empty() ? conformed.error().message() : why);
   }
   auto strict = std::move(conformed->strict_errors);
   if (strategic) std::sort(strict.begin(), strict.end());

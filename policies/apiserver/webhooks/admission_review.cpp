@@ -47,7 +47,7 @@ std::optional<verdict> admission_review::without_call(const cel::access_review& 
   auto wanted = hook_->conditions().hold_for(request_, review);
   if (wanted && *wanted) return std::nullopt;
   if (wanted || hook_->fails_open()) return verdict{};
-  return verdict{api::forbidden(resource_, api::string_at(request_, {"name"}), wanted.error())};
+  return verdict{api::forbidden(resource_, api::string_at(request_, {"name"}), wanted.error().message())};
 }
 
 routing::destination admission_review::destination() const {
@@ -79,7 +79,7 @@ api::result<api::object_ptr> admission_review::patched(const json::value& operat
     return api::failure(api::internal_error(fmt::format(R"(patch of admission webhook "{}": {})", hook_->name(),
                                                         why_not(before, operations, after.error()).text)));
   auto changed = read_back(before, *after, *type_);
-  if (!changed) return api::failure(api::internal_error(changed.error()));
+  if (!changed) return api::failure(api::internal_error(changed.error().message()));
   return std::move(*changed);
 }
 
@@ -87,23 +87,23 @@ error_or<verdict> admission_review::read(std::string_view answer) const {
   auto review = schema::parse_document(schema::body_format::json, answer);
   if (!review) return tl::unexpected(review.error().message);
   auto* response = api::object_at(*review, {"response"});
-  if (!response) return tl::unexpected<std::string>("webhook response was absent");
+  if (!response) return failure("webhook response was absent");
   // Webhooks of the beta version need not say what they answer.
   if (const auto version = api_version(); version.ends_with("/v1")) {
     if (auto sent = api::string_at(request_, {"uid"}), got = api::string_at(*response, {"uid"}); sent != got)
-      return tl::unexpected(fmt::format(R"(expected response.uid="{}", got "{}")", sent, got));
+      return failure(fmt::format(R"(expected response.uid="{}", got "{}")", sent, got));
     if (auto got = api::string_at(*review, {"apiVersion"}), kind = api::string_at(*review, {"kind"});
         got != version || kind != "AdmissionReview")
-      return tl::unexpected(
+      return failure(
           fmt::format("expected webhook response of {}, Kind=AdmissionReview, got {}, Kind={}", version, got, kind));
     const bool patches = !api::string_at(*response, {"patch"}).empty();
     if (hook_->mutates() && patches == api::string_at(*response, {"patchType"}).empty())
-      return tl::unexpected<std::string>(patches ? "webhook returned response.patch but not response.patchType"
+      return failure(patches ? "webhook returned response.patch but not response.patchType"
                                                  : "webhook returned response.patchType but not response.patch");
   }
   const auto encoded = api::string_at(*response, {"patch"});
   if (!encoded.empty() && !hook_->mutates())
-    return tl::unexpected<std::string>("validating webhook may not return response.patch");
+    return failure("validating webhook may not return response.patch");
   verdict out;
   for (const auto warning : validation::strings_in(api::array_at(*response, {"warnings"})))
     out.notes.warnings.emplace_back(warning);
@@ -113,7 +113,7 @@ error_or<verdict> admission_review::read(std::string_view answer) const {
   if (out.refusal || encoded.empty()) return out;
   auto operations = schema::parse_document(schema::body_format::json, text::decode_base64(encoded).value_or(""));
   if (!operations || !(operations->is_array() || operations->is_null()))
-    return tl::unexpected<std::string>("the patch is not a base64-encoded JSON patch");
+    return failure("the patch is not a base64-encoded JSON patch");
   if (operations->is_null() || operations->get_array().empty()) return out;
   if (auto changed = patched(*operations))
     out.changed = std::move(*changed);

@@ -82,10 +82,10 @@ expression compile_expression(std::string_view source, std::span<const cel::vari
   expression out{std::string(source),
                  cel::compile(source, variables, constructs ? with_patch_types() : cel::options{})};
   if (!out.program)
-    out.program = tl::unexpected("compilation failed: " + out.program.error());
+    out.program = failure("compilation failed", out.program.error());
   else if (auto name = lacking(out.program->result_type(), wanted); !name.empty())
     out.program =
-        tl::unexpected(fmt::format("must evaluate to {} but got {}", name, cel::to_text(out.program->result_type())));
+        failure(fmt::format("must evaluate to {} but got {}", name, cel::to_text(out.program->result_type())));
   return out;
 }
 
@@ -96,7 +96,7 @@ request_scope::request_scope(const json::value& request, const cel::access_revie
 
 cel::result request_scope::evaluate(const expression& one) {
   const auto limit = std::min(budget_, cel::call_cost_limit);
-  auto out = one.program ? scope_.evaluate(*one.program, limit) : cel::result{.error = one.program.error()};
+  auto out = one.program ? scope_.evaluate(*one.program, limit) : cel::result{.error = one.program.error().message()};
   budget_ -= std::min(budget_, out.cost);
   if (out.over_limit && limit < cel::call_cost_limit)
     out.error = "validation failed due to running out of cost budget, no further validation rules will be run";

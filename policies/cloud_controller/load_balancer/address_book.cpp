@@ -75,10 +75,10 @@ error_or<address_pool> parse_pool(std::string_view list) {
   for (auto text : services::comma_separated(list)) {
     auto span = services::parse_span(text);
     if (!span)
-      return tl::unexpected(fmt::format(
+      return failure(fmt::format(
           "\"{}\" is not an address, range or CIDR, such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28", text));
     if (is_unusable(*span))
-      return tl::unexpected(fmt::format("\"{}\" has addresses that other hosts cannot connect to", text));
+      return failure(fmt::format("\"{}\" has addresses that other hosts cannot connect to", text));
     const auto second = services::next_address(span->first);
     if (text.find('/') != text.npos && second < span->last) {
       span->first = second;
@@ -217,7 +217,7 @@ std::string address_book::ingress_port(corev1::service service, const api::json:
   return {};
 }
 
-error_or<claim> address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
+error_or<address_book::claim> address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   wanted.on_nodes = true;
   if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
@@ -246,7 +246,7 @@ error_or<claim> address_book::from_nodes(corev1::service service, const api::jso
   for (auto* rival : rivals_of(service.uid()))
     if (clash(wanted, *rival)) {
       auto taken = std::ranges::find_if(wanted.ports, [&](auto& p) { return rival->ports.contains(p); });
-      return tl::unexpected(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
+      return failure(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
                                         "the cluster with --load-balancer-pool",
                                         taken->number, taken->protocol, rival->service.text()));
     }
@@ -263,7 +263,7 @@ bool address_book::defers_request(corev1::service service, const address_pool& p
          });
 }
 
-error_or<claim> address_book::from_pool(corev1::service service, const address_pool& pool,
+error_or<address_book::claim> address_book::from_pool(corev1::service service, const address_pool& pool,
                                               const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   auto of_nodes = member_addresses_;
@@ -289,9 +289,9 @@ error_or<claim> address_book::from_pool(corev1::service service, const address_p
   for (const auto text : request.addresses) {
     auto asked = services::parse_any_ip(text);
     if (!asked || !pool_contains(pool, *asked))
-      return tl::unexpected(fmt::format("{} {:.60} is not in the pool", request.source, text));
+      return failure(fmt::format("{} {:.60} is not in the pool", request.source, text));
     if (auto user = users.find(*asked); !is_free(*asked))
-      return tl::unexpected(
+      return failure(
           fmt::format("{} {} is in use by {}", request.source, text,
                       user == users.end() ? "a node" : "the Service " + user->second->service.text()));
     preferred.insert(preferred.begin(), *asked);
@@ -307,10 +307,10 @@ error_or<claim> address_book::from_pool(corev1::service service, const address_p
     else if (v4 && first_of(pool, v4, [](auto&) { return true; }))
       break;
   }
-  if (wanted.addresses.empty()) return tl::unexpected(std::string("the pool has no free address for it"));
+  if (wanted.addresses.empty()) return failure("the pool has no free address for it");
   for (const auto text : request.addresses)
     if (std::ranges::count(wanted.addresses, services::parse_any_ip(text).value_or(any_ip())) == 0)
-      return tl::unexpected(fmt::format("{} {} cannot be used: a Service gets one address for each of its ipFamilies",
+      return failure(fmt::format("{} {} cannot be used: a Service gets one address for each of its ipFamilies",
                                         request.source, text));
   return wanted;
 }
@@ -341,7 +341,7 @@ api::json::object address_book::ensure(const api::json::object& request) {
     for (auto& address : own->addresses)
       pool.push_back({address, address});
   auto found = pool.empty() ? from_nodes(service, *nodes) : from_pool(service, pool, *nodes);
-  if (!found) return refuse(service, *nodes, found.error());
+  if (!found) return refuse(service, *nodes, found.error().message());
   erase_uid(waiting_, service.uid());
   if (auto* own = held_by(service.uid()); own && *own != *found) wake_waiting();
   granted_.insert_or_assign(std::string(service.uid()), *found);

@@ -6,7 +6,7 @@ namespace troupe::policies::cluster {
 
 error_or<s3_location> parse_s3_url(std::string_view url) {
   const auto invalid = [](std::string_view reason) {
-    return tl::unexpected(fmt::format("{}; use a URL such as https://s3.example.com/BUCKET/FOLDER", reason));
+    return failure(fmt::format("{}; use a URL such as https://s3.example.com/BUCKET/FOLDER", reason));
   };
   if (!url.starts_with("https://") && !url.starts_with("http://")) return invalid("the scheme is not https or http");
   auto parts = text::split(text::trim(url, "/"), '/');
@@ -39,7 +39,7 @@ error_or<s3_credentials> parse_s3_credentials(std::string_view content) {
     if (key == "aws_session_token") out.session_token = value;
   }
   if (out.access_key.empty() || out.secret_key.empty())
-    return tl::unexpected<std::string>("the default profile needs aws_access_key_id and aws_secret_access_key");
+    return failure("the default profile needs aws_access_key_id and aws_secret_access_key");
   return out;
 }
 

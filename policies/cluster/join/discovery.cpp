@@ -47,7 +47,7 @@ error_or<cluster_sighting> sightings::result() const {
     std::vector<std::string> names;
     for (auto& c : clusters_)
       names.push_back(fmt::format("{} at {} (CA {}…)", c.name, to_text(c.own.front()), c.ca.substr(0, ca_shown)));
-    return tl::make_unexpected(
+    return failure(
         fmt::format("{} clusters respond to this discovery secret: {}; give each its own secret with 'troupe token "
                     "discovery-secret', or select one with --join and a join string from 'troupe token create'",
                     clusters_.size(), fmt::join(names, ", ")));

@@ -15,8 +15,8 @@ namespace json = api::json;
 constexpr std::string_view mark = "troupe1.", family = "troupe";
 constexpr std::size_t addresses_max = 16, text_max = 8192, ca_digits = 64;
 
-tl::unexpected<std::string> unusable(std::string_view what) {
-  return tl::make_unexpected(fmt::format(
+tl::unexpected<error> unusable(std::string_view what) {
+  return failure(fmt::format(
       "{}; copy the whole string, or create a new one with 'troupe token create' on a control-plane node", what));
 }
 
@@ -29,7 +29,7 @@ bool is_hash(std::string_view text) {
 std::string to_text(const address& a) { return text::join_host_port(a.host, a.port); }
 
 error_or<address> parse_address(std::string_view text) {
-  auto bad = [&] { return tl::make_unexpected(fmt::format("\"{}\" is not in the form HOST:PORT", text)); };
+  auto bad = [&] { return failure(fmt::format("\"{}\" is not in the form HOST:PORT", text)); };
   auto colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return bad();
   auto host = text.substr(0, colon), port = text.substr(colon + 1);
@@ -61,7 +61,7 @@ error_or<join_string> parse_join_string(std::string_view text) {
   if (!text.starts_with(mark)) {
     auto digits = text.substr(family.size(), text.find('.') - family.size());
     if (!text::all_digits(digits)) return unusable("this is not a join string");
-    return tl::make_unexpected(fmt::format("the join string has format {}, which this version does not support; "
+    return failure(fmt::format("the join string has format {}, which this version does not support; "
                                            "install the cluster's version of troupe on this host",
                                            digits));
   }
@@ -73,7 +73,7 @@ error_or<join_string> parse_join_string(std::string_view text) {
   join_string out;
   if (auto* all = api::array_at(*document, {"addresses"}))
     for (auto& each : *all) {
-      auto a = each.is_string() ? parse_address(each.get_string()) : tl::make_unexpected(std::string());
+      auto a = each.is_string() ? parse_address(each.get_string()) : failure(std::string());
       if (!a) return unusable("the join string is damaged");
       out.addresses.push_back(std::move(*a));
     }

@@ -50,7 +50,7 @@ std::string keyring_pem(const keyring& keys) {
 
 error_or<keyring> find_keyring(std::string_view pem) {
   if (pem.find(keyring_block) == std::string_view::npos) return keyring{};
-  const tl::unexpected<std::string> damaged("its keyring is damaged; copy the file from another API server host");
+  const tl::unexpected<error> damaged("its keyring is damaged; copy the file from another API server host");
   const auto blocks = trust::parse_pem(pem);
   const auto block = std::ranges::find(blocks, keyring_block, &trust::pem_block::type);
   if (block == blocks.end()) return damaged;
@@ -58,7 +58,7 @@ error_or<keyring> find_keyring(std::string_view pem) {
   const auto document = json::parse(block->der, error);
   if (error) return damaged;
   if (api::int_at(document, {"format"}) != keyring_format)
-    return tl::make_unexpected("its keyring has a format that this version does not support");
+    return failure("its keyring has a format that this version does not support");
   const auto text_at = [&](std::string_view name) { return std::string(api::string_at(document, {name})); };
   const auto secrets = secrets_at(document, "encryptionSecrets"), roots = secrets_at(document, "formerEncryptionRoots");
   if (!secrets || !roots) return damaged;

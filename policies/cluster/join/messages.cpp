@@ -15,7 +15,7 @@ json::value parsed(const std::string& text) { return json::parse(text); }
 error_or<json::object> read(std::string_view text, std::string_view what) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 8});
-  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is not a JSON object", what));
+  if (error || !value.is_object()) return failure(fmt::format("{} is not a JSON object", what));
   return std::move(value.get_object());
 }
 
@@ -54,12 +54,12 @@ cluster::key_version version_at(const json::object& o, std::string_view name) {
 error_or<> read_nodes(const json::object& reply, cluster::node_record& node,
                                            std::vector<cluster::node_record>& nodes) {
   auto* own = api::object_at(reply, {"node"});
-  if (!own) return tl::make_unexpected(std::string("the response has no node"));
+  if (!own) return failure("the response has no node");
   auto record = cluster::decode_node_record(json::serialize(*own));
   if (!record) return tl::make_unexpected(record.error());
   node = std::move(*record);
   auto* roster = api::array_at(reply, {"roster"});
-  if (!roster) return tl::make_unexpected(std::string("the response has no node list"));
+  if (!roster) return failure("the response has no node list");
   return cluster::decode_nodes(json::serialize(*roster)).map([&](auto all) { nodes = std::move(all); });
 }
 
@@ -68,7 +68,7 @@ error_or<json::object> read_reply(std::string_view text) {
   if (!o) return o;
   auto version = api::int_at(*o, {"protocol"});
   if (version != protocol_version)
-    return tl::make_unexpected(fmt::format("the cluster responds in protocol {}, which this version does not support; "
+    return failure(fmt::format("the cluster responds in protocol {}, which this version does not support; "
                                            "install the cluster's version of troupe on this host",
                                            version));
   return o;
@@ -134,10 +134,10 @@ error_or<join_request> decode_join_request(std::string_view text) {
     for (auto& each : *roles) {
       if (each == "control-plane") r.control_plane = true;
       else if (each == "worker") r.worker = true;
-      else return tl::make_unexpected(std::string("a role must be \"control-plane\" or \"worker\""));
+      else return failure("a role must be \"control-plane\" or \"worker\"");
     }
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
-    return tl::make_unexpected(std::string("a port is out of range"));
+    return failure("a port is out of range");
   if (auto error = host_description_error(r.address, {r.program}); !error.empty())
     return tl::make_unexpected(std::move(error));
   return r;
@@ -173,7 +173,7 @@ error_or<join_reply> decode_join_reply(std::string_view text) {
   join_reply r;
   if (auto found = read_nodes(*o, r.node, r.nodes); !found) return tl::make_unexpected(found.error());
   auto* c = api::object_at(*o, {"cluster"});
-  if (!c) return tl::make_unexpected(std::string("the response has no cluster"));
+  if (!c) return failure("the response has no cluster");
   r.settings = settings_in(*c);
   r.certificate = text_of(*o, "certificate");
   r.authority = text_of(*o, "authority");
@@ -181,7 +181,7 @@ error_or<join_reply> decode_join_reply(std::string_view text) {
   r.service_account_key = text_of(*o, "serviceAccountKey");
   if (r.certificate.empty() || r.authority.empty() || r.settings.cluster_cidr.empty() ||
       (r.node.has(component::apiserver) && (r.authority_key.empty() || r.service_account_key.empty())))
-    return tl::make_unexpected(std::string("the response is incomplete"));
+    return failure("the response is incomplete");
   return r;
 }
 
@@ -220,7 +220,7 @@ error_or<renew_request> decode_renew_request(std::string_view text) {
   r.running_keys = version_at(*o, "keyVersion");
   r.oldest_keys = api::int_at(*o, {"oldestKeys"});
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
-    return tl::make_unexpected(std::string("a port is out of range"));
+    return failure("a port is out of range");
   if (auto error =
           host_description_error(r.address, {r.program, r.pod_cidr, r.process.value_or(""), r.running_keys.step});
       !error.empty())

@@ -114,7 +114,7 @@ std::string encode(const placement_change& change) {
 
 error_or<placement_change> decode_placement_change(std::string_view text) {
   const auto body = documents::read_object(text);
-  if (!body) return tl::make_unexpected("the body must be a JSON object: " + body.error());
+  if (!body) return tl::make_unexpected("the body must be a JSON object: " + body.error().message());
   const auto add = parse_components_at(*body, "add"), remove = parse_components_at(*body, "remove");
   if (!add) return tl::make_unexpected(add.error());
   if (!remove) return tl::make_unexpected(remove.error());

@@ -52,13 +52,13 @@ component_set components_at(const api::json::object& document, std::string_view 
 error_or<component_set> parse_components_at(const api::json::object& document, std::string_view key) {
   component_set out;
   if (!document.contains(key)) return out;
-  const auto not_a_list = tl::make_unexpected(fmt::format("{} must be a list of component names", key));
+  const auto not_a_list = failure(fmt::format("{} must be a list of component names", key));
   const auto* names = api::array_at(document, {key});
   if (!names) return not_a_list;
   for (const auto& name : *names) {
     if (!name.is_string()) return not_a_list;
     const auto named = cluster::parse_components(name.get_string());
-    if (!named) return tl::make_unexpected(fmt::format("{}: {}", key, named.error()));
+    if (!named) return failure(fmt::format("{}", key), named.error());
     out = out | *named;
   }
   return out;

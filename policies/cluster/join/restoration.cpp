@@ -80,7 +80,7 @@ error_or<restored_members> restore_members(std::vector<node_record> nodes, node_
   if (!is_free_pod_range(own.pod_cidr, nodes)) {
     auto range = free_pod_range(cluster_cidr, nodes);
     if (!range)
-      return tl::make_unexpected(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));
+      return failure(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));
     own.pod_cidr = std::move(*range);
   }
   own.control_plane = true;
@@ -105,12 +105,12 @@ error_or<std::vector<node_record>> with_addresses(std::vector<node_record> nodes
     const auto name = assignment.substr(0, separator), address = assignment.substr(separator + 1);
     const auto ip = services::parse_address(address);
     if (separator == std::string::npos || !ip || ip->unspecified())
-      return tl::make_unexpected(
+      return failure(
           fmt::format("\"{}\" is not a node name with an IP address, such as host1=10.1.0.1", assignment));
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
-    if (node == nodes.end()) return tl::make_unexpected(fmt::format("this node knows no node \"{}\"", name));
+    if (node == nodes.end()) return failure(fmt::format("this node knows no node \"{}\"", name));
     if (const auto family = text::family_of(node->pod_cidr); ip->family() != family)
-      return tl::make_unexpected(
+      return failure(
           fmt::format("{}: the cluster's nodes connect over {}", assignment, text::name_of(family)));
     node->address = node->address_hint = ip->to_string();
   }

@@ -40,7 +40,7 @@ bool read_roles(const json::object& o, bool& control_plane, bool& worker) {
 error_or<json::object> read(std::string_view text, std::string_view what) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 4});
-  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{}: not a JSON object", what));
+  if (error || !value.is_object()) return failure(fmt::format("{}: not a JSON object", what));
   return std::move(value.get_object());
 }
 
@@ -83,7 +83,7 @@ error_or<token_record> decode_token_record(std::string_view text) {
   if (!o) return tl::make_unexpected(o.error());
   auto version = api::int_at(*o, {"version"}, -1);
   if (version != format_version && version != components_version)
-    return tl::make_unexpected(fmt::format("token record: format {} is not supported by this version", version));
+    return failure(fmt::format("token record: format {} is not supported by this version", version));
   token_record t;
   t.id = api::string_at(*o, {"id"});
   t.salt = api::string_at(*o, {"salt"});
@@ -95,7 +95,7 @@ error_or<token_record> decode_token_record(std::string_view text) {
   if (version == components_version) t.allow(components_at(*o, "components"));
   if (!is_token_id(t.id) || t.salt.empty() || t.hash.empty() || t.created < 0 || t.expires < 0 || t.uses_left < -1 ||
       (version == format_version && !read_roles(*o, t.control_plane, t.worker)) || t.allowed().empty())
-    return tl::make_unexpected(std::string("token record: a field is missing or invalid"));
+    return failure("token record: a field is missing or invalid");
   return t;
 }
 
@@ -122,16 +122,16 @@ std::string encode(const token_wish& w) {
 }
 
 error_or<token_wish> decode_token_wish(std::string_view text) {
-  auto bad = [](std::string_view what) { return tl::make_unexpected(std::string(what)); };
+  auto bad = [](std::string_view what) { return failure(std::string(what)); };
   if (text.empty()) return bad("the token request is missing: send at least {}");
   auto o = documents::read_object(text);
-  if (!o) return tl::make_unexpected("the token request: " + o.error());
+  if (!o) return failure("the token request", o.error());
   for (auto name : {"ttlSeconds", "uses"})
     if (auto* v = o->if_contains(name); v && !v->is_int64()) return bad(fmt::format("{} must be a whole number", name));
   token_wish w;
   if (o->contains("components")) {
     const auto named = parse_components_at(*o, "components");
-    if (!named) return bad(named.error());
+    if (!named) return bad(named.error().message());
     if (named->empty()) return bad("components must not be empty");
     w.components = *named;
   } else if (o->contains("roles") && !read_roles(*o, w.control_plane, w.worker)) {
@@ -155,7 +155,7 @@ error_or<roles> parse_roles(std::string_view text) {
     if (word == "control-plane") out.control_plane = true;
     else if (word == "worker") out.worker = true;
     else
-      return tl::make_unexpected(
+      return failure(
           fmt::format("\"{}\" is not a list of node roles: use worker, control-plane, or control-plane,worker", text));
   }
   return out;
@@ -170,7 +170,7 @@ error_or<std::int64_t> parse_ttl(std::string_view text) {
   if (text == "0") return 0;
   const auto seconds = text::parse_milliseconds(text, {"s", "m", "h", "d"}).value_or(0) / 1000;
   if (seconds > 0 && seconds <= ttl_max) return seconds;
-  return tl::make_unexpected(
+  return failure(
       fmt::format("\"{}\" is not a duration: use a value such as 90s, 15m, 24h or 7d, or 0 for no expiry", text));
 }
 

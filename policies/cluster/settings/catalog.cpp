@@ -33,11 +33,11 @@ error_or<value_map> catalog::canonical(value_map values) const {
     if (!definitions.contains(name)) return tl::unexpected(unknown_name_error(*this, name));
     bytes += value.size();
     if (bytes > value_bytes_max)
-      return tl::unexpected(fmt::format("{}: the settings exceed {} KiB", name, value_bytes_max >> 10));
+      return failure(fmt::format("{}: the settings exceed {} KiB", name, value_bytes_max >> 10));
     const auto utf8 = documents::to_utf8(value);
     if (!utf8) return tl::unexpected(utf8.error().text(name));
     auto parsed = parse(name, *utf8);
-    if (!parsed) return tl::unexpected(fmt::format("{}: {}", name, parsed.error()));
+    if (!parsed) return failure(fmt::format("{}", name), parsed.error());
     value = std::move(*parsed);
   }
   return values;
@@ -62,7 +62,7 @@ api::result<void> validate_object(const catalog& known, const api::json::object&
   const auto values = data_of(object, is_secret);
   api::field_errors errors;
   if (const auto parsed = known.canonical(values); !parsed)
-    errors.push_back({api::field_error_type::forbidden, "data", "", parsed.error()});
+    errors.push_back({api::field_error_type::forbidden, "data", "", parsed.error().message()});
   for (const auto& [name, value] : values)
     if (known.definitions.contains(name) && known.of(name).is_credential != is_secret)
       errors.push_back(

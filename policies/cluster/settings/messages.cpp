@@ -84,7 +84,7 @@ api::json::object to_json(const sync_response& response) {
 }
 
 error_or<sync_response> read_sync_response(const api::json::object& document) {
-  if (!api::object_at(document, {"values"})) return tl::unexpected<std::string>("the response has no values");
+  if (!api::object_at(document, {"values"})) return troupe::failure("the response has no values");
   return sync_response{api::int_at(document, {"revision"}), values_at(document, "values"),
                        cluster::known_components(api::string_at(document, {"components"})),
                        api::bool_at(document, {"hasTurn"}), values_at(document, "differences")};
@@ -109,7 +109,7 @@ error_or<rollout_state> read_rollout(const api::json::object& document) {
   const auto* desired = api::object_at(document, {"desired"});
   const auto* stable = api::object_at(document, {"stable"});
   if (api::int_at(document, {"version"}) != 1 || !desired)
-    return tl::unexpected<std::string>("this release does not support its format");
+    return troupe::failure("this release does not support its format");
   return rollout_state{api::int_at(document, {"revision"}),
                        read_version(*desired),
                        read_version(stable ? *stable : *desired),

@@ -127,7 +127,7 @@ error_or<> rollout::propose(settings_version next) {
 
 void rollout::import_objects(value_map requested) {
   const auto accepted = propose({std::move(requested), state.desired.seeds});
-  state.invalid = accepted ? "" : accepted.error();
+  state.invalid = accepted ? "" : accepted.error().message();
 }
 
 error_or<settings_version> rollout::edited(value_map requested, const value_map& set,
@@ -181,12 +181,12 @@ std::string rollout::update_seeds(const member_host& host, const sync_request& r
     } else if (const auto valid = known_->canonical({*flag})) {
       next.seeds[name] = {flag->second, host.id};
     } else {
-      error = valid.error();
+      error = valid.error().message();
     }
   }
   if (next == state.desired) return error;
   const auto accepted = propose(std::move(next));
-  return accepted ? error : accepted.error();
+  return accepted ? error : accepted.error().message();
 }
 
 sync_response rollout::sync(std::uint64_t node, const sync_request& request) {

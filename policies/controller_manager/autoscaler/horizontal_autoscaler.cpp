@@ -143,7 +143,7 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   auto tolerated = tolerances_of(spec.behavior(), config);
   for (const auto metric : spec.metrics()) {
     const auto answer = count < target.answers.size() ? target.answers[count]
-                                                      : tl::unexpected<std::string>("the metric was not requested");
+                                                      : troupe::failure("the metric was not requested");
     ++count;
     auto judged = needs_adapter(metric)
                       ? judge_answer(metric, answer, autoscaler->ns(), target, scale.status().replicas(), tolerated)

@@ -28,7 +28,7 @@ error_or<measured_pods> measure(const resource_target& target, const scaled_pods
   auto failed = [&](std::string_view why) {
     return failure(fmt::format("unable to get metrics for resource {}: {}", target.resource, why));
   };
-  if (!of.metrics) return failed(of.metrics.error());
+  if (!of.metrics) return failed(of.metrics.error().message());
   if (of.metrics->empty()) return failed("no metrics returned from resource metrics API");
   measured_pods out;
   for (auto& m : *of.metrics) {

@@ -53,13 +53,13 @@ error_or<replica_proposal> propose_for_sum(double sum, autoscalingv2::metric_tar
         static_cast<std::int64_t>(std::ceil(sum / static_cast<double>(std::max<std::int64_t>(present, 1))))};
   }
   auto whole = target.value();
-  if (!whole) return tl::unexpected<std::string>("neither a value target nor an average value target was set");
+  if (!whole) return troupe::failure("neither a value target nor an average value target was set");
   const double ratio = sum / static_cast<double>(std::max<std::int64_t>(whole->milli(), 1));
   replica_proposal out{of.replicas, 0, static_cast<std::int64_t>(sum)};
   if (of.replicas == 0) out.replicas = ceiling(ratio);
   if (of.replicas == 0 || tolerated.covers(ratio)) return out;
   if (of.pods.empty())
-    return tl::unexpected<std::string>(
+    return troupe::failure(
         "unable to calculate ready pods: no pods returned by selector while calculating replica count");
   const auto ready = std::ranges::count_if(
       of.pods, [](auto& pod) { return corev1::pod(*pod).status().phase() == "Running" && api::is_pod_ready(*pod); });
@@ -110,7 +110,7 @@ bool needs_adapter(autoscalingv2::metric_spec metric) noexcept {
 error_or<metric_question> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
                                                         std::string_view selector, const schema::registry& types) {
   const auto source = source_of(metric);
-  if (!source) return tl::unexpected<std::string>("the metric has no source");
+  if (!source) return troupe::failure("the metric has no source");
   const std::string name(source.metric().name());
   if (metric.type() == "External") {
     if (!types.remote("external.metrics.k8s.io", "v1beta1"))
@@ -133,7 +133,7 @@ error_or<metric_question> question_for(autoscalingv2::metric_spec metric, std::s
                       {{"metricLabelSelector", metric_selector(source)}}};
   if (!types.remote(out.group, out.version)) out.version = "v1beta1";
   if (!types.remote(out.group, out.version))
-    return tl::unexpected<std::string>("no custom metrics API (custom.metrics.k8s.io) registered");
+    return troupe::failure("no custom metrics API (custom.metrics.k8s.io) registered");
   if (metric.type() == "Pods") {
     out.query["labelSelector"] = selector;
     return out;
@@ -166,14 +166,14 @@ judged_metric judge_answer(autoscalingv2::metric_spec metric, const error_or<api
   const auto source = source_of(metric);
   const auto words = words_for(type, source, ns);
   auto figures = figures_in(answer, type == "External" ? "external" : "custom");
-  if (!figures) return failed_metric(words.reason, words.unable + figures.error(), words.failure);
+  if (!figures) return failed_metric(words.reason, words.unable + figures.error().message(), words.failure);
   double sum = 0;
   for (auto& [name, value] : *figures)
     sum += static_cast<double>(value);
   const auto average = source.target().average_value();
   auto proposal = type == "Pods" ? propose_replicas(*figures, average ? average->milli() : 0, target, tolerated)
                                  : propose_for_sum(sum, source.target(), target, present, tolerated);
-  if (!proposal) return failed_metric(words.reason, proposal.error(), words.failure);
+  if (!proposal) return failed_metric(words.reason, proposal.error().message(), words.failure);
   json::object shown(source.document(), json::storage_ptr());
   autoscalingv2::object_metric_source_editor(shown).clear_target();
   const auto current = autoscalingv2::object_metric_status_editor(shown).current();

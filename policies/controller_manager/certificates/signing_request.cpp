@@ -116,11 +116,11 @@ step signed_request(const api::object& request, const certificate_maker& maker, 
   const auto spec = request_view(request).spec();
   auto pem = text::decode_base64(spec.request()).value_or("");
   auto wish = maker.read(pem);
-  if (!wish) return failed_request(request, "unable to parse csr: " + wish.error(), now);
+  if (!wish) return failed_request(request, "unable to parse csr: " + wish.error().message(), now);
   auto usages = usages_of(request);
   if (auto why = objection(spec.signer_name(), *wish, usages); !why.empty()) return failed_request(request, why, now);
   auto certificate = maker.sign(pem, use_of(usages), lifetime_of(request));
-  if (!certificate) return failed_request(request, certificate.error(), now);
+  if (!certificate) return failed_request(request, certificate.error().message(), now);
   json::object status(request.status(), json::storage_ptr());
   certificatesv1::certificate_signing_request_status_editor(status).set_certificate(text::encode_base64(*certificate));
   return update_status(signing_requests_type, request, std::move(status));

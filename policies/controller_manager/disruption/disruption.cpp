@@ -48,7 +48,7 @@ public:
     std::int64_t expected = pods_.count, desired = 0;
     if (most || (least && least->is_string())) {
       auto wanted = wanted_pods();
-      if (!wanted) return fail(wanted.error());
+      if (!wanted) return fail(wanted.error().message());
       expected = *wanted;
       auto part = number_or_share(most ? most : least, expected, rounding::up);
       desired = most ? std::max<std::int64_t>(0, expected - part) : part;
@@ -92,7 +92,7 @@ private:
       if (!owner) continue;
       const auto found = workload_of(owner);
       if (!found)
-        return tl::unexpected(fmt::format("found no controllers for pod \"{}\": {}", pod->name(), found.error()));
+        return failure(fmt::format("found no controllers for pod \"{}\": {}", pod->name(), found.error()));
       sizes[found->uid] = found->replicas;
     }
     if (unmanaged)
@@ -109,8 +109,8 @@ private:
     return found && found->uid() == owner.uid() ? found.get() : nullptr;
   }
 
-  static tl::unexpected<std::string> missing(metav1::owner_reference owner) {
-    return tl::unexpected(fmt::format("{} \"{}\" not found", owner.kind(), owner.name()));
+  static tl::unexpected<error> missing(metav1::owner_reference owner) {
+    return failure(fmt::format("{} \"{}\" not found", owner.kind(), owner.name()));
   }
 
   error_or<workload> workload_of(metav1::owner_reference owner) const {
@@ -139,14 +139,14 @@ private:
       // The table has the object in its stored version, and each version can have another path.
       if (!type || (found && found->api_version() == each.gvk.api_version())) type = &each;
     }
-    if (!type) return tl::unexpected(fmt::format("{} does not implement the scale subresource", owner.kind()));
+    if (!type) return failure(fmt::format("{} does not implement the scale subresource", owner.kind()));
     if (!found) return missing(owner);
     // The cache loads the bodies within a minute after the CRD gains the subresource.
     if (found->is_partial())
-      return tl::unexpected(fmt::format("{} \"{}\" is not loaded yet", owner.kind(), owner.name()));
+      return failure(fmt::format("{} \"{}\" is not loaded yet", owner.kind(), owner.name()));
     const auto* value = schema::value_at(found->body(), type->replicas_path);
     if (!value || !value->is_int64())
-      return tl::unexpected(fmt::format("{} \"{}\" has no replica count", owner.kind(), owner.name()));
+      return failure(fmt::format("{} \"{}\" has no replica count", owner.kind(), owner.name()));
     return workload{found->uid(), std::clamp<std::int64_t>(value->get_int64(), 0, INT32_MAX)};
   }
 

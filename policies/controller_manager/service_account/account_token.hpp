@@ -1,7 +1,6 @@
 #pragma once
 #include "policies/api/legacy_token.hpp"
 #include "policies/api/object_table.hpp"
-#include "policies/controller_manager/service_account/account_token.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <functional>
 

@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/controller_manager/volume/persistent_claim.hpp"
 #include "policies/framework/controller/plan.hpp"
 
 /// The persistent volume controller: claims get volumes, and volumes follow their claims.

@@ -14,7 +14,7 @@ constexpr std::int64_t day_ms = 24LL * 3'600'000;
 error_or<std::uint64_t> read_duration_up_to(std::string_view text, std::int64_t longest_ms) {
   const auto ms = text::parse_milliseconds(text, {"ms", "s", "m", "h"});
   if (ms && *ms <= longest_ms) return static_cast<std::uint64_t>(*ms);
-  return tl::make_unexpected(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
+  return failure(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
 }
 
 } // namespace
@@ -28,7 +28,7 @@ error_or<std::uint32_t> read_share(std::string_view text) {
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
   const bool right = error == std::errc{} && std::string_view(end, text.data() + text.size()) == "%";
   if (right && n >= 1 && n <= 100) return n;
-  return tl::make_unexpected(fmt::format("\"{}\" is not a percentage from 1% to 100%", text));
+  return failure(fmt::format("\"{}\" is not a percentage from 1% to 100%", text));
 }
 
 std::string duration_text(std::uint64_t ms) {

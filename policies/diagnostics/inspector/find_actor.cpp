@@ -33,17 +33,17 @@ std::string ambiguity_error(std::string_view name, const std::vector<actor_addre
 } // namespace
 
 error_or<actor_address> find_actor(const std::vector<node_sample>& nodes, std::string_view name) {
-  if (name.empty()) return tl::make_unexpected("the name of the actor is empty");
+  if (name.empty()) return failure("the name of the actor is empty");
   std::vector<actor_address> matches;
   for (const auto& node : nodes) {
     if (!node.error.empty())
-      return tl::make_unexpected(fmt::format("cannot search node {}: {}{}", node.name, node.error,
+      return failure(fmt::format("cannot search node {}: {}{}", node.name, node.error,
                                              nodes.size() > 1 ? "; select another node with --node" : ""));
     for (const auto id : ids_named(node, current_name(name)))
       matches.push_back({node.name, id});
   }
   if (matches.empty())
-    return tl::make_unexpected(fmt::format("no actor is named \"{}\"; 'troupe inspect tree -o wide' lists all", name));
+    return failure(fmt::format("no actor is named \"{}\"; 'troupe inspect tree -o wide' lists all", name));
   if (matches.size() > 1) return tl::make_unexpected(ambiguity_error(name, matches));
   return matches.front();
 }

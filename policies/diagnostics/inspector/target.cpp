@@ -27,11 +27,11 @@ error_or<target>
 find_target(std::string_view text, const std::function<const schema::descriptor*(std::string_view)>& type_of) {
   auto slash = text.find('/');
   if (slash == std::string_view::npos || slash == 0 || slash + 1 == text.size())
-    return tl::make_unexpected(
+    return failure(
         fmt::format("\"{}\" is not an object reference: use TYPE/NAME, such as pod/web-1", text));
   auto* type = type_of(text.substr(0, slash));
   if (!type)
-    return tl::make_unexpected(fmt::format("the server doesn't have a resource type \"{}\"", text.substr(0, slash)));
+    return failure(fmt::format("the server doesn't have a resource type \"{}\"", text.substr(0, slash)));
   return target{type, std::string(text.substr(slash + 1))};
 }
 

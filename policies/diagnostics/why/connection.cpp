@@ -44,7 +44,7 @@ error_or<json::object> find_port(const connection_query& query, const json::obje
     if (matches && services::port_protocol(port) == query.protocol) return port.document();
     available.push_back(fmt::format("{}/{}", port.port(), services::port_protocol(port)));
   }
-  return tl::make_unexpected(fmt::format("it has no {} port {}; it has {}", query.protocol,
+  return failure(fmt::format("it has no {} port {}; it has {}", query.protocol,
                                          or_default(query.port, "to use by default"),
                                          or_default(text::join(available, ", "), "none")));
 }

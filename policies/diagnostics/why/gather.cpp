@@ -395,7 +395,7 @@ tl::expected<target, read_error> resolve_target(std::string_view text, notebook&
   if (found) return std::move(*found);
   if (is_custom)
     if (const auto types = notes.custom_types(); !types) return tl::make_unexpected(types.error());
-  return tl::make_unexpected(read_error{400, found.error(), "BadRequest"});
+  return tl::make_unexpected(read_error{400, found.error().message(), "BadRequest"});
 }
 
 evidence evidence_for(const json::object& object, notebook& notes, gather_scope scope) {

@@ -109,7 +109,7 @@ error_or<std::optional<choice>> ledger::choose(const asker& who, const std::stri
     if (a.pod != who.pod) continue;
     if (a.container == who.container) {
       if (a.devices.size() == count) return std::nullopt;
-      return tl::unexpected(fmt::format("pod \"{}\" container \"{}\" changed request for resource \"{}\" from {} to {}",
+      return failure(fmt::format("pod \"{}\" container \"{}\" changed request for resource \"{}\" from {} to {}",
                                         who.pod, who.container, resource, a.devices.size(), count));
     }
     bool ends = std::ranges::find(who.init, a.container) != who.init.end();
@@ -117,13 +117,13 @@ error_or<std::optional<choice>> ledger::choose(const asker& who, const std::stri
   }
   if (count == 0) return std::nullopt;
   auto stock = stocks_.find(resource);
-  if (stock == stocks_.end()) return tl::unexpected(fmt::format("cannot allocate unregistered device {}", resource));
+  if (stock == stocks_.end()) return failure(fmt::format("cannot allocate unregistered device {}", resource));
   if (stock->second.healthy.empty())
-    return tl::unexpected(fmt::format("no healthy devices present; cannot allocate unhealthy devices {}", resource));
+    return failure(fmt::format("no healthy devices present; cannot allocate unhealthy devices {}", resource));
   out.given = without(without(out.given, kept), stock->second.broken);
   out.free = without(stock->second.healthy, taken);
   if (auto needed = count - std::min(count, out.given.size()); out.free.size() < needed)
-    return tl::unexpected(fmt::format("requested number of devices unavailable for {}. Requested: {}, Available: {}",
+    return failure(fmt::format("requested number of devices unavailable for {}. Requested: {}, Available: {}",
                                       resource, needed, out.free.size()));
   return out;
 }

@@ -51,7 +51,7 @@ error_or<std::string> page_size_of_medium(corev1::pod pod, std::string_view medi
   if (medium.empty() || medium == "Memory") return std::string();
   const auto wanted = page_bytes_after(medium, "HugePages-");
   if (medium != "HugePages" && wanted == 0)
-    return tl::unexpected(fmt::format(R"(unknown storage medium "{}"; use "", "Memory" or "HugePages-SIZE")", medium));
+    return failure(fmt::format(R"(unknown storage medium "{}"; use "", "Memory" or "HugePages-SIZE")", medium));
   std::vector all{pod.spec().resources()};
   for (auto& c : containers_of(pod))
     all.push_back(c.spec.resources());
@@ -61,9 +61,9 @@ error_or<std::string> page_size_of_medium(corev1::pod pod, std::string_view medi
       if (const auto bytes = page_bytes_after(name, page_resource); bytes > 0 && (wanted == 0 || bytes == wanted))
         sizes.insert(bytes);
   if (sizes.empty())
-    return tl::unexpected(std::string("hugePages storage requested, but there is no resource request for huge pages"));
+    return failure("hugePages storage requested, but there is no resource request for huge pages");
   if (sizes.size() > 1)
-    return tl::unexpected(std::string("medium HugePages can't be used if container requests multiple huge page sizes"));
+    return failure("medium HugePages can't be used if container requests multiple huge page sizes");
   // The size becomes a mount option, so it must not be the pod's own text.
   return page_size_text(*sizes.begin());
 }

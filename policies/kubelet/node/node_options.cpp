@@ -39,11 +39,11 @@ error_or<std::map<std::string, std::string>> parse_node_labels(std::string_view 
                                             "beta.kubernetes.io/arch", "beta.kubernetes.io/os"};
   std::map<std::string, std::string> out;
   for (const auto& item : list_items(list)) {
-    if (item.find('=') == item.npos) return tl::unexpected(fmt::format("\"{}\" is not KEY=VALUE", item));
+    if (item.find('=') == item.npos) return failure(fmt::format("\"{}\" is not KEY=VALUE", item));
     const auto [key, value] = split_assignment(item);
     if (auto error = key_value_error(key, value); !error.empty()) return tl::unexpected(std::move(error));
     if (validation::contains(automatic, key))
-      return tl::unexpected(fmt::format("the label {} is set automatically and cannot be changed", key));
+      return failure(fmt::format("the label {} is set automatically and cannot be changed", key));
     out[key] = value;
   }
   return out;
@@ -57,11 +57,11 @@ error_or<std::vector<std::string>> parse_node_taints(std::string_view list) {
     const auto colon = item.rfind(':');
     const auto effect = colon == item.npos ? std::string() : item.substr(colon + 1);
     if (!validation::contains(effects, effect))
-      return tl::unexpected(fmt::format("\"{}\" must end in :NoSchedule, :PreferNoSchedule or :NoExecute", item));
+      return failure(fmt::format("\"{}\" must end in :NoSchedule, :PreferNoSchedule or :NoExecute", item));
     const auto [key, value] = split_assignment(item.substr(0, colon));
     if (auto error = key_value_error(key, value); !error.empty()) return tl::unexpected(std::move(error));
     if (!seen.emplace(key, effect).second)
-      return tl::unexpected(fmt::format("the taint {}:{} is given twice", key, effect));
+      return failure(fmt::format("the taint {}:{} is given twice", key, effect));
   }
   std::ranges::sort(out);
   return out;
@@ -72,10 +72,10 @@ error_or<reserved_resources> parse_reserved(std::string_view list) {
   for (const auto& item : list_items(list)) {
     const auto [name, text] = split_assignment(item);
     if (!sums.contains(name))
-      return tl::unexpected(fmt::format("cannot reserve \"{}\"; use cpu, memory or ephemeral-storage", name));
+      return failure(fmt::format("cannot reserve \"{}\"; use cpu, memory or ephemeral-storage", name));
     const auto amount = api::quantity::parse(text);
     if (!amount || amount->negative())
-      return tl::unexpected(fmt::format("\"{}\" needs a non-negative quantity, as in cpu=500m or memory=1Gi", item));
+      return failure(fmt::format("\"{}\" needs a non-negative quantity, as in cpu=500m or memory=1Gi", item));
     sums[name] += *amount;
   }
   return reserved_resources{sums["cpu"].milli(), sums["memory"].value(), sums["ephemeral-storage"].value()};

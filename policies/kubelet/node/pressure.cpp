@@ -76,14 +76,14 @@ error_or<std::vector<eviction_threshold>> parse_thresholds(std::string_view text
     auto part = text::take_until(text, ',');
     auto less = part.find('<');
     if (less == std::string_view::npos)
-      return tl::unexpected(fmt::format("\"{}\" has no \"<\": write it as memory.available<100Mi", part));
+      return failure(fmt::format("\"{}\" has no \"<\": write it as memory.available<100Mi", part));
     auto name = part.substr(0, less), value = part.substr(less + 1);
     // The node keeps its images where it keeps its pods.
     if (name == "imagefs.available") name = "nodefs.available";
     if (name == "imagefs.inodesFree") name = "nodefs.inodesFree";
     const auto* row = std::find_if(signal_rows.begin(), signal_rows.end(), [&](auto& r) { return r.name == name; });
     if (row == signal_rows.end())
-      return tl::unexpected(fmt::format("\"{}\" is not one of memory.available, nodefs.available, nodefs.inodesFree or "
+      return failure(fmt::format("\"{}\" is not one of memory.available, nodefs.available, nodefs.inodesFree or "
                                         "pid.available",
                                         name));
     eviction_threshold t{.what = static_cast<signal>(row - signal_rows.begin()), .text = std::string(value)};
@@ -93,13 +93,13 @@ error_or<std::vector<eviction_threshold>> parse_thresholds(std::string_view text
       double percent = 0;
       auto [rest, ec] = std::from_chars(&value.front(), end, percent);
       if (ec != std::errc{} || rest != end || std::isnan(percent) || percent < 0 || percent > 100)
-        return tl::unexpected(fmt::format("\"{}\" is not a percentage from 0% to 100%", value));
+        return failure(fmt::format("\"{}\" is not a percentage from 0% to 100%", value));
       if (percent == 100) continue; // This disables the threshold, as in Kubernetes.
       t.amount = std::llround(percent * 10'000);
     } else if (auto amount = api::quantity::parse(value); amount && !amount->negative()) {
       t.amount = amount->value();
     } else {
-      return tl::unexpected(fmt::format("\"{}\" is not a quantity such as 100Mi or 5%", value));
+      return failure(fmt::format("\"{}\" is not a quantity such as 100Mi or 5%", value));
     }
     out.push_back(std::move(t));
   }

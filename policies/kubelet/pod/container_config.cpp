@@ -56,7 +56,7 @@ error_or<std::string> seccomp_of(corev1::pod pod, corev1::container container, c
   if (type != "Localhost") return std::string("Unconfined");
   auto file = profile.localhost_profile().value_or("");
   if (file.empty())
-    return tl::unexpected(std::string("localhostProfile must be set if seccompProfile type is Localhost."));
+    return failure("localhostProfile must be set if seccompProfile type is Localhost.");
   return fmt::format("{}{}/{}", oci::seccomp_file_prefix, in.seccomp_dir, file);
 }
 
@@ -67,7 +67,7 @@ error_or<> expand_command_line(corev1::pod pod, corev1::container container, oci
     for (auto word : written) {
       auto expanded = expand(word, lookup, bytes_left);
       if (!expanded)
-        return tl::unexpected(
+        return failure(
             fmt::format("command and args are larger than the limit of {} bytes", expansion_limit(pod)));
       bytes_left -= expanded->size();
       words->push_back(std::move(*expanded));

@@ -43,7 +43,7 @@ error_or<std::string> field_value(corev1::pod pod, std::string_view path, const 
   if (path == "status.hostIPs") return fmt::format("{}", fmt::join(facts.host_ips, ","));
   if (path == "status.podIP") return first(facts.pod_ips);
   if (path == "status.podIPs") return fmt::format("{}", fmt::join(facts.pod_ips, ","));
-  return tl::unexpected(fmt::format("unsupported fieldPath: {}", path));
+  return failure(fmt::format("unsupported fieldPath: {}", path));
 }
 
 error_or<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
@@ -53,7 +53,7 @@ error_or<std::string> resource_value(corev1::container container, std::string_vi
   auto name = dot == std::string_view::npos ? std::string_view{} : resource.substr(dot + 1);
   bool known = name == "cpu" || name == "memory" || name == "ephemeral-storage" || name.starts_with("hugepages-");
   if ((list != "limits" && list != "requests") || !known)
-    return tl::unexpected(fmt::format("unsupported container resource : {}", resource));
+    return failure(fmt::format("unsupported container resource : {}", resource));
   auto amount = (list == "limits" ? container.resources().limits() : container.resources().requests())[name];
   if (list == "limits" && amount.zero()) amount = pod_limits[name];
   if (list == "limits" && amount.zero()) amount = facts.allocatable[name];

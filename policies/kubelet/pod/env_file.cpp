@@ -26,8 +26,8 @@ struct line_reader {
     if (line.ends_with('\r')) line.remove_suffix(1);
     return line;
   }
-  [[nodiscard]] tl::unexpected<std::string> complain(std::string_view what) const {
-    return tl::unexpected(fmt::format("invalid environment variable format at line {}: {}", number, what));
+  [[nodiscard]] tl::unexpected<error> complain(std::string_view what) const {
+    return failure(fmt::format("invalid environment variable format at line {}: {}", number, what));
   }
 };
 
@@ -46,7 +46,7 @@ error_or<std::string> read_quoted(line_reader& lines, std::string_view rest) {
     value += '\n';
     auto more = lines.next();
     if (!more)
-      return tl::unexpected(
+      return failure(
           fmt::format("invalid environment variable format starting at line {}: unclosed single quote", begun));
     rest = *more;
   }
@@ -99,11 +99,11 @@ error_or<std::optional<std::string>> value_of_file_key(corev1::file_key_selector
   std::optional<std::string> value;
   if (found != files.end() && found->second) {
     auto read = value_in_env_file(found->second.value(), key);
-    if (!read) return tl::unexpected("couldn't parse env file: " + read.error());
+    if (!read) return failure("couldn't parse env file", read.error());
     value = std::move(*read);
   }
   if (!value && !optional)
-    return tl::unexpected(fmt::format("environment variable key \"{}\" not found in file \"{}\" of volume \"{}\"", key,
+    return failure(fmt::format("environment variable key \"{}\" not found in file \"{}\" of volume \"{}\"", key,
                                       file.path, file.volume));
   return value;
 }

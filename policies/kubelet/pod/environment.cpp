@@ -48,8 +48,8 @@ struct builder {
   /// Values that are overwritten later count too, so that the limit also bounds the work.
   std::size_t bytes_left = expansion_limit(pod);
 
-  tl::unexpected<std::string> too_large(std::string_view name) const {
-    return tl::unexpected(fmt::format("the environment is larger than the limit of {} bytes at variable \"{}\"",
+  tl::unexpected<error> too_large(std::string_view name) const {
+    return failure(fmt::format("the environment is larger than the limit of {} bytes at variable \"{}\"",
                                       expansion_limit(pod), name));
   }
 
@@ -67,7 +67,7 @@ struct builder {
     auto& get = secret ? source.secret : source.config_map;
     auto found = get ? get(name) : nullptr;
     if (!found && !optional)
-      return tl::unexpected(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
+      return failure(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
     return found;
   }
 
@@ -102,7 +102,7 @@ struct builder {
     if (const auto text = data_of(**object, secret).find(ref.key()))
       bytes = secret ? text::decode_base64(*text) : std::string(text->substr(0, text->find('\0')));
     if (bytes || optional) return bytes;
-    return tl::unexpected(fmt::format("couldn't find key {} in {} {}/{}", ref.key(), secret ? "Secret" : "ConfigMap",
+    return failure(fmt::format("couldn't find key {} in {} {}/{}", ref.key(), secret ? "Secret" : "ConfigMap",
                                       pod.ns(), ref.name()));
   }
 
@@ -112,7 +112,7 @@ struct builder {
     if (const auto resource = from.resource_field_ref()) {
       const auto name = resource.container_name();
       const auto other = name.empty() ? container : container_named(pod, name).spec;
-      if (!other) return tl::unexpected(fmt::format("container {} not found", name));
+      if (!other) return failure(fmt::format("container {} not found", name));
       return resource_value(other, resource.resource(), resource.divisor(), facts, pod.spec().resources().limits());
     }
     if (const auto file = from.file_key_ref()) return value_of_file_key(file, source.files);

@@ -48,7 +48,7 @@ error_or<std::vector<api::object_ptr>> pods_to_preempt(corev1::pod critical,
   for (const auto& [resource, amount] : after_stopping(needed, candidates))
     unmet += fmt::format("(res: {}, q: {}), ", resource, amount);
   if (!unmet.empty())
-    return tl::unexpected(fmt::format("preemption: error finding a set of pods to preempt: no set of running pods "
+    return failure(fmt::format("preemption: error finding a set of pods to preempt: no set of running pods "
                                       "found to reclaim resources: [{}]",
                                       unmet));
   for (const auto qos : {qos_class::guaranteed, qos_class::burstable, qos_class::best_effort}) {

@@ -47,18 +47,18 @@ error_or<api::object_ptr> read(const json::value& document, std::string_view fil
                                                 std::string_view node) {
   auto kind = corev1::pod(document).kind(), version = corev1::pod(document).api_version();
   if (kind != "Pod" || version != "v1")
-    return tl::unexpected(fmt::format("it is not a v1 Pod, but kind \"{}\" of \"{}\"", kind, version));
+    return failure(fmt::format("it is not a v1 Pod, but kind \"{}\" of \"{}\"", kind, version));
   auto known = schema::conform(document, *schema::registry::builtin().type(pod_kind));
-  if (!known) return tl::unexpected("invalid pod: " + known.error());
+  if (!known) return failure("invalid pod", known.error());
   auto body = std::move(known->body);
   const corev1::pod_editor pod(body);
   pod.set_api_version("v1").set_kind("Pod").clear_status();
   const auto metadata = pod.metadata();
   metadata.clear_creation_timestamp(); // Only the API gives one.
   const std::string name(pod.view().name());
-  if (name.empty()) return tl::unexpected(std::string("invalid pod: name is needed for the pod"));
+  if (name.empty()) return failure("invalid pod: name is needed for the pod");
   if (auto what = authorization::first_api_reference(body); !what.empty())
-    return tl::unexpected(fmt::format("static pods may not reference {}", what));
+    return failure(fmt::format("static pods may not reference {}", what));
   std::string uid(pod.view().uid());
   if (uid.empty()) uid = digest({json::serialize(body), "host:", node, "file:", file});
   metadata.set_uid(uid).set_name(name + "-" + text::lower(node));
@@ -68,7 +68,7 @@ error_or<api::object_ptr> read(const json::value& document, std::string_view fil
   kinds::set_pod_defaults(body);
   tolerate_everything(pod.spec().set_node_name(node));
   if (auto wrong = kinds::validate_new_pod(body); !wrong.empty())
-    return tl::unexpected("invalid pod: " + text_of(wrong));
+    return failure("invalid pod: " + text_of(wrong));
   pod.status().set_phase("Pending");
   return api::object::make(std::move(body), 1);
 }

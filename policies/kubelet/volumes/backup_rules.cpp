@@ -67,7 +67,7 @@ error_or<pod_backup_rules> backup_rules_of(corev1::pod pod) {
     read_backup_timeout(pod, "troupe.dev/backup-hook-timeout", seconds(1), minutes(10), rules.hook_timeout);
     read_backup_timeout(pod, "troupe.dev/backup-freeze-timeout", seconds(0), minutes(5), rules.freeze_timeout);
   } catch (const command_error& error) {
-    return tl::unexpected(fmt::format("pod {}: {}", pod.name(), error.what()));
+    return failure(fmt::format("pod {}: {}", pod.name(), error.what()));
   }
   rules.container = pod.annotations()["troupe.dev/backup-hook-container"];
   for (const auto container : pod.spec().containers())
@@ -119,11 +119,11 @@ error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresho
     const auto reserve =
         threshold_with_margin(threshold, threshold.what == signal::disk ? disk.capacity_bytes : disk.inodes);
     if (threshold.what == signal::disk && remaining < reserve)
-      return tl::unexpected(fmt::format("the operation would leave less than {} MiB free, which is too close to the "
+      return failure(fmt::format("the operation would leave less than {} MiB free, which is too close to the "
                                         "eviction threshold nodefs.available<{}",
                                         reserve >> 20, threshold.text));
     if (threshold.what == signal::inodes && disk.inodes_free < reserve)
-      return tl::unexpected(fmt::format("the operation would leave fewer than {} inodes free, which is too close to "
+      return failure(fmt::format("the operation would leave fewer than {} inodes free, which is too close to "
                                         "the eviction threshold nodefs.inodesFree<{}",
                                         reserve, threshold.text));
   }

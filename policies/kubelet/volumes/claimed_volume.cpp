@@ -25,19 +25,19 @@ error_or<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_nam
                                   const object_source& source) {
   auto claim = source.claim ? source.claim(claim_name) : nullptr;
   if (!claim)
-    return tl::unexpected(
+    return failure(
         fmt::format("failed to fetch PVC from API server: persistentvolumeclaims \"{}\" not found", claim_name));
   if (own && (!claim->controller_owner() || metav1::owner_reference(claim->controller_owner()).uid() != pod.uid()))
-    return tl::unexpected(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(),
+    return failure(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(),
                                       claim_name, pod.ns(), pod.name()));
-  if (!volumes::is_bound(*claim)) return tl::unexpected(std::string("PVC is not bound"));
+  if (!volumes::is_bound(*claim)) return failure("PVC is not bound");
   auto name = corev1::persistent_volume_claim(*claim).spec().volume_name();
   auto volume = source.persistent_volume ? source.persistent_volume(name) : nullptr;
   if (!volume)
-    return tl::unexpected(
+    return failure(
         fmt::format("failed to fetch PV \"{}\" from API server: persistentvolumes \"{}\" not found", name, name));
   if (!volumes::belongs_to(*volume, *claim))
-    return tl::unexpected(fmt::format("PV \"{}\" is not bound to PVC {}/{}", name, pod.ns(), claim_name));
+    return failure(fmt::format("PV \"{}\" is not bound to PVC {}/{}", name, pod.ns(), claim_name));
   return bound_pair{std::move(claim), std::move(volume)};
 }
 
@@ -98,7 +98,7 @@ error_or<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const obj
     auto claim = claim_name_of(pod, each);
     if (claim.empty()) continue;
     auto refuse = [&](std::string_view why) {
-      return tl::unexpected(fmt::format("Unable to attach or mount volumes: unmounted volumes=[{}], unattached "
+      return failure(fmt::format("Unable to attach or mount volumes: unmounted volumes=[{}], unattached "
                                         "volumes=[], failed to process volumes=[{}]: {}",
                                         name, name, why));
     };

@@ -105,7 +105,7 @@ error_or<> fill_pod_certificates(volume_files& files, corev1::volume volume,
     if (!source) continue;
     const auto state = std::ranges::find(states, certificate_id(volume, i), &certificate_state::id);
     if (state == states.end())
-      return tl::unexpected(fmt::format("a pod can have at most {} podCertificate sources", pod_certificates_max));
+      return failure(fmt::format("a pod can have at most {} podCertificate sources", pod_certificates_max));
     const auto& credential = state->credential;
     if (!credential) return tl::unexpected(state->obstacle);
     fill(source.credential_bundle_path(), credential->key + credential->chain);

@@ -17,16 +17,16 @@ error_or<std::vector<api::object_ptr>> select_bundles(corev1::cluster_trust_bund
   const bool optional = source.optional().value_or(false);
   if (const auto name = source.name()) {
     if (auto bundle = bundles.find({"", std::string(*name)})) out.push_back(std::move(bundle));
-    if (out.empty() && !optional) return tl::unexpected(fmt::format("clustertrustbundle \"{}\" not found", *name));
+    if (out.empty() && !optional) return failure(fmt::format("clustertrustbundle \"{}\" not found", *name));
     return out;
   }
   const auto selector = api::label_selector::from(source.label_selector());
-  if (!selector) return tl::unexpected(std::string("the labelSelector of a clusterTrustBundle source is invalid"));
+  if (!selector) return failure("the labelSelector of a clusterTrustBundle source is invalid");
   for (const auto& bundle : bundles)
     if (api::string_at(bundle->spec(), {"signerName"}) == source.signer_name() && selector->matches(bundle->labels()))
       out.push_back(bundle);
   if (out.empty() && !optional)
-    return tl::unexpected(std::string("combination of signerName and labelSelector matched zero ClusterTrustBundles"));
+    return failure("combination of signerName and labelSelector matched zero ClusterTrustBundles");
   return out;
 }
 
@@ -95,7 +95,7 @@ error_or<> fill_trust_bundles(volume_files& files, corev1::volume volume, const 
     auto& file = files[clean_path(source.path())];
     file.bytes = merged_anchors(*selected, pod_uid);
     bytes += file.bytes.size();
-    if (bytes > bytes_max) return tl::unexpected(std::string(volume_content_error));
+    if (bytes > bytes_max) return failure(std::string(volume_content_error));
   }
   return {};
 }

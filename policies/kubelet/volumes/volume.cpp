@@ -65,7 +65,7 @@ struct collector {
   error_or<> add(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
     const auto size = cost_of_file(path, bytes);
     if (size > bytes_left)
-      return tl::unexpected(std::string(volume_content_error));
+      return failure(std::string(volume_content_error));
     bytes_left -= size;
     out[clean_path(path)] = {std::move(bytes), mode, owner.value_or(default_user.value_or(-1))};
     return {};
@@ -85,7 +85,7 @@ struct collector {
     auto object = get ? get(name) : nullptr;
     if (!object) {
       if (optional) return {};
-      return tl::unexpected(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
+      return failure(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
     }
     if (from.items().empty()) return all_keys(*object, secret, mode);
     for (auto item : from.items()) {
@@ -108,7 +108,7 @@ struct collector {
         text = field_value(pod, field.field_path(), facts);
       } else if (const auto resource = item.resource_field_ref()) {
         const auto container = container_named(pod, resource.container_name()).spec;
-        if (!container) return tl::unexpected(fmt::format("container {} not found", resource.container_name()));
+        if (!container) return failure(fmt::format("container {} not found", resource.container_name()));
         text =
             resource_value(container, resource.resource(), resource.divisor(), facts, pod.spec().resources().limits());
       }
@@ -120,7 +120,7 @@ struct collector {
 
   error_or<> token(corev1::service_account_token_projection from, std::uint32_t mode) {
     auto found = tokens.find(need_of(from));
-    if (found == tokens.end()) return tl::unexpected(std::string("failed to fetch token: no token yet"));
+    if (found == tokens.end()) return failure("failed to fetch token: no token yet");
     add_credential(from.path(), found->second, mode, from.user());
     return {};
   }

@@ -30,8 +30,8 @@ error_or<std::string> expand_sub_path(std::string_view expression, const variabl
     return value;
   };
   auto path = expand(expression, note_missing, path_bytes_max);
-  if (!missing.empty()) return tl::unexpected(fmt::format("missing value for \"{}\"", missing));
-  if (!path) return tl::unexpected(fmt::format("the path is longer than {} bytes", path_bytes_max));
+  if (!missing.empty()) return failure(fmt::format("missing value for \"{}\"", missing));
+  if (!path) return failure(fmt::format("the path is longer than {} bytes", path_bytes_max));
   return std::move(*path);
 }
 
@@ -72,7 +72,7 @@ error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_v
       p.path = found->second.path;
       p.read_only = found->second.read_only;
     } else if (v.document().size() > 1) {
-      return tl::unexpected(fmt::format("no volume plugin matched for volume \"{}\"", p.name));
+      return failure(fmt::format("no volume plugin matched for volume \"{}\"", p.name));
     } else { // A volume without a source is an emptyDir.
       p.kind = volume_kind::empty;
     }
@@ -96,7 +96,7 @@ error_or<std::vector<planned_mount>> volume_mounts(corev1::container container, 
     auto name = m.name();
     const auto* place = by_name[name];
     if (!place)
-      return tl::unexpected(
+      return failure(
           fmt::format("cannot find volume \"{}\" to mount into container \"{}\"", name, container.name()));
     planned_mount out_mount;
     out_mount.mount.host_path = place->path;
@@ -117,12 +117,12 @@ error_or<std::vector<planned_mount>> volume_mounts(corev1::container container, 
     if (auto expression = m.sub_path_expr(); !expression.empty()) {
       auto expanded = expand_sub_path(expression, lookup);
       if (!expanded)
-        return tl::unexpected(
+        return failure(
             fmt::format("failed to expand subPathExpr of volumeMount \"{}\": {}", name, expanded.error()));
       out_mount.sub_path = std::move(*expanded);
     }
     if (!is_safe_sub_path(out_mount.sub_path))
-      return tl::unexpected(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"",
+      return failure(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"",
                                         name, container.name()));
     if (place->kind == volume_kind::image) {
       out_mount.mount.image = std::exchange(out_mount.mount.host_path, {});
@@ -139,10 +139,10 @@ error_or<std::vector<oci::device>> volume_devices(corev1::container container, c
     auto name = each.name();
     std::string path(each.device_path());
     if (!path.starts_with('/'))
-      return tl::unexpected(fmt::format("error DevicePath `{}` must be an absolute path", path));
+      return failure(fmt::format("error DevicePath `{}` must be an absolute path", path));
     auto found = claimed.find(name);
     if (found == claimed.end() || !found->second.block)
-      return tl::unexpected(
+      return failure(
           fmt::format("cannot find volume \"{}\" to pass into container \"{}\"", name, container.name()));
     out.push_back({found->second.path, std::move(path), found->second.read_only ? "r" : "rwm"});
   }

@@ -21,10 +21,10 @@ controllers::plan plan_dns_settings(const api::object_ptr& config_map, const api
   if (!wanted.empty()) {
     const auto parsed =
         wanted.size() > bytes_max
-            ? tl::unexpected<std::string>("the data is larger than 128 KiB")
+            ? failure("the data is larger than 128 KiB")
             : services::parse_custom_dns(*data, cluster_domain, corev1::service(*service).spec().cluster_ip());
     if (!parsed) {
-      out.events.push_back({config_map, true, "InvalidDNSSettings", parsed.error()});
+      out.events.push_back({config_map, true, "InvalidDNSSettings", parsed.error().message()});
       return out;
     }
     annotations[services::custom_dns_annotation] = wanted;

@@ -18,16 +18,16 @@ error_or<subnet> parse_configured_cidr(std::string_view text, prefix_limits limi
   const auto address = services::parse_address(text.substr(0, slash));
   const auto bits = slash == text.npos ? std::nullopt : text::parse_integer<int>(text.substr(slash + 1));
   if (!address || !bits)
-    return tl::unexpected(fmt::format("\"{}\" is not a CIDR such as 10.42.0.0/16 or fd00:42::/56", text));
+    return failure(fmt::format("\"{}\" is not a CIDR such as 10.42.0.0/16 or fd00:42::/56", text));
   if (*bits < limits.min || *bits > limits.max)
-    return tl::unexpected(fmt::format("{}: the prefix length must be between {} and {}", text, limits.min, limits.max));
+    return failure(fmt::format("{}: the prefix length must be between {} and {}", text, limits.min, limits.max));
   const auto cidr = subnet_of(*address, *bits);
   if (cidr.base != *address)
-    return tl::unexpected(fmt::format("{} has host bits set; did you mean {}?", text, to_text(cidr)));
+    return failure(fmt::format("{} has host bits set; did you mean {}?", text, to_text(cidr)));
   // For each family: unspecified and loopback, link-local, and multicast.
   for (const auto& special : parse_subnets("0.0.0.0/8,127.0.0.0/8,169.254.0.0/16,224.0.0.0/3,::/8,fe80::/10,ff00::/8"))
     if (cidr.overlaps(special))
-      return tl::unexpected(fmt::format("{} overlaps the reserved range {}", text, to_text(special)));
+      return failure(fmt::format("{} overlaps the reserved range {}", text, to_text(special)));
   return cidr;
 }
 
@@ -38,7 +38,7 @@ error_or<std::string> parse_cidr_list(std::string_view list, prefix_limits ipv4,
     const auto cidr = parse_configured_cidr(text::trim(item), family == ip_family::ipv6 ? ipv6 : ipv4);
     if (!cidr) return tl::unexpected(cidr.error());
     if (!services::item_for(family, out).empty())
-      return tl::unexpected(fmt::format("{}: give at most one IPv4 CIDR and one IPv6 CIDR", list));
+      return failure(fmt::format("{}: give at most one IPv4 CIDR and one IPv6 CIDR", list));
     out += (out.empty() ? "" : ",") + to_text(*cidr);
   }
   return out;
@@ -58,12 +58,12 @@ error_or<cluster_cidrs> choose_for_family(ip_family family, std::optional<subnet
                                                            std::optional<subnet> services,
                                                            const std::vector<used_network>& used) {
   if (pods && services && pods->overlaps(*services))
-    return tl::unexpected(fmt::format("--cluster-cidr {} overlaps --service-cidr {}; choose separate CIDRs",
+    return failure(fmt::format("--cluster-cidr {} overlaps --service-cidr {}; choose separate CIDRs",
                                       to_text(*pods), to_text(*services)));
   for (const auto& [flag, cidr] : {std::pair("--cluster-cidr", pods), std::pair("--service-cidr", services)})
     for (const auto& other : used)
       if (cidr && cidr->contains(other.cidr))
-        return tl::unexpected(
+        return failure(
             fmt::format("{} {} overlaps {}; choose another CIDR", flag, to_text(*cidr), other.description));
   const auto is_unused = [&](const subnet& cidr) {
     return std::ranges::none_of(used, [&](const used_network& other) { return other.cidr.overlaps(cidr); });
@@ -74,7 +74,7 @@ error_or<cluster_cidrs> choose_for_family(ip_family family, std::optional<subnet
         !chosen.pods.overlaps(chosen.services))
       return chosen;
   }
-  return tl::unexpected(std::string("every default CIDR overlaps a route or another cluster on this host; choose "
+  return failure(std::string("every default CIDR overlaps a route or another cluster on this host; choose "
                                     "unused CIDRs with --cluster-cidr and --service-cidr"));
 }
 
@@ -99,7 +99,7 @@ error_or<std::vector<cluster_cidrs>> choose_cidrs(std::string_view pods, std::st
                                                                    std::string_view node_ips) {
   auto families = services::families_in(pods.empty() ? services : pods);
   if (!services.empty() && families != services::families_in(services))
-    return tl::unexpected(fmt::format(
+    return failure(fmt::format(
         "--cluster-cidr {} and --service-cidr {} must have the same IP families in the same order", pods, services));
   if (families.empty()) families = node_ips.empty() ? std::vector{ip_family::ipv4} : services::families_in(node_ips);
   std::vector<cluster_cidrs> out;

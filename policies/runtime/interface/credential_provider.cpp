@@ -63,29 +63,29 @@ error_or<std::vector<credential_provider>>
 parse_credential_providers(const api::json::object& config) {
   std::vector<credential_provider> out;
   auto* list = api::array_at(config, {"providers"});
-  if (!list || list->empty()) return tl::unexpected(std::string("at least 1 item in plugins is required"));
+  if (!list || list->empty()) return failure("at least 1 item in plugins is required");
   for (auto& each : *list) {
     credential_provider p{.name = std::string(api::string_at(each, {"name"})),
                           .api_version = std::string(api::string_at(each, {"apiVersion"})),
                           .images = api::strings_at(each, {"matchImages"}),
                           .args = api::strings_at(each, {"args"})};
     if (p.name.empty() || p.name.find('/') != std::string::npos || p.name == "." || p.name == "..")
-      return tl::unexpected(fmt::format("provider name \"{}\" is not a valid executable name", p.name));
-    if (p.images.empty()) return tl::unexpected(fmt::format("provider {} has no matchImages", p.name));
+      return failure(fmt::format("provider name \"{}\" is not a valid executable name", p.name));
+    if (p.images.empty()) return failure(fmt::format("provider {} has no matchImages", p.name));
     if (!p.api_version.starts_with("credentialprovider.kubelet.k8s.io/"))
-      return tl::unexpected(fmt::format("provider {} has an unsupported apiVersion \"{}\"", p.name, p.api_version));
+      return failure(fmt::format("provider {} has an unsupported apiVersion \"{}\"", p.name, p.api_version));
     for (auto& e : api::list_at(each, {"env"}))
       p.env.emplace_back(api::string_at(e, {"name"}), api::string_at(e, {"value"}));
     p.cache_seconds = seconds_of(api::string_at(each, {"defaultCacheDuration"}), 0);
     if (const auto* given = api::find(each, {"tokenAttributes"}); given && !given->is_null()) {
       auto attributes = parse_token_attributes(*given, p.api_version);
       if (!attributes)
-        return tl::unexpected(fmt::format("provider {} has invalid tokenAttributes: {}", p.name, attributes.error()));
+        return failure(fmt::format("provider {} has invalid tokenAttributes", p.name), attributes.error());
       p.token = std::move(*attributes);
     }
     // Tokens are stored by the provider's name, so a second entry would receive the first one's token.
     if (std::ranges::any_of(out, [&](const auto& other) { return other.name == p.name && other.token && p.token; }))
-      return tl::unexpected(fmt::format("provider {} is listed twice", p.name));
+      return failure(fmt::format("provider {} is listed twice", p.name));
     out.push_back(std::move(p));
   }
   return out;
@@ -138,7 +138,7 @@ error_or<provider_answer> parse_provider_answer(const credential_provider& p, st
                                                                  std::string_view output, const provider_token* sent) {
   auto document = api::parse_or_null(output);
   if (api::string_at(document, {"kind"}) != "CredentialProviderResponse")
-    return tl::unexpected(fmt::format("{} did not return a CredentialProviderResponse", p.name));
+    return failure(fmt::format("{} did not return a CredentialProviderResponse", p.name));
   provider_answer out;
   auto kind = api::string_at(document, {"cacheKeyType"});
   if (kind == "Image")
@@ -146,7 +146,7 @@ error_or<provider_answer> parse_provider_answer(const credential_provider& p, st
   else if (kind == "Registry")
     out.valid_for = image.substr(0, image.find('/'));
   else if (kind != "Global")
-    return tl::unexpected(fmt::format("{} returned an invalid cacheKeyType \"{}\"", p.name, kind));
+    return failure(fmt::format("{} returned an invalid cacheKeyType \"{}\"", p.name, kind));
   out.cache_seconds = seconds_of(api::string_at(document, {"cacheDuration"}), p.cache_seconds);
   for (auto& [place, who] : api::object_or_empty(document, {"auth"}))
     out.logins.push_back({.place = std::string(place),
@@ -155,7 +155,7 @@ error_or<provider_answer> parse_provider_answer(const credential_provider& p, st
   // The token is bound to one pod, so it must not be cached for others.
   if (sent && p.token && !p.token->caches_by_token &&
       std::ranges::count(out.logins, sent->token, &registry_login::password) > 0)
-    return tl::unexpected(fmt::format("{} returned the token as a password, which requires cacheType: Token", p.name));
+    return failure(fmt::format("{} returned the token as a password, which requires cacheType: Token", p.name));
   return out;
 }
 

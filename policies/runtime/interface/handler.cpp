@@ -12,13 +12,13 @@ error_or<custom_handlers> parse_custom_handlers(std::string_view list) {
     const auto item = text::trim(part, " ");
     if (item.empty()) continue;
     const auto equals = item.find('=');
-    if (equals == item.npos) return tl::unexpected(fmt::format("\"{}\" is not NAME=PATH", item));
+    if (equals == item.npos) return failure(fmt::format("\"{}\" is not NAME=PATH", item));
     const auto name = item.substr(0, equals), path = item.substr(equals + 1);
     if (!validation::is_dns_label(name).empty())
-      return tl::unexpected(fmt::format("\"{}\" is not a lowercase DNS label, which a RuntimeClass requires", name));
+      return failure(fmt::format("\"{}\" is not a lowercase DNS label, which a RuntimeClass requires", name));
     if (!path.starts_with('/') || path.ends_with('/') || path.ends_with('.'))
-      return tl::unexpected(fmt::format("\"{}\" is not the absolute path of a file", path));
-    if (!out.emplace(name, path).second) return tl::unexpected(fmt::format("the handler {} is listed twice", name));
+      return failure(fmt::format("\"{}\" is not the absolute path of a file", path));
+    if (!out.emplace(name, path).second) return failure(fmt::format("the handler {} is listed twice", name));
   }
   return out;
 }

@@ -47,7 +47,7 @@ error_or<> read_capabilities(const toml::table& from, registry_host& to) {
     else if (each == "resolve")
       to.can_resolve = true;
     else if (each != "push")
-      return tl::unexpected(fmt::format("unknown capability {}", each));
+      return failure(fmt::format("unknown capability {}", each));
   }
   return {};
 }
@@ -77,7 +77,7 @@ error_or<> read_host(const toml::table& from, std::string_view directory, regist
         to.headers.emplace_back(std::string(name.str()), text);
   if (auto text = from["dial_timeout"].value<std::string>()) {
     auto parsed = text::parse_duration(*text);
-    if (!parsed) return tl::unexpected(fmt::format("invalid dial_timeout \"{}\"", *text));
+    if (!parsed) return failure(fmt::format("invalid dial_timeout \"{}\"", *text));
     to.dial_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*parsed);
   }
   return {};
@@ -106,7 +106,7 @@ error_or<std::vector<registry_host>> parse_hosts(std::string_view text, std::str
                                                                   std::string_view registry) {
   auto parsed = toml::parse(text);
   if (!parsed)
-    return tl::unexpected(fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));
+    return failure(fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));
   auto& file = parsed.table();
   // Tables are sorted by name; the order that counts is that of the file.
   std::vector<std::pair<toml::source_position, std::string>> order;

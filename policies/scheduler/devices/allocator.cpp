@@ -106,7 +106,7 @@ private:
     for (auto& each : s.chosen->selectors) {
       if (!goes_on()) return false;
       auto matches = each.matches(d.described, spent_);
-      if (!matches) stopped_ = allocation_failure{about(s, "CEL runtime error: " + matches.error()), true};
+      if (!matches) stopped_ = allocation_failure{about(s, "CEL runtime error: " + matches.error().message()), true};
       if (!matches || !*matches) return false;
     }
     return true;
@@ -138,7 +138,7 @@ private:
       if (auto priced = budget_.price(wanted, *d, std::move(*consumed)))
         out.free.push_back(std::move(*priced));
       else
-        kept = std::move(priced.error());
+        kept = std::move(priced.error().message());
     }
     if (wanted.all ? !out.free.empty() && kept.empty() && !unsettled_ : out.free.size() >= wanted.count) return out;
     auto type = wanted.device_class->name();

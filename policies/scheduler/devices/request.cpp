@@ -21,7 +21,7 @@ std::string read_alternative(alternative& out, const api::object_table& classes)
   for (const auto selectors : {resourcev1::device_class(*out.device_class).spec().selectors(), spec.selectors()})
     for (const auto each : selectors) {
       auto compiled = selector::compile(each.cel().expression());
-      if (!compiled) return "CEL compile error: " + compiled.error();
+      if (!compiled) return "CEL compile error: " + compiled.error().message();
       out.selectors.push_back(std::move(*compiled));
     }
   return {};
@@ -102,7 +102,7 @@ error_or<wanted_devices> read_requests(const api::object_ptr& claim,
       ways.push_back({name, fmt::format("{}/{}", name, each.name()), each.document()});
     for (auto& each : ways)
       if (auto why = read_alternative(each, classes); !why.empty())
-        return tl::unexpected(fmt::format("claim {}, request {}: {}", claim->name(), each.name, why));
+        return failure(fmt::format("claim {}, request {}: {}", claim->name(), each.name, why));
   }
   return out;
 }

@@ -64,7 +64,7 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
   if (all.is_assumed(claim->key()))
     return fmt::format("resource claim {} is in the process of being allocated", claim->key().text());
   auto wanted = dra::read_requests(claim, all.classes());
-  if (!wanted) return wanted.error();
+  if (!wanted) return wanted.error().message();
   out.open.push_back(std::move(*wanted));
   return {};
 }
@@ -107,7 +107,7 @@ const node_claims& claims_on(const devices_view& view, const cluster& all, const
     if (auto wanted = dra::read_requests(out.extended.claim, all.devices.classes()))
       out.open.push_back(std::move(*wanted));
     else
-      out.refused = wanted.error();
+      out.refused = wanted.error().message();
   }
   return out;
 }

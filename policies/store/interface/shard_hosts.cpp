@@ -25,20 +25,20 @@ error_or<node_ids> resolve_hosts(const std::vector<std::string>& names,
   for (const auto& name : names) {
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
     if (node == nodes.end())
-      return tl::make_unexpected(fmt::format("there is no node \"{}\"; 'troupe node list' shows the nodes", name));
+      return failure(fmt::format("there is no node \"{}\"; 'troupe node list' shows the nodes", name));
     if (!node->has(component::store))
-      return tl::make_unexpected(
+      return failure(
           fmt::format("{0} does not run the store; add it with 'troupe component add store --to {0}'", name));
-    if (node->leaving != 0) return tl::make_unexpected(fmt::format("{} is leaving the store", name));
+    if (node->leaving != 0) return failure(fmt::format("{} is leaving the store", name));
     if (!reachable.contains(node->id))
-      return tl::make_unexpected(fmt::format("{} is unreachable; start troupe there, or choose another host", name));
+      return failure(fmt::format("{} is unreachable; start troupe there, or choose another host", name));
     out.insert(node->id);
   }
   // An older release cannot read a shard map with hosts.
   const auto outdated =
       std::ranges::find_if(nodes, [](const auto& n) { return n.control_plane && !n.removed && !n.placed; });
   if (!out.empty() && outdated != nodes.end())
-    return tl::make_unexpected(
+    return failure(
         fmt::format("{} runs a release that cannot place shards on hosts; upgrade it first", outdated->name));
   return out;
 }
@@ -46,13 +46,13 @@ error_or<node_ids> resolve_hosts(const std::vector<std::string>& names,
 error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts) {
   const auto found = std::ranges::find(map.shards, id, &shard::id);
   if (found == map.shards.end())
-    return tl::make_unexpected(fmt::format("there is no shard {}; 'troupe store shards' lists the shards", id));
+    return failure(fmt::format("there is no shard {}; 'troupe store shards' lists the shards", id));
   if (found->hosts == hosts) return map;
   if (id == 0)
-    return tl::make_unexpected("shard 0 is on every host that runs the store; add or remove the component \"store\" "
+    return failure("shard 0 is on every host that runs the store; add or remove the component \"store\" "
                                "with 'troupe component' instead");
   if (found->founder != 0 && !hosts.empty() && !hosts.contains(found->founder))
-    return tl::make_unexpected(fmt::format("shard {} is still starting; try again in a moment", id));
+    return failure(fmt::format("shard {} is still starting; try again in a moment", id));
   found->hosts = std::move(hosts);
   ++map.changes;
   return map;

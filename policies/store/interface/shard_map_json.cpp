@@ -236,12 +236,12 @@ std::string encode(const shard_map& map) {
 error_or<shard_map> decode_shard_map(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 8});
-  if (error) return tl::make_unexpected("shard map: invalid JSON: " + error.message());
-  if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
+  if (error) return failure("shard map: invalid JSON: " + error.message());
+  if (!value.is_object()) return failure("shard map: it is not an object");
   strict in(value, "it");
   auto format = in.number("format", 0);
   if (format < durable_format || format > newest_shard_map_format)
-    return tl::make_unexpected(fmt::format("shard map: format {} is not supported by this version", format));
+    return failure(fmt::format("shard map: format {} is not supported by this version", format));
   shard_map map;
   map.changes = in.number("changes", 0);
   auto *shards = in.member("shards"), *types = in.member("types"), *moves = in.member("moves");

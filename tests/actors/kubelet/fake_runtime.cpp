@@ -131,7 +131,7 @@ fake_pods::behavior_type pods_behavior(stateful<fake_state, fake_pods::base>* se
         if (c == d->containers.end()) return;
         d->log.push_back(fmt::format("stop {} {}", c->second.config.name, grace));
         if (grace > 0 && d->stubborn.contains(c->second.config.name))
-          self->delayed_send(self, std::chrono::seconds(grace), fake_stop_atom::value, id);
+          self->after("stop", std::chrono::seconds(grace), [=] { self->send(self, fake_stop_atom::value, id); });
         else
           d->end(c->second, grace == 0 ? 137 : 143);
       },

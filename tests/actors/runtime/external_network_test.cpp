@@ -91,7 +91,7 @@ TEST_F(external_network_test, a_failed_add_whose_del_fails_too_is_eventually_dro
   external_network network(config);
   fail("a.ADD");
   fail("a.DEL");
-  EXPECT_EQ(network.attach(pod, "/ns").error(), "plugin type=\"a\" failed: broken");
+  EXPECT_EQ(network.attach(pod, "/ns").error().message(), "plugin type=\"a\" failed: broken");
   for (int attempt = 0; attempt < 3; ++attempt)
     EXPECT_EQ(network.detach_orphans().size(), 1u);
   EXPECT_FALSE(is_saved());
@@ -108,7 +108,7 @@ TEST_F(external_network_test, the_last_attempt_fails_only_for_a_pod_that_was_att
 
 TEST_F(external_network_test, a_result_needs_an_address) {
   write("b.ADD.sh", "echo {}; exit 0");
-  EXPECT_EQ(external_network(config).attach(pod, "/ns").error(), "the plugins assigned no IP address to eth0");
+  EXPECT_EQ(external_network(config).attach(pod, "/ns").error().message(), "the plugins assigned no IP address to eth0");
   write("b.ADD.sh", "echo done; exit 0");
   EXPECT_FALSE(external_network(config).attach(pod, "/ns"));
 }
@@ -117,7 +117,7 @@ TEST_F(external_network_test, a_plugin_that_hangs_is_killed) {
   write("a.ADD.sh", "exec sleep 60");
   const auto added = net::cni::add_chain(net::cni::plugins(dir), net::cni::load_network(dir).value(), {},
                                          std::chrono::milliseconds(50));
-  EXPECT_EQ(added.error(), "plugin type=\"a\" failed: timed out");
+  EXPECT_EQ(added.error().message(), "plugin type=\"a\" failed: timed out");
 }
 
 TEST_F(external_network_test, readiness_needs_the_binaries_and_from_version_1_1_their_status) {

@@ -43,7 +43,7 @@ struct image_pull_test : testing::Test {
   }
   std::string pull(std::vector<credentials> secrets = {}) {
     auto got = store->pull({.image = name, .secrets = std::move(secrets)});
-    return got ? fmt::format("{} layers by {}", got->layers.size(), got->opened_by) : got.error();
+    return got ? fmt::format("{} layers by {}", got->layers.size(), got->opened_by) : got.error().message();
   }
 };
 

@@ -265,7 +265,7 @@ TEST_F(image_store_test, a_layout_of_several_platforms_gives_the_nodes_own) {
   EXPECT_TRUE(fs::exists(layer + "/right"));
   auto refused = store->load(index(wrong));
   ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().find("the image is for linux/" + std::string(other)), std::string::npos) << refused.error();
+  EXPECT_NE(refused.error().message().find("the image is for linux/" + std::string(other)), std::string::npos) << refused.error();
 }
 
 TEST_F(image_store_test, the_nesting_of_indexes_is_limited) {

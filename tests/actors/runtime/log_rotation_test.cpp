@@ -49,7 +49,7 @@ TEST_F(log_rotation_test, a_log_goes_through_its_ages) {
 TEST_F(log_rotation_test, without_a_writer_that_listens_the_log_keeps_its_name) {
   ASSERT_TRUE(files::write(log, "text"));
   writer_listens = false;
-  EXPECT_EQ(rotate(1, 5).error(), "nobody listens");
+  EXPECT_EQ(rotate(1, 5).error().message(), "nobody listens");
   EXPECT_EQ(files::read(log), "text");
 }
 

@@ -45,7 +45,7 @@ json::object answer(const json::value& question) {
                                       .check_literals = strict,
                                       .check_types = api::bool_at(question, {"checked"}, true)});
   json::object out;
-  if (!compiled) return out["refused"] = compiled.error(), out;
+  if (!compiled) return out["refused"] = compiled.error().message(), out;
   out["type"] = cel::to_text(compiled->result_type());
   out["estimate"] = compiled->max_cost();
   const auto found = cel::evaluate(*compiled, bindings);

@@ -32,7 +32,7 @@ public:
       c.status.config.name = "main", c.status.config.image = "web:1";
       c.cgroup = s.cgroup + "/main";
       for (auto& path : {s.cgroup, c.cgroup})
-        if (auto made = groups.make(path, {}); !made) throw std::runtime_error(made.error());
+        if (auto made = groups.make(path, {}); !made) throw std::runtime_error(made.error().message());
       all.sandboxes.push_back(std::move(s));
       all.containers.push_back(std::move(c));
     }

@@ -19,7 +19,7 @@ using policies::node::volume_kind;
 namespace {
 
 template <class T> T must(error_or<T> result) {
-  if (!result) throw std::runtime_error(result.error());
+  if (!result) throw std::runtime_error(result.error().message());
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 

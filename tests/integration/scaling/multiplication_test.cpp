@@ -112,7 +112,7 @@ TEST(multiplication, files_of_a_volume_stop_at_their_limit) {
   };
   EXPECT_TRUE(content(5));
   ASSERT_FALSE(content(11));
-  EXPECT_THAT(content(11).error(), HasSubstr("the files in the volumes of the pod exceed"));
+  EXPECT_THAT(content(11).error().message(), HasSubstr("the files in the volumes of the pod exceed"));
 }
 
 TEST(multiplication, a_strategic_patch_merges_into_one_item_a_few_times) {

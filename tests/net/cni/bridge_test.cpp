@@ -118,7 +118,7 @@ TEST_F(bridge_test, concurrent_pods_get_distinct_addresses_until_none_is_left) {
     EXPECT_EQ(distinct.size(), 5U);
     const auto rejected = real.add(network, {}, new_pod("late"));
     ASSERT_FALSE(rejected);
-    EXPECT_THAT(rejected.error(), testing::HasSubstr("no IP addresses available in range set: 10.0.0.2-10.0.0.6"));
+    EXPECT_THAT(rejected.error().message(), testing::HasSubstr("no IP addresses available in range set: 10.0.0.2-10.0.0.6"));
     EXPECT_EQ(leases_and_veths(), "10\n5\n");
   });
 }
@@ -156,7 +156,7 @@ TEST_F(bridge_test, a_failure_leaves_no_address_or_interface) {
   on_new_host([&] {
     const auto failed = with_portmap("echo broken >&2; exit 1").add(network, ports, new_pod("a"));
     ASSERT_FALSE(failed);
-    EXPECT_EQ(failed.error(), "plugin type=\"portmap\" failed: broken");
+    EXPECT_EQ(failed.error().message(), "plugin type=\"portmap\" failed: broken");
     EXPECT_EQ(shell("cat /run/calls"), "ADD 1\nDEL 1\n");
     EXPECT_FALSE(plugins("/missing").add(network, ports, new_pod("b")));
     network.mtu = 1000; // IPv6 needs 1280.

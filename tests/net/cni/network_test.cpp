@@ -15,7 +15,7 @@ struct cni_network_test : testing::Test {
   /// Returns "type@version" for each plugin, or the error.
   [[nodiscard]] std::string loaded() const {
     const auto chain = load_network(dir);
-    if (!chain) return chain.error();
+    if (!chain) return chain.error().message();
     std::string out;
     for (const auto& plugin : *chain)
       out.append(api::string_at(plugin, {"type"})).append("@").append(api::string_at(plugin, {"cniVersion"})) += ' ';

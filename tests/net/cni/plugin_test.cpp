@@ -31,7 +31,7 @@ TEST_F(plugin_test, plugins_are_found_where_distributions_put_them) {
   std::filesystem::permissions(other / "bridge", std::filesystem::perms::owner_all);
   EXPECT_EQ(find_plugin(path, "bridge"), (other / "bridge").string());
   EXPECT_EQ(plugins(path).call("ADD", pod, bridge_config(network)).has_value(), false);
-  EXPECT_EQ(plugins("/a:/b").call("ADD", pod, bridge_config(network)).error(),
+  EXPECT_EQ(plugins("/a:/b").call("ADD", pod, bridge_config(network)).error().message(),
             "failed to find plugin \"bridge\" in path [/a:/b]");
 }
 

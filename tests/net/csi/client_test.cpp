@@ -13,7 +13,7 @@ TEST(csi_client, says_in_the_driver_s_words_what_failed) {
   client one(home.string() + "/csi.sock");
   auto early = one.call(v1::NodeGetInfoRequest{});
   ASSERT_FALSE(early);
-  EXPECT_TRUE(early.error().starts_with("rpc error: code = Unavailable desc = ")) << early.error();
+  EXPECT_TRUE(early.error().message().starts_with("rpc error: code = Unavailable desc = ")) << early.error();
   {
     support::csi_driver driver({.name = "d", .node_id = "n7", .home = home, .registry = home / "doors"});
     client late("unix://" + home.string() + "/csi.sock");
@@ -21,7 +21,7 @@ TEST(csi_client, says_in_the_driver_s_words_what_failed) {
     ASSERT_TRUE(info) << info.error();
     EXPECT_EQ(info->node_id(), "n7");
     driver.fail("unstage", "busy");
-    EXPECT_EQ(late.call(v1::NodeUnstageVolumeRequest{}).error(), "rpc error: code = Internal desc = busy");
+    EXPECT_EQ(late.call(v1::NodeUnstageVolumeRequest{}).error().message(), "rpc error: code = Internal desc = busy");
   }
   std::filesystem::remove_all(home);
 }

@@ -63,9 +63,9 @@ TEST(secret, refusals_say_what_to_do_and_do_not_repeat_it) {
   for (auto& c : cases) {
     auto got = parse_secret(c.given);
     ASSERT_FALSE(got.has_value()) << c.name;
-    EXPECT_NE(got.error().find(c.says), std::string::npos) << c.name << ": " << got.error();
-    EXPECT_NE(got.error().find("troupe token discovery-secret"), std::string::npos) << c.name << ": " << got.error();
-    EXPECT_TRUE(c.given.empty() || got.error().find(c.given) == std::string::npos) << c.name;
+    EXPECT_NE(got.error().message().find(c.says), std::string::npos) << c.name << ": " << got.error();
+    EXPECT_NE(got.error().message().find("troupe token discovery-secret"), std::string::npos) << c.name << ": " << got.error();
+    EXPECT_TRUE(c.given.empty() || got.error().message().find(c.given) == std::string::npos) << c.name;
   }
 }
 

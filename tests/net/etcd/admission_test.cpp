@@ -89,7 +89,7 @@ TEST_F(admission_test, streams_are_guarded_too) {
   EXPECT_TRUE(fetch(all().master).has_value());
   auto refused = fetch(all().user);
   ASSERT_FALSE(refused.has_value());
-  EXPECT_NE(refused.error().find("permission denied"), std::string::npos);
+  EXPECT_NE(refused.error().message().find("permission denied"), std::string::npos);
 }
 
 TEST_F(admission_test, a_certificate_is_judged_once_a_connection) {

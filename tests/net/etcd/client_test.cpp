@@ -60,7 +60,7 @@ TEST_F(client_test, a_snapshot_that_the_server_breaks_off_is_an_error_with_its_r
   answers.last = {code::out_of_range, "etcdserver: mvcc: required revision has been compacted"};
   auto done = fetch_snapshot(where, keep());
   ASSERT_FALSE(done.has_value());
-  EXPECT_EQ(done.error(), where.endpoint + ": etcdserver: mvcc: required revision has been compacted");
+  EXPECT_EQ(done.error().message(), where.endpoint + ": etcdserver: mvcc: required revision has been compacted");
 }
 
 TEST_F(client_test, what_the_sink_says_ends_it) {
@@ -68,7 +68,7 @@ TEST_F(client_test, what_the_sink_says_ends_it) {
     return tl::make_unexpected("the disk is full");
   });
   ASSERT_FALSE(done.has_value());
-  EXPECT_EQ(done.error(), "the disk is full");
+  EXPECT_EQ(done.error().message(), "the disk is full");
 }
 
 TEST_F(client_test, nobody_at_the_endpoint_is_said_so) {
@@ -76,7 +76,7 @@ TEST_F(client_test, nobody_at_the_endpoint_is_said_so) {
   where.connect_limit = 100ms;
   auto done = fetch_snapshot(where, keep());
   ASSERT_FALSE(done.has_value());
-  EXPECT_EQ(done.error(), "cannot connect to " + where.endpoint + " without TLS");
+  EXPECT_EQ(done.error().message(), "cannot connect to " + where.endpoint + " without TLS");
 }
 
 } // namespace

@@ -234,7 +234,7 @@ TEST_F(server_test, a_taken_port_and_plain_text_to_others_are_refused_with_a_sen
   c.host = "0.0.0.0";
   auto open = server::start(c, answers);
   ASSERT_FALSE(open.has_value());
-  EXPECT_NE(open.error().find("loopback"), std::string::npos);
+  EXPECT_NE(open.error().message().find("loopback"), std::string::npos);
 }
 
 TEST(loopback_test, tells_addresses_that_only_this_machine_reaches) {

@@ -71,11 +71,11 @@ TEST(listener_test, what_cannot_be_listened_on_is_said) {
   c.port = door->port();
   auto taken = listener::start(c, [](connection& link) { return std::make_unique<parrot>(link); });
   ASSERT_FALSE(taken.has_value());
-  EXPECT_NE(taken.error().find("Address already in use"), std::string::npos) << taken.error();
+  EXPECT_NE(taken.error().message().find("Address already in use"), std::string::npos) << taken.error();
   c.address = "somewhere";
   auto wrong = listener::start(c, [](connection& link) { return std::make_unique<parrot>(link); });
   ASSERT_FALSE(wrong.has_value());
-  EXPECT_EQ(wrong.error(), "\"somewhere\" is not an IP address");
+  EXPECT_EQ(wrong.error().message(), "\"somewhere\" is not an IP address");
 }
 
 } // namespace

@@ -171,11 +171,11 @@ TEST(server, a_bad_address_is_a_sentence) {
   ASSERT_TRUE(other.has_value());
   server_config taken;
   taken.port = (*other)->port();
-  EXPECT_EQ(server::start(taken, echo).error(),
+  EXPECT_EQ(server::start(taken, echo).error().message(),
             fmt::format("listen on 127.0.0.1:{}: Address already in use", taken.port));
   server_config odd;
   odd.address = "nowhere";
-  EXPECT_EQ(server::start(odd, echo).error(), "\"nowhere\" is not an IP address");
+  EXPECT_EQ(server::start(odd, echo).error().message(), "\"nowhere\" is not an IP address");
 }
 
 TEST(server, a_new_certificate_serves_new_connections) {

@@ -75,7 +75,7 @@ TEST(endpoint, a_node_of_another_cluster_is_refused_by_both_sides) {
 
   auto by_dialer = server.dial(stranger);
   ASSERT_FALSE(by_dialer);
-  EXPECT_EQ(by_dialer.error().rfind("handshake with 127.0.0.1:", 0), 0U) << by_dialer.error();
+  EXPECT_EQ(by_dialer.error().message().rfind("handshake with 127.0.0.1:", 0), 0U) << by_dialer.error();
   EXPECT_FALSE(other.dial(server));
   // With TLS 1.3 the client is through before the server has seen its certificate; then the connection ends.
   if (auto c = stranger.dial(server)) {
@@ -175,7 +175,7 @@ REAL_TIME_TEST(endpoint, a_dial_that_leads_nowhere_says_why_in_time) {
   node here(home().node("here"), 300ms);
   auto why = [&](const std::string& address, std::uint16_t port) {
     auto c = here.dial(address, port);
-    return c ? std::string("connected") : c.error();
+    return c ? std::string("connected") : c.error().message();
   };
   std::uint16_t closed = silent(1).port;
   auto at = [](std::uint16_t port) { return "127.0.0.1:" + std::to_string(port) + ": "; };
@@ -207,7 +207,7 @@ TEST(endpoint, renewed_credentials_are_shown_to_those_who_come_later) {
   fresh.certificate_pem = "damaged";
   auto failed = server.door->renew(fresh);
   ASSERT_FALSE(failed);
-  EXPECT_EQ(failed.error().rfind("invalid link credentials: cannot read the certificate", 0), 0U) << failed.error();
+  EXPECT_EQ(failed.error().message().rfind("invalid link credentials: cannot read the certificate", 0), 0U) << failed.error();
   EXPECT_EQ(guest.dial(server).value()->peer().common_name, "after");
 }
 
@@ -232,7 +232,7 @@ TEST(endpoint, what_cannot_be_started_says_why) {
     config.own = home().node("second");
     change(config);
     auto made = endpoint::start(std::move(config), [](const connection_ptr&) {});
-    return made ? std::string() : made.error();
+    return made ? std::string() : made.error().message();
   };
   auto port = first.door->port();
   EXPECT_EQ(why([&](auto& c) { c.port = port; }), "listen for other nodes on 127.0.0.1:" + std::to_string(port) +

@@ -151,7 +151,7 @@ TEST(no_logind_test, a_machine_without_it_is_told_so) {
   setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent/bus", 1);
   auto delay = shutdown_delay::begin({30s, "/nonexistent/file"}, [](bool) {});
   ASSERT_FALSE(delay);
-  EXPECT_EQ(delay.error(), "no system bus: No such file or directory");
+  EXPECT_EQ(delay.error().message(), "no system bus: No such file or directory");
 }
 
 } // namespace

@@ -19,7 +19,7 @@ TEST(address, is_given_to_an_interface_once_and_listed) {
     EXPECT_EQ((*all)[0].index, if_nametoindex("br"));
     auto bad = add_address("none", 1, 24);
     ASSERT_FALSE(bad);
-    EXPECT_EQ(bad.error(), "interface none: No such device");
+    EXPECT_EQ(bad.error().message(), "interface none: No such device");
   });
 }
 

@@ -59,7 +59,7 @@ TEST(route, an_interface_that_is_gone_is_an_error) {
   in_new_network([] {
     auto done = put_route({0x0af40200, 24, 0xc0a80102, 4711, 0, 20'007, 116});
     ASSERT_FALSE(done);
-    EXPECT_TRUE(done.error().starts_with("add route to 10.244.2.0/24: ")) << done.error();
+    EXPECT_TRUE(done.error().message().starts_with("add route to 10.244.2.0/24: ")) << done.error();
     EXPECT_TRUE(routes()->empty());
   });
 }

@@ -14,10 +14,10 @@ TEST(client_test, a_command_that_is_none_is_an_error_with_its_place) {
   client c;
   auto done = c.run("add nonsense\n");
   ASSERT_FALSE(done);
-  EXPECT_NE(done.error().find("nonsense"), std::string::npos) << done.error();
+  EXPECT_NE(done.error().message().find("nonsense"), std::string::npos) << done.error();
   auto again = c.run("add more nonsense\n");
   ASSERT_FALSE(again);
-  EXPECT_EQ(again.error().find("add nonsense"), std::string::npos) << "errors do not pile up";
+  EXPECT_EQ(again.error().message().find("add nonsense"), std::string::npos) << "errors do not pile up";
 }
 
 TEST(client_test, works_when_all_descriptors_below_the_select_limit_are_in_use) {

@@ -135,7 +135,7 @@ TEST_F(owned_directory, does_not_cross_a_bind_mount_of_the_same_file_system) {
     ASSERT_EQ(::mount(other.c_str(), (own + "/a/b").c_str(), nullptr, MS_BIND, nullptr), 0);
     const directory root(own);
     EXPECT_TRUE(root.walk([](const entry& e) { return e.self.set_mode(0777).has_value(); }));
-    EXPECT_EQ(root.remove("a").error(), "remove " + own + "/a: " + own + "/a/b is a mount point");
+    EXPECT_EQ(root.remove("a").error().message(), "remove " + own + "/a: " + own + "/a/b is a mount point");
     EXPECT_FALSE(root.remove("a/b"));
     EXPECT_TRUE(root.unmount("a"));
     EXPECT_TRUE(root.remove("a"));

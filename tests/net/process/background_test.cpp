@@ -33,7 +33,7 @@ TEST(background, dies_with_what_it_has_started) {
 TEST(background, says_what_is_not_there) {
   auto program = background::start({"no-such-program"});
   ASSERT_FALSE(program);
-  EXPECT_EQ(program.error(), "exec: \"no-such-program\": executable file not found in $PATH");
+  EXPECT_EQ(program.error().message(), "exec: \"no-such-program\": executable file not found in $PATH");
 }
 
 } // namespace

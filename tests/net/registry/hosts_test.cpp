@@ -18,7 +18,7 @@ struct hosts_test : testing::Test {
   }
   std::string urls(const std::string& registry) {
     auto found = hosts_of(registry, {(root / "own").string(), (root / "others").string()});
-    if (!found) return "error: " + found.error();
+    if (!found) return "error: " + found.error().message();
     std::string out;
     for (auto& h : *found)
       out += h.settings.url + (h.mirror ? "* " : " ");

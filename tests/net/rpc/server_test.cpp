@@ -35,7 +35,7 @@ TEST_F(server_test, a_taken_port_is_refused_with_a_sentence) {
   c.where.port = running->port();
   auto second = server::start(c, service);
   ASSERT_FALSE(second.has_value());
-  EXPECT_NE(second.error().find("Address already in use"), std::string::npos);
+  EXPECT_NE(second.error().message().find("Address already in use"), std::string::npos);
 }
 
 TEST_F(server_test, a_connection_is_the_sole_caller_as_long_as_no_other_one_calls) {

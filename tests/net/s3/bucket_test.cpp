@@ -31,7 +31,7 @@ struct bucket_test : testing::Test {
 
 TEST_F(bucket_test, lists_names_relative_to_the_folder) {
   EXPECT_THAT(client.list_objects("a").value(), testing::ElementsAre(testing::Key("a1"), testing::Key("a2")));
-  EXPECT_THAT(client.list_objects("b").error(), HasSubstr("did not return an S3 object list"));
+  EXPECT_THAT(client.list_objects("b").error().message(), HasSubstr("did not return an S3 object list"));
 }
 
 TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {
@@ -39,7 +39,7 @@ TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {
     *to = 'x';
     return error_or<std::size_t>(1);
   };
-  const auto error = client.put("a1", [&] { return curl::body_stream{3, one_byte}; }, "00").error();
+  const auto error = client.put("a1", [&] { return curl::body_stream{3, one_byte}; }, "00").error().message();
   EXPECT_THAT(error, HasSubstr("status 403: AccessDenied: PUT /backups/lab/a1 xxx AWS4-HMAC-SHA256 Credential=id/"));
   EXPECT_THAT(error, HasSubstr("/eu-1/s3/aws4_request"));
   EXPECT_EQ(requests, 1);
@@ -55,14 +55,14 @@ TEST_F(bucket_test, repeats_a_throttled_upload_with_its_content_and_checksum) {
 }
 
 TEST_F(bucket_test, reports_the_error_after_three_attempts) {
-  EXPECT_THAT(client.get_range("down", 0, 0, 100).error(), HasSubstr("status 503: SlowDown"));
+  EXPECT_THAT(client.get_range("down", 0, 0, 100).error().message(), HasSubstr("status 503: SlowDown"));
   EXPECT_EQ(requests, 3);
 }
 
 TEST_F(bucket_test, aborts_an_upload_whose_source_fails) {
   const auto failing = [](char*, std::size_t) { return error_or<std::size_t>(tl::unexpect, "the disk failed"); };
   EXPECT_THAT(
-      client.put("a1", [&] { return curl::body_stream{3, failing}; }, "00").error(), HasSubstr("the disk failed"));
+      client.put("a1", [&] { return curl::body_stream{3, failing}; }, "00").error().message(), HasSubstr("the disk failed"));
 }
 
 } // namespace troupe::net::s3

@@ -17,7 +17,7 @@ TEST(context, names_the_item_that_cannot_be_read) {
     options.key_pem = key;
     options.client_ca_pem = clients;
     const auto made = context::server(options);
-    return made ? std::string() : made.error().substr(0, made.error().find(':'));
+    return made ? std::string() : made.error().message().substr(0, made.error().message().find(':'));
   };
   EXPECT_EQ(why(one.certificate_pem, one.key.private_pem(), ca.certificate_pem), "");
   EXPECT_EQ(why("", one.key.private_pem(), ""), "cannot read the certificate");
@@ -26,7 +26,7 @@ TEST(context, names_the_item_that_cannot_be_read) {
   EXPECT_EQ(why(one.certificate_pem, one.key.private_pem(), "x"), "no CA certificate found in the PEM text");
   client_options client;
   client.ca_pem = "x";
-  EXPECT_EQ(context::client(client).error(), "no CA certificate found in the PEM text");
+  EXPECT_EQ(context::client(client).error().message(), "no CA certificate found in the PEM text");
 }
 
 } // namespace

@@ -38,7 +38,7 @@ TEST(reference, what_is_no_name_is_refused) {
            "", ":", "a:", "a b", "a//b", "/a", "a/", "-a", "a..b", "a:tag:tag", "a@sha256:12", "a:-x", "a___b",
            "http://x/y", "a@md5:" + std::string(32, 'a'), "x:" + std::string(129, 'a')})
     EXPECT_FALSE(parse_reference(bad)) << bad;
-  EXPECT_EQ(parse_reference("library/Foo").error(),
+  EXPECT_EQ(parse_reference("library/Foo").error().message(),
             "invalid reference format: repository name (library/Foo) must be lowercase");
   EXPECT_FALSE(parse_reference(std::string(64, 'a'))) << "an id is no name";
 }

@@ -12,7 +12,7 @@ TEST(provider_url_test, has_host_port_and_path) {
 }
 
 TEST(provider_url_test, says_what_is_wrong) {
-  EXPECT_EQ(parse_provider_url("http://192.0.2.1").error(),
+  EXPECT_EQ(parse_provider_url("http://192.0.2.1").error().message(),
             "http://192.0.2.1 is not on this host, so it needs https://");
   for (auto* wrong : {"aws", "https://", "https://a:0", "https://a:65536", "https://a:", "https://u@a", "https://a/b c",
                       "https://a/\r\n", "http://127.0.0.1.example"})

@@ -24,7 +24,7 @@ TEST(manifest_objects, a_bad_file_does_not_block_the_others) {
                          {"b.yaml", secret},
                          {"c.yaml", "{apiVersion: v1, kind: Secret, metadata: {name: s, namespace: default}}"},
                          {"d.yaml", "replicas: 3"},
-                         {"e.yaml", tl::unexpected<std::string>("unreadable")}});
+                         {"e.yaml", troupe::failure("unreadable")}});
   EXPECT_EQ(set.objects.size(), 1U);
   EXPECT_THAT(set.errors, ElementsAre(StartsWith("a.yaml: line "), "c.yaml: Secret s is already defined in b.yaml",
                                       StartsWith("d.yaml: each object needs"), "e.yaml: unreadable"));

@@ -11,7 +11,7 @@ protected:
   /// Returns the names in the plan, or the error.
   [[nodiscard]] std::string plan(const request& wanted) const {
     const auto steps = plan_rollout(nodes, wanted);
-    if (!steps) return steps.error();
+    if (!steps) return steps.error().message();
     std::string out;
     for (const auto& n : *steps)
       out += n.name;

@@ -26,7 +26,7 @@ TEST(components, k3s_names_work_only_for_disabling) {
 }
 
 TEST(components, an_error_lists_the_allowed_names) {
-  EXPECT_EQ(parse_components("dns,kubelet", {component::dns, component::proxy}).error(),
+  EXPECT_EQ(parse_components("dns,kubelet", {component::dns, component::proxy}).error().message(),
             "\"kubelet\" is not one of: dns, proxy");
   EXPECT_FALSE(parse_components("network"));
   EXPECT_FALSE(parse_components("worker", replaceable_components));

@@ -85,7 +85,7 @@ TEST(node_record, refuses_what_it_does_not_know) {
                            R"({"version":1,"id":0,"name":"a"})", R"({"version":1,"id":-4,"name":"a"})",
                            R"({"version":1,"id":1})", R"({"version":1,"id":1,"name":"a","linkPort":70000})"})
     EXPECT_FALSE(decode_node_record(text).has_value()) << text;
-  EXPECT_EQ(decode_node_record(R"({"version":2,"id":1,"name":"a"})").error(),
+  EXPECT_EQ(decode_node_record(R"({"version":2,"id":1,"name":"a"})").error().message(),
             "node record: format 2 is not supported by this version");
 }
 

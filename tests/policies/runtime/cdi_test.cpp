@@ -35,9 +35,9 @@ TEST(cdi, descriptions_are_added_to_the_configuration) {
 
 TEST(cdi, devices_that_are_not_there_are_named) {
   json::object spec;
-  EXPECT_EQ(add_cdi(spec, {"example.com/gpu=0", "example.com/gpu=7", "odd"}, descriptions, find).error(),
+  EXPECT_EQ(add_cdi(spec, {"example.com/gpu=0", "example.com/gpu=7", "odd"}, descriptions, find).error().message(),
             "CDI device injection failed: unresolvable CDI devices example.com/gpu=7, odd");
-  EXPECT_EQ(add_cdi(spec, {"example.com/gpu=bad"}, descriptions, find).error(), "no such device");
+  EXPECT_EQ(add_cdi(spec, {"example.com/gpu=bad"}, descriptions, find).error().message(), "no such device");
 }
 
 TEST(cdi, a_device_belongs_to_the_containers_user_and_replaces_earlier_entries) {

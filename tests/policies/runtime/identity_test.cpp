@@ -45,9 +45,9 @@ TEST(identity, the_security_context_goes_before_the_image) {
 }
 
 TEST(identity, an_unknown_name_is_an_error) {
-  EXPECT_EQ(resolve_identity("bob", {}, passwd, group).error(),
+  EXPECT_EQ(resolve_identity("bob", {}, passwd, group).error().message(),
             "unable to find user bob: no matching entries in passwd file");
-  EXPECT_EQ(resolve_identity("web:nobody", {}, passwd, group).error(),
+  EXPECT_EQ(resolve_identity("web:nobody", {}, passwd, group).error().message(),
             "unable to find group nobody: no matching entries in group file");
   EXPECT_FALSE(resolve_identity("bob", {}, "", ""));
   EXPECT_TRUE(resolve_identity("", {}, "", ""));

@@ -71,7 +71,7 @@ TEST(image, documents_with_digests_that_are_paths_are_refused) {
 TEST(image, a_document_cannot_be_both_an_index_and_a_manifest) {
   const auto both = index_text.substr(0, index_text.size() - 1) + "," + manifest_text.substr(1);
   ASSERT_FALSE(parse_index(both));
-  EXPECT_EQ(parse_index(both).error(), "the image index is ambiguous: it has both manifests and layers");
+  EXPECT_EQ(parse_index(both).error().message(), "the image index is ambiguous: it has both manifests and layers");
   EXPECT_FALSE(parse_manifest(both));
 }
 

@@ -13,7 +13,7 @@ struct mount_layout_test : ::testing::Test {
 
   std::string add(std::string_view source, std::string_view destination) {
     const auto done = layout.add(api::json::object{{"source", source}, {"destination", destination}});
-    return done ? "" : done.error();
+    return done ? "" : done.error().message();
   }
   void SetUp() override {
     for (const auto* path : {"/proc", "/dev", "/dev/pts", "/sys"})

@@ -11,7 +11,7 @@ std::string chosen(std::string_view machine, const std::vector<platform>& all) {
     index.manifests.push_back(
         {.digest = platform_text(p), .architecture = p.architecture, .os = p.os, .variant = p.variant});
   auto found = manifest_for(platform_of_machine(machine), index);
-  return found ? found->digest : found.error();
+  return found ? found->digest : found.error().message();
 }
 
 TEST(platform, machines_have_the_names_of_images) {

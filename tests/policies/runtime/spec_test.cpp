@@ -51,7 +51,7 @@ TEST(spec, command_and_args_combine_with_the_image_as_kubernetes_says) {
     EXPECT_EQ(*arguments(config, image), c.expected) << c.name;
   }
   EXPECT_EQ(*arguments({}, {.entrypoint = {""}, .cmd = {"sh"}}), std::vector<std::string>{"sh"});
-  EXPECT_EQ(arguments({}, {}).error(), "no command specified");
+  EXPECT_EQ(arguments({}, {}).error().message(), "no command specified");
 }
 
 TEST(spec, the_environment_starts_with_the_image_and_later_values_win) {

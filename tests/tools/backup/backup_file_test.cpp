@@ -29,7 +29,7 @@ TEST(backup_file, leaves_nothing_behind_when_it_is_given_up) {
   store::test::scratch dir;
   { auto file = whole_file::create(dir / "f"); }
   EXPECT_TRUE(fs::is_empty(dir.path));
-  EXPECT_EQ(whole_file::create(dir / "no/f").error(), "create " + dir / "no/f.part" + ": No such file or directory");
+  EXPECT_EQ(whole_file::create(dir / "no/f").error().message(), "create " + dir / "no/f.part" + ": No such file or directory");
 }
 
 TEST(backup_file, is_read_to_its_end) {

@@ -19,7 +19,7 @@ struct backup_file_choice : ::testing::Test {
   [[nodiscard]] std::string choose(std::string_view lineage = "") const {
     const auto chosen = choose_backup_file(
         names, lineage, [this](const std::string& name) { return std::ranges::count(damaged, name) == 0; });
-    return chosen ? *chosen : "error: " + chosen.error();
+    return chosen ? *chosen : "error: " + chosen.error().message();
   }
 };
 

@@ -137,7 +137,7 @@ TEST(recover, refuses_to_leave_a_cluster_without_an_api_server) {
          3);
   const auto done = recover_store(dir / "store", 2);
   ASSERT_FALSE(done.has_value());
-  EXPECT_NE(done.error().find("copy ca.key and sa.key"), std::string::npos) << done.error();
+  EXPECT_NE(done.error().message().find("copy ca.key and sa.key"), std::string::npos) << done.error();
 }
 
 TEST(recover, refuses_what_lacks_a_shard_and_what_is_no_node) {
@@ -151,7 +151,7 @@ TEST(recover, refuses_what_lacks_a_shard_and_what_is_no_node) {
       2);
   auto done = recover_store(store, 2);
   ASSERT_FALSE(done.has_value());
-  EXPECT_NE(done.error().find("no replica of shard 1"), std::string::npos) << done.error();
+  EXPECT_NE(done.error().message().find("no replica of shard 1"), std::string::npos) << done.error();
   std::ostringstream out, err;
   EXPECT_NE(recover({dir / "nowhere", true}, out, err), 0);
   EXPECT_NE(err.str().find("is not a node's data directory"), std::string::npos) << err.str();

@@ -37,7 +37,7 @@ void write_log(const std::string& dir, raft::entries entries, std::uint64_t comm
 /// The keys of each shard, or the error.
 std::string keys_of(const std::string& dir, std::uint64_t own = 1) {
   auto found = open_stopped(dir, own);
-  if (!found) return found.error();
+  if (!found) return found.error().message();
   storage::backup::exporter file({}, std::move(found->shards));
   std::string bytes, out;
   while (auto piece = *file.next()) bytes += *piece;

@@ -108,7 +108,7 @@ TEST_F(kubeconfig, runs_a_credential_plugin_unless_plugins_are_disabled) {
   const auto rejected =
       resolve({.kubeconfig = write("webhook", config), .context = "plugin", .credential_plugins = false});
   ASSERT_FALSE(rejected);
-  EXPECT_EQ(rejected.error(), "its user needs a credential plugin; use a token or a client certificate");
+  EXPECT_EQ(rejected.error().message(), "its user needs a credential plugin; use a token or a client certificate");
 }
 
 TEST_F(kubeconfig, says_what_is_wrong) {
@@ -123,12 +123,12 @@ TEST_F(kubeconfig, says_what_is_wrong) {
            {"", "kind: Config", "has no current-context"}}) {
     const auto got = parse(c.context, c.text);
     ASSERT_FALSE(got) << c.context;
-    EXPECT_NE(got.error().find(c.error), std::string::npos) << got.error();
+    EXPECT_NE(got.error().message().find(c.error), std::string::npos) << got.error();
   }
   const auto no_yaml = parse("", "a: [1");
   ASSERT_FALSE(no_yaml);
   EXPECT_TRUE(
-      no_yaml.error().ends_with("line 1, column 4: the [ is not closed, or a comma is missing; check this part"))
+      no_yaml.error().message().ends_with("line 1, column 4: the [ is not closed, or a comma is missing; check this part"))
       << no_yaml.error();
 }
 
@@ -136,7 +136,7 @@ TEST_F(kubeconfig, reports_why_a_path_cannot_be_read) {
   const auto path = write("file", "") + "/kubeconfig";
   const auto got = resolve({.kubeconfig = path});
   ASSERT_FALSE(got);
-  EXPECT_EQ(got.error(), "cannot read " + path + ": Not a directory; select a cluster with --kubeconfig");
+  EXPECT_EQ(got.error().message(), "cannot read " + path + ": Not a directory; select a cluster with --kubeconfig");
 }
 
 TEST_F(kubeconfig, is_read_as_kubectl_does) {

@@ -35,7 +35,7 @@ struct reach_test : testing::Test {
   }
   std::string error() const {
     auto cluster = open_inspector(s, std::chrono::milliseconds(200));
-    return cluster ? "" : cluster.error();
+    return cluster ? "" : cluster.error().message();
   }
 };
 

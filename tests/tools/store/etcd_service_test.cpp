@@ -66,7 +66,7 @@ TEST(etcd_service, a_backup_of_a_store_within_a_process_is_for_masters) {
       EXPECT_EQ(done.has_value(), may);
       EXPECT_EQ(bytes > 0, may);
       if (!may) {
-        EXPECT_NE(done.error().find("permission denied"), std::string::npos) << done.error();
+        EXPECT_NE(done.error().message().find("permission denied"), std::string::npos) << done.error();
       }
     }
   }

@@ -58,7 +58,7 @@ struct discovery_test : testing::Test {
     for (brief.limit = 200ms;; brief.limit *= 4) {
       const auto found = discover(keys, brief);
       if (found) return "a cluster was found";
-      if (found.error().find(expected) != std::string::npos || brief.limit > 10s) return found.error();
+      if (found.error().message().find(expected) != std::string::npos || brief.limit > 10s) return found.error().message();
     }
   }
   static discovery::nonce nonce_of(std::string_view query) {
@@ -105,8 +105,8 @@ TEST_F(discovery_test, two_clusters_with_one_secret_are_told_and_none_is_taken) 
   cluster('b', {"10.0.0.2:6443"}, keys);
   auto found = discover(keys, how);
   ASSERT_FALSE(found.has_value());
-  EXPECT_THAT(found.error(), HasSubstr("cluster-a at 10.0.0.1:6443"));
-  EXPECT_THAT(found.error(), HasSubstr("cluster-b at 10.0.0.2:6443"));
+  EXPECT_THAT(found.error().message(), HasSubstr("cluster-a at 10.0.0.1:6443"));
+  EXPECT_THAT(found.error().message(), HasSubstr("cluster-b at 10.0.0.2:6443"));
 }
 
 struct discovery_secret_test : testing::Test {
@@ -140,15 +140,15 @@ TEST_F(discovery_secret_test, comes_from_a_file_or_the_environment_or_is_none) {
 TEST_F(discovery_secret_test, what_cannot_be_one_is_refused_with_its_place) {
   auto file = (dir / "secret").string();
   for (auto mode : {fs::perms::others_read, fs::perms::others_write})
-    EXPECT_THAT(discovery_keys(with_file(new_secret(), fs::perms::owner_read | mode)).error(),
+    EXPECT_THAT(discovery_keys(with_file(new_secret(), fs::perms::owner_read | mode)).error().message(),
                 HasSubstr("chmod 600 " + file));
-  EXPECT_THAT(discovery_keys(with_file("geheim")).error(), HasSubstr(file));
-  EXPECT_THAT(discovery_keys(with_file("")).error(), HasSubstr("troupe token discovery-secret"));
+  EXPECT_THAT(discovery_keys(with_file("geheim")).error().message(), HasSubstr(file));
+  EXPECT_THAT(discovery_keys(with_file("")).error().message(), HasSubstr("troupe token discovery-secret"));
   setenv("TROUPE_DISCOVERY_SECRET", "geheim", 1);
-  EXPECT_THAT(discovery_keys({}).error(), HasSubstr("TROUPE_DISCOVERY_SECRET: "));
+  EXPECT_THAT(discovery_keys({}).error().message(), HasSubstr("TROUPE_DISCOVERY_SECRET: "));
   start_settings none;
   none.discovery_secret_file = (dir / "none").string();
-  EXPECT_THAT(discovery_keys(none).error(), HasSubstr("none"));
+  EXPECT_THAT(discovery_keys(none).error().message(), HasSubstr("none"));
 }
 
 TEST_F(discovery_secret_test, no_flag_takes_it) {

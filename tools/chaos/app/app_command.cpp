@@ -68,7 +68,7 @@ std::string command_for(const run_settings& settings, const std::string& file, s
 /// Afterwards, the current directory is the scenario's, and the paths in `settings` are absolute.
 model::scenario prepare(run_settings& settings, const policies::documents::document& document) {
   auto scenario =
-      unwrap(model::read_scenario(document).map_error([&](const auto& error) { return settings.file + ": " + error; }));
+      unwrap(model::read_scenario(document).map_error([&](const error& cause) { return error(settings.file, cause); }));
   if (!settings.runtime.empty() || !settings.image.empty() || settings.log)
     throw command_error("--runtime, --image and --log do not apply to a scenario with 'app'");
   if (!settings.time.empty()) scenario.run_ms = unwrap(policies::chaos::read_duration(settings.time));

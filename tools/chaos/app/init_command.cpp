@@ -96,7 +96,7 @@ int write_starter(init_settings settings) try {
   if (!settings.manifests.empty()) app["manifests"] = scenario_paths(settings, settings.manifests);
   const auto source = settings.manifests.empty() ? "namespace " + settings.ns : text::join(settings.manifests, ", ");
   auto starter =
-      unwrap(model::derive_scenario(objects, app).map_error([&](const auto& error) { return source + ": " + error; }));
+      unwrap(model::derive_scenario(objects, app).map_error([&](const error& cause) { return error(source, cause); }));
   for (const auto& each : starter.warnings)
     fmt::print(stderr, "Warning: {}\n", kubectl::printable(each));
   starter.notes.push_back("Run it with: " + run_command_for(settings));

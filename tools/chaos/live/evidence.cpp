@@ -41,7 +41,7 @@ error_or<std::vector<finding>> judge_writes(const watch_record& record, watch_re
   if (record.all().empty()) return out;
   auto first = record.all().begin()->first.first;
   if (!record.covers(first, upto))
-    return tl::make_unexpected("no API server delivered all events, because each had already discarded some");
+    return failure("no API server delivered all events, because each had already discarded some");
   // Revisions of other types are there, too; what they changed does not matter.
   chaos::store_history history;
   auto next = first;

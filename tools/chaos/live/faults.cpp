@@ -66,7 +66,7 @@ error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_
     case fault_kind::split:
     case fault_kind::loss: out.cuts = true; return out;
     case fault_kind::slow:
-      if (!can.netem) return tl::make_unexpected("the kernel does not support netem");
+      if (!can.netem) return failure("the kernel does not support netem");
       for (std::uint64_t n = 1; n <= hosts; ++n) {
         auto tc = [&](std::string verb) { return words{"tc", "-n", bridge, "qdisc", verb, "dev", port_of(n), "root"}; };
         auto& on = out.begin.emplace_back(tc("replace"));
@@ -80,7 +80,7 @@ error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_
       return out;
     case fault_kind::full_disk: out.fills_disk = true; return out;
     case fault_kind::container_kill:
-      if (!can.containers) return tl::make_unexpected("hollow pods have no processes");
+      if (!can.containers) return failure("hollow pods have no processes");
       out.kills_container = true;
       return out;
     case fault_kind::skew:
@@ -88,18 +88,18 @@ error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_
     case fault_kind::failing_sync:
     case fault_kind::slow_actor: out.ordered = true; return out;
     case fault_kind::bit_rot:
-      return tl::make_unexpected("damage to a real disk cannot be undone");
+      return failure("damage to a real disk cannot be undone");
     case fault_kind::damaged_file:
     case fault_kind::interrupted_write:
-      return tl::make_unexpected("only the simulation damages files; use --engine sim");
+      return failure("only the simulation damages files; use --engine sim");
     case fault_kind::lost_shard:
-    case fault_kind::lost_store: return tl::make_unexpected("only the simulation removes a store; use --engine sim");
+    case fault_kind::lost_store: return failure("only the simulation removes a store; use --engine sim");
     case fault_kind::add_component:
     case fault_kind::remove_component:
     case fault_kind::move_component:
-      return tl::make_unexpected("only the simulation changes the placement; use --engine sim");
+      return failure("only the simulation changes the placement; use --engine sim");
   }
-  return tl::make_unexpected("the fault is unknown");
+  return failure("the fault is unknown");
 }
 
 std::string rules_of(const std::vector<fault>& active, std::uint64_t hosts) {

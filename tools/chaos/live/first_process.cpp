@@ -76,7 +76,7 @@ error_or<first_process> first_process::boot(const std::string& network, const st
     what.new_session = true;
     made = process::start(what);
   }).join();
-  if (!made) return failure(fmt::format("cannot boot {}: {}", name, made.error()));
+  if (!made) return failure(fmt::format("cannot boot {}", name), made.error());
   first_process out;
   out.process_ = std::move(*made);
   writing.reset();

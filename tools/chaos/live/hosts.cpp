@@ -127,7 +127,7 @@ error_or<> hosts::start_keeper() {
                               .env = {path_variable()},
                               .files = {{reading.number(), 0}},
                               .new_session = true});
-  if (!made) return failure("cannot start the cleanup process: " + made.error());
+  if (!made) return failure("cannot start the cleanup process", made.error());
   keeper_ = std::move(*made);
   return {};
 }
@@ -244,7 +244,7 @@ error_or<> hosts::start(std::uint64_t node, const words& arguments) {
   what.files = {{log.number(), 1}, {log.number(), 2}};
   what.new_session = true;
   auto made = h.first.start(what);
-  if (!made) return failure(fmt::format("cannot start {}: {}", name(node), made.error()));
+  if (!made) return failure(fmt::format("cannot start {}", name(node)), made.error());
   h.child = std::move(*made);
   if (h.paused > 0) signal(node, SIGSTOP);
   return {};

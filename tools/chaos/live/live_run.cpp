@@ -82,7 +82,7 @@ void live_run::supervise() {
     // What a fault has killed is back as soon as that ends.
     if (hosts_->ended(node) != 128 + SIGKILL && now_ms() < at->second + restart_ms) continue;
     ended_ms_.erase(at);
-    if (auto ok = hosts_->start(node, again(node)); !ok) violated(ok.error());
+    if (auto ok = hosts_->start(node, again(node)); !ok) violated(ok.error().message());
   }
 }
 
@@ -172,10 +172,10 @@ void live_run::plan_faults() {
     auto text = chaos::describe(f, [this](std::uint64_t node) { return nodes_[node - 1].name; });
     auto orders = orders_of(f, nodes_);
     bool ordered = !hosts_;
-    auto why = orders ? std::string() : orders.error();
+    auto why = orders ? std::string() : orders.error().message();
     if (hosts_) {
       auto possible = measures_of(f, hosts_->id(), hosts_->size(), hosts_->can());
-      why = possible ? "" : possible.error();
+      why = possible ? "" : possible.error().message();
       ordered = possible && possible->ordered;
     }
     if (!why.empty()) {
@@ -219,7 +219,7 @@ error_or<report> live_run::run() {
   auto no_begin = [](const std::string& why) {
     return failure(interrupted() ? "interrupted before the run began" : why);
   };
-  if (auto ok = start_cluster(); !ok) return no_begin(ok.error());
+  if (auto ok = start_cluster(); !ok) return no_begin(ok.error().message());
   std::uint64_t next = 0;
   auto ready = [&] {
     if (looks_ > 0 || now_ms() < next) return false;
@@ -229,7 +229,7 @@ error_or<report> live_run::run() {
     return false;
   };
   if (!go_on(ready, scenario_.ready_ms)) return no_begin("the cluster did not become ready: " + waiting());
-  if (auto ok = make_room(); !ok) return no_begin(ok.error());
+  if (auto ok = make_room(); !ok) return no_begin(ok.error().message());
   watch_all();
   if (!go_on([this] { return all_watched(1); }, scenario_.ready_ms)) return no_begin("the watches did not start");
   report_.begin_ms = last_write_ms_ = now_ms();
@@ -243,7 +243,7 @@ error_or<report> live_run::run() {
     come_to_rest();
   }
   verify();
-  if (auto ok = clear_room(); !ok) skip(ok.error());
+  if (auto ok = clear_room(); !ok) skip(ok.error().message());
   report_.virtual_ms = now_ms();
   report_.real_seconds = static_cast<double>(now_ms()) / 1'000;
   return report_;

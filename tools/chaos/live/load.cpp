@@ -168,7 +168,7 @@ error_or<> live_run::load_image(std::uint64_t node) {
   // What runs on a host is not where we are.
   auto file = std::filesystem::absolute(options_.image).string();
   auto said = hosts_->call(node, {"image", "load", "--data-dir", hosts_->data(node), file});
-  if (!said) return tl::make_unexpected(fmt::format("{}: {}", hosts_->name(node), said.error()));
+  if (!said) return failure(fmt::format("{}", hosts_->name(node)), said.error());
   // "loaded <name>", one a line.
   auto line = said->substr(0, said->find('\n'));
   image_ = line.substr(line.rfind(' ') + 1);
@@ -186,7 +186,7 @@ void live_run::place_services() {
     spec["ports"].emplace_array().push_back(std::move(service_port));
     post(load_path + "/services", manifest("v1", "Service", app_name(n), {}, std::move(spec)));
     for (auto& node : nodes_) {
-      if (auto ok = pages_->add({.host = node.address, .port = port}); !ok) violated(ok.error());
+      if (auto ok = pages_->add({.host = node.address, .port = port}); !ok) violated(ok.error().message());
     }
   }
 }

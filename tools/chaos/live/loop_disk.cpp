@@ -36,16 +36,16 @@ error_or<> cut_disk_power(const std::string& mount_point) {
   const net::process::fd root(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat status{};
   if (!root || ::fstat(root.number(), &status) != 0)
-    return tl::make_unexpected(fmt::format("cannot open {}: {}", mount_point, std::strerror(errno)));
+    return failure(fmt::format("cannot open {}: {}", mount_point, std::strerror(errno)));
   // On a plain directory, the call below would shut down the machine's own file system.
   const auto backing =
       read_or_empty(fmt::format("/sys/dev/block/{}:{}/loop/backing_file", major(status.st_dev), minor(status.st_dev)));
   if (std::error_code error; !std::filesystem::equivalent(text::trim(backing), disk_image_of(mount_point), error))
-    return tl::make_unexpected(fmt::format("{} is not a mount of {}", mount_point, disk_image_of(mount_point)));
+    return failure(fmt::format("{} is not a mount of {}", mount_point, disk_image_of(mount_point)));
   constexpr auto ext4_shutdown = _IOR('X', 125, std::uint32_t);
   std::uint32_t no_log_flush = 2;
   if (::ioctl(root.number(), ext4_shutdown, &no_log_flush) != 0)
-    return tl::make_unexpected(fmt::format("cannot shut down {}: {}", mount_point, std::strerror(errno)));
+    return failure(fmt::format("cannot shut down {}: {}", mount_point, std::strerror(errno)));
   return {};
 }
 

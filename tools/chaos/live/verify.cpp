@@ -118,7 +118,7 @@ void live_run::judge() {
   for (auto& record : records_)
     hold("watches", record.verify());
   auto writes = judge_writes(records_[config_maps_type], last_revision_, done_, refused_);
-  if (!writes) not_proven("writes", writes.error());
+  if (!writes) not_proven("writes", writes.error().message());
   else
     for (auto& f : *writes)
       hold(f.check, f.wrong);

@@ -33,7 +33,7 @@ void check_expression(report& out, const field_path& at, const webhooks::express
   if (one.source.find_first_not_of(" \t\r\n") == std::string::npos)
     out.required(at, if_missing);
   else if (!one.program)
-    out.invalid(at, one.source, one.program.error());
+    out.invalid(at, one.source, one.program.error().message());
 }
 
 void check_admission_rule(report& out, const field_path& at, const json::object& rule) {

@@ -111,11 +111,11 @@ error_or<std::set<std::string>> choose_nodes(const fault& wanted, const object_l
   for (const auto& pod : choose_pods(std::move(candidates), wanted.count, seed))
     out.merge(lost_with(corev1::pod(pod).spec().node_name()));
   if (out.empty() && wanted.type == fault_type::zone_loss)
-    return tl::unexpected(fmt::format("no matching node has the label {}{}{}; set 'cluster.zones' or label the nodes",
+    return failure(fmt::format("no matching node has the label {}{}{}; set 'cluster.zones' or label the nodes",
                                       zone_label, wanted.zone.empty() ? "" : "=", wanted.zone));
-  if (out.empty()) return tl::unexpected(fmt::format("the cluster has no node {}", wanted.node));
+  if (out.empty()) return failure(fmt::format("the cluster has no node {}", wanted.node));
   if (wanted.type == fault_type::node_partition && out.size() == nodes.size())
-    return tl::unexpected(std::string("it selects all nodes, so no node is on the other side"));
+    return failure("it selects all nodes, so no node is on the other side");
   return out;
 }
 

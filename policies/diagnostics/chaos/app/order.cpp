@@ -94,7 +94,7 @@ bool is_network_fault(fault_type type) { return type == partition || type == los
 error_or<std::string> evidence_of(fault_type type, std::int64_t hits) {
   const auto counted = [&](std::string_view one, std::string_view many, std::string_view verb, const char* otherwise) {
     if (hits <= 0) return error_or<std::string>(tl::unexpect, otherwise);
-    return result(fmt::format("{} {} {}", hits, hits == 1 ? one : many, verb));
+    return error_or<std::string>(fmt::format("{} {} {}", hits, hits == 1 ? one : many, verb));
   };
   constexpr const char* no_request = "no matching request arrived during the fault";
   switch (type) {

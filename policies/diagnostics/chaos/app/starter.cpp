@@ -120,7 +120,7 @@ public:
   }
 
   error_or<starter_scenario> finish() {
-    if (workloads_.empty()) return tl::make_unexpected("found no Deployment, StatefulSet or DaemonSet with pods");
+    if (workloads_.empty()) return failure("found no Deployment, StatefulSet or DaemonSet with pods");
     for (const auto* each : workloads_)
       if (!checked_.contains(each)) add_readiness_check(*each);
     for (auto& each : checks_)
@@ -228,7 +228,7 @@ private:
 
 error_or<starter_scenario> derive_scenario(const object_list& objects, const json::object& app) {
   if (const auto ns = api::string_at(app, {"namespace"}); !validation::is_dns_label(ns).empty())
-    return tl::make_unexpected(fmt::format("\"{}\" is not a namespace name", ns));
+    return failure(fmt::format("\"{}\" is not a namespace name", ns));
   starter_builder builder(app);
   for (const auto& each : objects)
     if (const auto kind = api::string_at(each, {"kind"});

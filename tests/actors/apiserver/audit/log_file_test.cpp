@@ -69,7 +69,7 @@ TEST_F(log_file_test, says_why_it_cannot_be_written) {
   log_file f(folder, {});
   auto ok = f.open();
   ASSERT_FALSE(ok);
-  EXPECT_NE(ok.error().find(folder.string() + ": Is a directory"), std::string::npos) << ok.error();
+  EXPECT_NE(ok.error().message().find(folder.string() + ": Is a directory"), std::string::npos) << ok.error();
 }
 
 } // namespace

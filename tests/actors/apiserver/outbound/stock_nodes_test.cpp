@@ -83,7 +83,7 @@ TEST_F(stock_nodes_test, adapters_restart_with_a_renewed_certificate) {
 }
 
 TEST_F(stock_nodes_test, a_certificate_that_cannot_be_signed_is_reported) {
-  const auto fail = [](const std::string&, api::duration) { return tl::unexpected<std::string>("no CA key"); };
+  const auto fail = [](const std::string&, api::duration) { return troupe::failure("no CA key"); };
   subject = own(any_actor(sys.spawn(stock_nodes, dir, stock_nodes_config{"", fail})).handle());
   report_member("other");
   report_node("192.0.2.1");

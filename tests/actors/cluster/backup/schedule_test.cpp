@@ -56,7 +56,7 @@ TEST_F(backup_rounds_test, a_failed_backup_deletes_nothing) {
   restart();
   skip(70min);
   const auto before = local->names();
-  local->status = tl::unexpected<std::string>("the disk is full");
+  local->status = troupe::failure("the disk is full");
   skip(180min);
   EXPECT_EQ(local->names(), before);
   EXPECT_THAT(state(), HasSubstr("the disk is full"));
@@ -69,7 +69,7 @@ TEST_F(backup_rounds_test, a_failed_backup_deletes_nothing) {
 }
 
 TEST_F(backup_rounds_test, a_failed_upload_is_repeated_without_a_new_backup) {
-  bucket.status = tl::unexpected<std::string>("AccessDenied");
+  bucket.status = troupe::failure("AccessDenied");
   restart();
   skip(16min);
   EXPECT_THAT(metrics::instruments::instance().page("troupe_backup"), HasSubstr("troupe_backup_failures_total 3"));
@@ -101,7 +101,7 @@ TEST_F(backup_rounds_test, backups_from_the_future_and_corrupt_ones_do_not_displ
   skip(60min);
   const auto second = local->names().at(1);
   ++local->files[second].back();
-  local->status = tl::unexpected<std::string>("the disk is full");
+  local->status = troupe::failure("the disk is full");
   skip(70min);
   local->status = {};
   skip(6min);

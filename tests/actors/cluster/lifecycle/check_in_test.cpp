@@ -57,8 +57,8 @@ TEST(check_in, a_removed_node_does_not_run) {
   it.cluster.refuse(401, "this node was removed from the cluster");
   const auto said = run_blocking(check_in({local_host()}, it.config));
   ASSERT_FALSE(said.has_value());
-  EXPECT_NE(said.error().find("removed"), std::string::npos);
-  EXPECT_NE(said.error().find("troupe node --join"), std::string::npos);
+  EXPECT_NE(said.error().message().find("removed"), std::string::npos);
+  EXPECT_NE(said.error().message().find("troupe node --join"), std::string::npos);
 }
 
 TEST(check_in, what_the_cluster_has_said_holds_until_it_says_otherwise) {
@@ -100,7 +100,7 @@ TEST(check_in, only_the_clusters_own_word_tells_that_a_node_was_removed) {
 TEST(check_in, a_program_that_does_not_fit_does_not_run) {
   member it;
   it.cluster.refuse(400, "too old");
-  EXPECT_EQ(run_blocking(check_in({local_host()}, it.config)).error(), "too old");
+  EXPECT_EQ(run_blocking(check_in({local_host()}, it.config)).error().message(), "too old");
 }
 
 TEST(check_in, a_node_runs_when_nobody_can_be_asked) {

@@ -65,7 +65,7 @@ TEST(node_join, a_cluster_with_another_ca_does_not_see_the_secret) {
   const machine m;
   const auto got = m.join(other.string_for(ours));
   ASSERT_FALSE(got.has_value());
-  EXPECT_NE(got.error().find("different cluster"), std::string::npos) << got.error();
+  EXPECT_NE(got.error().message().find("different cluster"), std::string::npos) << got.error();
   EXPECT_TRUE(other.seen("/troupe/v1/join").empty());
 }
 
@@ -85,7 +85,7 @@ TEST(node_join, refusals_of_the_cluster_are_told_as_they_are_and_not_repeated) {
   fake_control_plane cluster(ca, ca);
   cluster.refuse(401, "the token has expired: make a new one");
   const machine m;
-  EXPECT_EQ(m.join(cluster.string_for(ca)).error(), "the token has expired: make a new one");
+  EXPECT_EQ(m.join(cluster.string_for(ca)).error().message(), "the token has expired: make a new one");
   EXPECT_EQ(cluster.seen("/troupe/v1/join").size(), 1U);
   EXPECT_FALSE(std::filesystem::exists(m.config.data_dir + "/cluster.json"));
 }
@@ -101,8 +101,8 @@ TEST(node_join, addresses_are_tried_until_one_lets_it_in) {
   const machine n;
   const auto got = n.join(joining::encode(s));
   ASSERT_FALSE(got.has_value());
-  EXPECT_NE(got.error().find("127.0.0.1:1"), std::string::npos) << got.error();
-  EXPECT_NE(got.error().find("firewall"), std::string::npos) << got.error();
+  EXPECT_NE(got.error().message().find("127.0.0.1:1"), std::string::npos) << got.error();
+  EXPECT_NE(got.error().message().find("firewall"), std::string::npos) << got.error();
 }
 
 TEST(node_join, a_port_that_is_taken_is_named_before_anything_is_sent) {
@@ -112,10 +112,10 @@ TEST(node_join, a_port_that_is_taken_is_named_before_anything_is_sent) {
   m.config.api_port = cluster.address().port;
   const auto got = m.join(cluster.string_for(ca), "control-plane,worker");
   ASSERT_FALSE(got.has_value());
-  EXPECT_NE(got.error().find(fmt::format("port {} is in use", m.config.api_port)), std::string::npos) << got.error();
-  EXPECT_NE(got.error().find("--api-port"), std::string::npos);
+  EXPECT_NE(got.error().message().find(fmt::format("port {} is in use", m.config.api_port)), std::string::npos) << got.error();
+  EXPECT_NE(got.error().message().find("--api-port"), std::string::npos);
   EXPECT_TRUE(cluster.seen("/troupe/v1/join").empty());
-  EXPECT_NE(m.join("nonsense").error().find("troupe token create"), std::string::npos);
+  EXPECT_NE(m.join("nonsense").error().message().find("troupe token create"), std::string::npos);
 }
 
 } // namespace

@@ -24,7 +24,7 @@ struct saved_state_test : testing::Test {
 
   [[nodiscard]] std::string error(bool joins_without_store = false) const {
     const auto intact = check_saved_state(config.data_dir, joins_without_store, local_host());
-    return intact ? "" : intact.error();
+    return intact ? "" : intact.error().message();
   }
 
   /// A start can be interrupted after any of these steps.
@@ -214,7 +214,7 @@ TEST_F(saved_state_test, a_join_does_not_replace_a_damaged_key) {
   std::ofstream(config.data_dir + "/pki/node.key") << "damaged";
   const auto joined = host.join(cluster.string_for(ca));
   ASSERT_FALSE(joined);
-  EXPECT_THAT(joined.error(), HasSubstr("node.key is damaged"));
+  EXPECT_THAT(joined.error().message(), HasSubstr("node.key is damaged"));
   EXPECT_EQ(host.file("pki/node.key"), "damaged");
 }
 

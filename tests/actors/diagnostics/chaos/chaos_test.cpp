@@ -129,7 +129,7 @@ TEST_F(chaos_test, a_fault_whose_helper_died_is_reported_until_it_is_undone) {
   order({{"order", "beginApp"},
          {"app", {{"fault", "pause"}, {"id", "a"}, {"forMs", 1'000}, {"target", std::string(32, 'a')}}}});
   helper_result.reset();
-  undo_result = tl::unexpected(std::string("out of memory"));
+  undo_result = troupe::failure(std::string("out of memory"));
   pass(2s);
   EXPECT_EQ(health::problems_of(sys).at(0).reason, "FaultNotUndone");
   undo_result = {};

@@ -44,7 +44,7 @@ struct retention_test : testing::Test {
 TEST_F(retention_test, timers_fire_in_order_and_keep_a_running_actor_alive) {
   start([](self_pointer self) {
     for (const int number : {30, 11, 20, 10})
-      self->delayed_send(self, std::chrono::seconds(number / 10), number);
+      self->after("number", std::chrono::seconds(number / 10), [=] { self->send(self, number); });
   });
   scheduler.advance_time(std::chrono::seconds(2));
   scheduler.run();
@@ -59,7 +59,7 @@ TEST_F(retention_test, timers_requests_and_monitors_release_an_actor_that_exits)
   const auto session = start([&](self_pointer self) {
     const std::chrono::hours hour(1);
     self->monitor(server);
-    self->delayed_send(self, hour, caf::actor(self));
+    self->after("hold", hour, [held = caf::actor(self)] {});
     self->core().timer(hour);
     self->request(server, hour, 1).then([] {});
   });

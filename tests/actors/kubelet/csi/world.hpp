@@ -45,8 +45,7 @@ struct csi_world : ::testing::Test {
          std::vector<std::string>* log) -> events::recorder_actor::behavior_type {
         return {[log](event_atom, const shared<events::report>& r) {
                   log->push_back(r->what.reason + ": " + r->what.message);
-                },
-                [](retry_atom) {}};
+                }};
       },
       &events);
   drivers_actor plugin;

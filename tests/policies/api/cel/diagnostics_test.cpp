@@ -4,7 +4,7 @@
 namespace troupe::policies::cel::examples {
 
 TEST(cel_diagnostics, show_the_line_with_a_caret) {
-  EXPECT_EQ(compile("true &&\n self.x == y", variables()).error(),
+  EXPECT_EQ(compile("true &&\n self.x == y", variables()).error().message(),
             "ERROR: <input>:2:6: undefined field 'x'\n |  self.x == y\n | .....^\n"
             "ERROR: <input>:2:12: undeclared reference to 'y' (in container '')\n |  self.x == y\n | ...........^");
   EXPECT_EQ(syntax_errors("'é' #"),

@@ -29,7 +29,7 @@ std::span<const variable> variables() {
 
 program compiled(std::string_view expression) {
   const auto made = compile(expression, variables());
-  if (!made) throw std::runtime_error(made.error());
+  if (!made) throw std::runtime_error(made.error().message());
   return *made;
 }
 
@@ -49,7 +49,7 @@ result evaluated(const program& expression, std::uint64_t cost_limit) {
 
 std::string outcome_of(std::string_view expression, const options& how) {
   const auto made = compile(expression, variables(), how);
-  if (!made) return made.error().substr(0, made.error().find('\n')).substr(sizeof "ERROR: <input>");
+  if (!made) return made.error().message().substr(0, made.error().message().find('\n')).substr(sizeof "ERROR: <input>");
   const auto found = evaluated(*made);
   return found.ok() ? boost::json::serialize(found.value) : found.error;
 }

@@ -21,7 +21,7 @@ TEST(cel_pattern, is_compiled_at_run_time_where_it_is_no_literal) {
 TEST(cel_pattern, is_refused_where_it_is_too_large) {
   EXPECT_TRUE(pattern::compile(R"(^\pL+$)").value().matches("añb"));
   for (const auto& source : {repeated(R"(\pL{0})", 501), repeated("a", 100'001)})
-    EXPECT_EQ(pattern::compile(source).error(), "error parsing regexp: expression too large");
+    EXPECT_EQ(pattern::compile(source).error().message(), "error parsing regexp: expression too large");
 }
 
 } // namespace troupe::policies::cel::examples

@@ -8,11 +8,11 @@ std::string verdict_of(std::string_view expression) {
       "d.io", written("{'attributes':{'model':{'string':'x1'},'fast':{'bool':true},'e.io/slots':{'int':4},"
                       "'firmware':{'version':'1.10.0'}},'capacity':{'memory':{'value':'2Gi'}}}"));
   auto compiled = selector::compile(expression);
-  if (!compiled) return compiled.error();
+  if (!compiled) return compiled.error().message();
   if (compiled->too_complex()) return "too complex";
   std::uint64_t spent = 0;
   auto matches = compiled->matches(device, spent);
-  return !matches ? matches.error() : *matches ? "true" : "false";
+  return !matches ? matches.error().message() : *matches ? "true" : "false";
 }
 
 TEST(device_selector, sees_driver_attributes_and_capacity) {

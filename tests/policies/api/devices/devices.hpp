@@ -52,7 +52,7 @@ struct with_devices : testing::Test {
     std::vector<wanted_devices> wanted;
     for (auto& each : claims) {
       auto read = read_requests(each, all.classes());
-      if (!read) return read.error();
+      if (!read) return read.error().message();
       wanted.push_back(*read);
     }
     auto found = allocate(wanted, all, {"n1", [](auto) { return true; }}, search_work_max, spent);

@@ -11,9 +11,9 @@ TEST(held_claims, are_those_that_are_reserved_for_the_pod) {
                       "'allocation':{'devices':{'results':[{'driver':'a.io'},{'driver':'b.io'}]}}}}");
   auto pod = stored("{'metadata':{'name':'p','namespace':'n','uid':'u'}}");
   EXPECT_EQ(hold(*pod, {"e", "", "c"}, *claim).value().drivers, (names{"a.io", "b.io"}));
-  EXPECT_EQ(hold(*pod, {"e", "template", "c"}, *claim).error(),
+  EXPECT_EQ(hold(*pod, {"e", "template", "c"}, *claim).error().message(),
             "ResourceClaim n/c was not created for Pod n/p (Pod is not owner)");
-  EXPECT_EQ(hold(*stored("{'metadata':{'name':'q','uid':'v'}}"), {"e", "", "c"}, *claim).error(),
+  EXPECT_EQ(hold(*stored("{'metadata':{'name':'q','uid':'v'}}"), {"e", "", "c"}, *claim).error().message(),
             "pod q (v) is not allowed to use ResourceClaim c (cu)");
 }
 

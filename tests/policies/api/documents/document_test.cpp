@@ -43,8 +43,8 @@ TEST(document, knows_where_its_fields_are) {
 TEST(document, a_body_is_an_object_or_nothing) {
   EXPECT_TRUE(read_object("")->empty());
   EXPECT_EQ(read_object(R"({"voters": 3})")->at("voters"), 3);
-  EXPECT_EQ(read_object("[1]").error(), R"(line 1, column 1: this is not an object; write {"name": value})");
-  EXPECT_TRUE(read_object("{\"a\" 1}").error().starts_with("line 1, column "));
+  EXPECT_EQ(read_object("[1]").error().message(), R"(line 1, column 1: this is not an object; write {"name": value})");
+  EXPECT_TRUE(read_object("{\"a\" 1}").error().message().starts_with("line 1, column "));
 }
 
 } // namespace

@@ -8,7 +8,7 @@ namespace {
 std::string read(std::string_view text, decode_limits limits = {}) {
   document_tree tree;
   auto got = read_json(text, limits, tree);
-  return got ? json::serialize(to_json(*tree.root)) : "!" + got.error();
+  return got ? json::serialize(to_json(*tree.root)) : "!" + got.error().message();
 }
 
 TEST(json_reader, reads_every_kind_of_value) {

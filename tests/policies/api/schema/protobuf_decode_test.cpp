@@ -62,7 +62,7 @@ TEST(protobuf_decode, follows_the_wire_format) {
     ASSERT_TRUE(type);
     auto bytes = from_hex(c.hex);
     auto got = decode_message(bytes, *type);
-    EXPECT_EQ(got ? json::serialize(*got) : "!" + got.error(), c.want);
+    EXPECT_EQ(got ? json::serialize(*got) : "!" + got.error().message(), c.want);
   }
 }
 

@@ -10,7 +10,7 @@ std::string read(std::string_view text, decode_limits limits = {}) {
   document_tree tree;
   std::vector<std::string> duplicates;
   auto got = read_yaml(text, limits, tree, duplicates);
-  auto out = got ? json::serialize(to_json(*tree.root)) : "!" + got.error();
+  auto out = got ? json::serialize(to_json(*tree.root)) : "!" + got.error().message();
   for (auto& line : duplicates)
     out += " | " + line;
   return out;

@@ -40,7 +40,7 @@ TEST(custom_dns, an_error_names_the_key_and_the_cause) {
       {"upstreamNameservers", "[10.96.0.10]", "is cluster DNS itself"}};
   for (const auto& [key, content, cause] : cases) {
     const auto dns = parsed_dns({{key, content}});
-    EXPECT_THAT(dns ? "accepted" : dns.error(), testing::HasSubstr(cause)) << content;
+    EXPECT_THAT(dns ? "accepted" : dns.error().message(), testing::HasSubstr(cause)) << content;
   }
 }
 

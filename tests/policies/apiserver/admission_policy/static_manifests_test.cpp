@@ -35,7 +35,7 @@ TEST(static_manifests, are_defaulted) {
 TEST(static_manifests, reject_invalid_objects_and_references_to_the_api) {
   const auto expect_error = [](std::string_view from, std::string_view to, const char* message) {
     const auto objects = read_static_manifests(troupe::text::replace_all(valid_manifests, from, to));
-    EXPECT_THAT(objects ? "" : objects.error(), testing::HasSubstr(message));
+    EXPECT_THAT(objects ? "" : objects.error().message(), testing::HasSubstr(message));
   };
   expect_error("b.static", "b", "must end with .static.k8s.io");
   expect_error("policyName: p", "policyName: q", "lack its policy");
@@ -52,7 +52,7 @@ TEST(static_manifests, reject_invalid_objects_and_references_to_the_api) {
 TEST(static_manifests, reject_options_that_would_have_no_effect) {
   const auto read = [](const std::string& plugin) {
     const auto found = manifest_directories(manifest_documents("plugins: [{" + plugin + "}]").value().at(0));
-    return found ? found->at(0) : found.error();
+    return found ? found->at(0) : found.error().message();
   };
   const std::string webhook = "name: MutatingAdmissionWebhook, configuration: ";
   EXPECT_EQ(read(webhook + "{staticManifestsDir: /a}"), "/a");

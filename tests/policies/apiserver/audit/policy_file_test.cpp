@@ -6,7 +6,7 @@ namespace {
 
 std::string error_of(const std::string& rest) {
   auto p = read_policy("apiVersion: audit.k8s.io/v1\nkind: Policy\n" + rest);
-  return p ? "" : p.error();
+  return p ? "" : p.error().message();
 }
 
 TEST(audit_policy_file, tells_the_field_and_what_is_wrong_with_it) {
@@ -49,8 +49,8 @@ TEST(audit_policy_file, what_is_no_policy_is_refused) {
   EXPECT_FALSE(read_policy("").has_value());
   auto other = read_policy("apiVersion: v1\nkind: ConfigMap\n");
   ASSERT_FALSE(other);
-  EXPECT_NE(other.error().find("apiVersion: Unsupported value: \"v1\""), std::string::npos) << other.error();
-  EXPECT_NE(other.error().find("kind: Unsupported value: \"ConfigMap\""), std::string::npos) << other.error();
+  EXPECT_NE(other.error().message().find("apiVersion: Unsupported value: \"v1\""), std::string::npos) << other.error();
+  EXPECT_NE(other.error().message().find("kind: Unsupported value: \"ConfigMap\""), std::string::npos) << other.error();
 }
 
 } // namespace

@@ -12,7 +12,7 @@ std::string complaint(const std::string& members, const std::string& from = "url
   const auto read = read_issuers("{apiVersion: apiserver.config.k8s.io/v1, kind: AuthenticationConfiguration, jwt: [{"
                                  "issuer: {" +
                                  from + "}, " + members + "}]}");
-  return read ? "" : read.error();
+  return read ? "" : read.error().message();
 }
 
 } // namespace
@@ -55,7 +55,7 @@ TEST(issuer_configuration, names_the_field_that_is_wrong) {
   EXPECT_THAT(complaint("claimMappings: {username: {claim: sub}}"), HasSubstr("username.prefix: is required"));
   EXPECT_THAT(complaint("claimMappings: {username: {expression: '1 +'}}"), HasSubstr("compilation failed"));
   EXPECT_THAT(complaint("claimMappings: {username: {expression: 1}}"), HasSubstr("must be of type string"));
-  EXPECT_THAT(issuer_of({"http://a", "b"}, "").error(), HasSubstr("https://"));
+  EXPECT_THAT(issuer_of({"http://a", "b"}, "").error().message(), HasSubstr("https://"));
 }
 
 } // namespace troupe::policies::authentication

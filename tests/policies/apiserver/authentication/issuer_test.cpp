@@ -12,7 +12,7 @@ struct oidc_issuer : testing::Test {
     for (auto& each : changed.as_object())
       claims[each.key()] = each.value();
     const auto who = from.user_of(claims, api::time_point(std::chrono::seconds(1000)));
-    return who ? who->name + " " + who->groups.front() : who.error();
+    return who ? who->name + " " + who->groups.front() : who.error().message();
   }
 };
 

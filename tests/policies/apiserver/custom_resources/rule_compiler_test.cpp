@@ -6,7 +6,7 @@ namespace {
 std::string compile_error(std::string_view schema, std::string_view rule) {
   const test_schema s(fmt::format(
       "{{type: object, properties: {{x: {}}}, x-kubernetes-validations: [{{rule: \"{}\"}}]}}", schema, rule));
-  return s.root.rules.at(0).test ? "" : s.root.rules[0].test.error();
+  return s.root.rules.at(0).test ? "" : s.root.rules[0].test.error().message();
 }
 
 TEST(rule_compiler, rules_have_the_types_of_the_schema) {

@@ -20,7 +20,7 @@ TEST(structural, paths_lead_through_fields_and_maps) {
   ASSERT_TRUE(path);
   EXPECT_THAT(path->names, ElementsAre("spec", "a.b'c"));
   EXPECT_EQ(path->found->type, json_type::integer);
-  EXPECT_EQ(parse_member_path(".other", &s.root).error(), "does not refer to a valid field");
+  EXPECT_EQ(parse_member_path(".other", &s.root).error().message(), "does not refer to a valid field");
   for (auto broken : {"spec", ".", ".a..b", ".a[0]", ".a['b"})
     EXPECT_FALSE(parse_member_path(broken)) << broken;
 }

@@ -42,7 +42,7 @@ TEST(version_conversion, a_webhook_gets_what_needs_it_and_may_not_change_who_tha
   api::set_at(converted, {"metadata", "name"}, "other");
   EXPECT_THAT(answered(converted).error().message, HasSubstr("must have the same name: b != other"));
   EXPECT_THAT(answered(backup("{}")).error().message, HasSubstr("invalid groupVersion"));
-  EXPECT_EQ(review.objects(tl::unexpected<std::string>("refused")).error().message,
+  EXPECT_EQ(review.objects(troupe::failure("refused")).error().message,
             "conversion webhook for example.com/v1, Kind=Backup failed: refused");
 }
 

@@ -26,8 +26,8 @@ TEST(component_move, a_target_that_has_the_component_reduces_the_replicas) {
 }
 
 TEST(component_move, the_source_must_be_unambiguous) {
-  EXPECT_EQ(planned_move(component::dns, "", "d").error(), "dns runs on a, b; choose one with --from");
-  EXPECT_EQ(planned_move(component::dns, "c", "d").error(), "c does not have dns");
+  EXPECT_EQ(planned_move(component::dns, "", "d").error().message(), "dns runs on a, b; choose one with --from");
+  EXPECT_EQ(planned_move(component::dns, "c", "d").error().message(), "c does not have dns");
   EXPECT_FALSE(planned_move(component::dns, "a", "a"));
 }
 

@@ -73,9 +73,9 @@ TEST(discovery, of_two_clusters_none_is_chosen_and_both_are_named) {
   ASSERT_FALSE(found.has_value());
   for (auto* said : {"2 clusters", "home at 10.0.0.1:6443 (CA 111111111111…)", "other at 10.0.0.9:7443", "--join",
                      "troupe token discovery-secret"})
-    EXPECT_THAT(found.error(), HasSubstr(said));
+    EXPECT_THAT(found.error().message(), HasSubstr(said));
   for (int i = 0; i < 1000; ++i) all.add({std::to_string(i), "flood", {{"10.0.0.1", 1}}});
-  EXPECT_THAT(all.result().error(), HasSubstr("8 clusters"));
+  EXPECT_THAT(all.result().error().message(), HasSubstr("8 clusters"));
 }
 
 TEST(discovery, silence_has_its_remedies) {

@@ -24,7 +24,7 @@ TEST(dual_stack, the_new_cidrs_must_fit) {
   const auto error = [](const std::string& pods, const std::string& services) {
     const auto next = with_second_family(with_cidrs("10.244.0.0/16", "10.96.0.0/16"),
                                          with_cidrs("10.244.0.0/16" + pods, "10.96.0.0/16" + services));
-    return next ? "" : next.error();
+    return next ? "" : next.error().message();
   };
   EXPECT_TRUE(error(",fd00:1::/56", "").starts_with("to make the cluster dual-stack, pass both"));
   EXPECT_TRUE(error(",fd00:1::/56", ",fd00:1::/112").ends_with("choose separate CIDRs"));

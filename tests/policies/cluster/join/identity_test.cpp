@@ -33,10 +33,10 @@ TEST(identity, what_is_not_whole_is_refused_with_the_reason) {
     each.change(c);
     auto read = decode_cluster_identity(encode(c));
     ASSERT_FALSE(read.has_value()) << each.name;
-    EXPECT_EQ(read.error(), "its cluster description is incomplete") << each.name;
+    EXPECT_EQ(read.error().message(), "its cluster description is incomplete") << each.name;
   }
   EXPECT_FALSE(decode_cluster_identity("[]").has_value());
-  EXPECT_NE(decode_cluster_identity(R"({"format":3})").error().find("in format 3"), std::string::npos);
+  EXPECT_NE(decode_cluster_identity(R"({"format":3})").error().message().find("in format 3"), std::string::npos);
 }
 
 } // namespace

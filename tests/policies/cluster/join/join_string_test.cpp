@@ -51,12 +51,12 @@ TEST(join_string, refusals_say_what_to_do) {
   for (auto& c : cases) {
     auto got = parse_join_string(c.given);
     ASSERT_FALSE(got.has_value()) << c.name;
-    EXPECT_NE(got.error().find(c.says), std::string::npos) << c.name << ": " << got.error();
-    EXPECT_NE(got.error().find("troupe token create"), std::string::npos) << c.name << ": " << got.error();
+    EXPECT_NE(got.error().message().find(c.says), std::string::npos) << c.name << ": " << got.error();
+    EXPECT_NE(got.error().message().find("troupe token create"), std::string::npos) << c.name << ": " << got.error();
   }
   auto newer = parse_join_string("troupe2.abcdef");
   ASSERT_FALSE(newer.has_value());
-  EXPECT_NE(newer.error().find("install"), std::string::npos) << newer.error();
+  EXPECT_NE(newer.error().message().find("install"), std::string::npos) << newer.error();
 }
 
 TEST(join_string, addresses_have_one_form) {

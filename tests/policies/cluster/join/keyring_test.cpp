@@ -16,8 +16,8 @@ TEST(keyring_block, is_found_after_a_private_key) {
 
 TEST(keyring_block, is_never_mistaken_for_an_empty_keyring) {
   const auto pem = keyring_pem(full_keyring());
-  EXPECT_THAT(find_keyring(pem.substr(0, pem.size() / 2)).error(), testing::HasSubstr("damaged"));
-  EXPECT_THAT(find_keyring(trust::encode_pem("TROUPE KEYRING", R"({"format":2})")).error(),
+  EXPECT_THAT(find_keyring(pem.substr(0, pem.size() / 2)).error().message(), testing::HasSubstr("damaged"));
+  EXPECT_THAT(find_keyring(trust::encode_pem("TROUPE KEYRING", R"({"format":2})")).error().message(),
               testing::HasSubstr("format"));
 }
 

@@ -62,7 +62,7 @@ TEST(messages, a_protocol_of_the_future_is_named) {
   text.replace(at, 12, "\"protocol\":9");
   auto got = decode_join_reply(text);
   ASSERT_FALSE(got.has_value());
-  EXPECT_NE(got.error().find("protocol 9"), std::string::npos);
+  EXPECT_NE(got.error().message().find("protocol 9"), std::string::npos);
   // A node's own protocol is judged with the rest of its request.
   auto asked = request();
   asked.protocol = 9;

@@ -16,7 +16,7 @@ node_record starting(std::uint64_t id, std::string name, std::string pod_cidr = 
 }
 /// "1 a 10.244.0.0/24, 2 b removed, lost b"
 std::string told(const error_or<restored_members>& r) {
-  if (!r) return r.error();
+  if (!r) return r.error().message();
   std::string out;
   for (auto& n : r->nodes)
     out += std::to_string(n.id) + " " + n.name + (n.removed ? " removed, " : " " + n.pod_cidr + ", ");

@@ -28,7 +28,7 @@ TEST(token, refuses_what_it_does_not_know) {
                     changed("\"usesLeft\":3", "\"usesLeft\":-2"), changed("\"worker\"", "\"king\""),
                     changed("bcd246", "../x"), changed("\"expires\":200", "\"expires\":-1")})
     EXPECT_FALSE(decode_token_record(bad).has_value()) << bad;
-  EXPECT_EQ(decode_token_record(changed("\"version\":1", "\"version\":3")).error(),
+  EXPECT_EQ(decode_token_record(changed("\"version\":1", "\"version\":3")).error().message(),
             "token record: format 3 is not supported by this version");
 }
 

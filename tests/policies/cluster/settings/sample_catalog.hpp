@@ -11,7 +11,7 @@ inline const catalog& sample_catalog() {
        {"port", definition{{component::ingress}, "80"}},
        {"token", definition{{component::cloud_controller}, "", true, true}}},
       [](const std::string&, const std::string& value) -> error_or<std::string> {
-        if (value == "invalid") return tl::unexpected<std::string>("not valid");
+        if (value == "invalid") return troupe::failure("not valid");
         return value;
       },
       [](const value_map& values) {

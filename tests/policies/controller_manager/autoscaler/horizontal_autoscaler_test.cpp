@@ -21,7 +21,7 @@ struct scene {
              "'Ready','status':'True','lastTransitionTime':'2020-01-01T00:00:00Z'}]}}")};
   std::vector<api::object_ptr> metrics;
   std::vector<error_or<api::object_ptr>> answers{
-      nullptr, tl::unexpected<std::string>("no custom metrics API (custom.metrics.k8s.io) registered")};
+      nullptr, troupe::failure("no custom metrics API (custom.metrics.k8s.io) registered")};
   std::vector<std::string> rivals;
   autoscaler_memory memory;
   look_time when{noon(), noon()};

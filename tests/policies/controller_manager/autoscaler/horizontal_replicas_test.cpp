@@ -113,7 +113,7 @@ TEST_P(horizontal_replicas, are_those_of_kubernetes) {
                               {c.tolerance, c.tolerance}, {}, noon());
   if (*c.error) {
     ASSERT_FALSE(got);
-    EXPECT_EQ(got.error(), c.error);
+    EXPECT_EQ(got.error().message(), c.error);
   } else {
     ASSERT_TRUE(got) << got.error();
     EXPECT_EQ(got->replicas, c.wanted);

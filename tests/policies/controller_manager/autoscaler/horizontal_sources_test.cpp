@@ -41,7 +41,7 @@ TEST(horizontal_sources, an_object_is_asked_for_in_the_version_that_an_adapter_s
   const json::value metric =
       document("{'type':'Object','object':{'metric':{'name':'hits','selector':{'matchLabels':{'verb':'GET'}}},"
                "'describedObject':{'apiVersion':'networking.k8s.io/v1','kind':'Ingress','name':'shop'}}}");
-  EXPECT_EQ(question_for(metric, "d", "", schema::registry::builtin()).error(),
+  EXPECT_EQ(question_for(metric, "d", "", schema::registry::builtin()).error().message(),
             "no custom metrics API (custom.metrics.k8s.io) registered");
   const auto types = schema::registry::extended(
       {.remote = {{object("{'spec':{'group':'custom.metrics.k8s.io','version':'v1beta1'}}")}}});

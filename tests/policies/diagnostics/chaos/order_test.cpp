@@ -57,7 +57,7 @@ TEST(read_order, names_what_is_wrong) {
        }) {
     auto o = read(text);
     ASSERT_FALSE(o) << text;
-    EXPECT_EQ(o.error(), why);
+    EXPECT_EQ(o.error().message(), why);
   }
 }
 

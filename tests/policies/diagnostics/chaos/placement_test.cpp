@@ -89,7 +89,7 @@ TEST(chaos_placement, invalid_scenarios_are_rejected) {
            {schedule(R"("fault": "crash", "component": "dns")"), "does not take one"}}) {
     const auto read = parse_scenario(fields);
     ASSERT_FALSE(read) << fields;
-    EXPECT_NE(read.error().find(error), std::string::npos) << read.error();
+    EXPECT_NE(read.error().message().find(error), std::string::npos) << read.error();
   }
 }
 

@@ -89,7 +89,7 @@ TEST(read_scenario, names_what_is_wrong) {
        }) {
     auto s = read(text);
     ASSERT_FALSE(s) << text;
-    EXPECT_TRUE(s.error().starts_with(why)) << s.error();
+    EXPECT_TRUE(s.error().message().starts_with(why)) << s.error();
   }
 }
 
@@ -111,7 +111,7 @@ TEST(read_scenario, says_where_a_field_stands) {
   ASSERT_TRUE(document);
   auto s = read_scenario(*document);
   ASSERT_FALSE(s);
-  EXPECT_EQ(s.error(), "line 4, column 14: faults.schedule[0].fault is not a known fault; did you mean crash?");
+  EXPECT_EQ(s.error().message(), "line 4, column 14: faults.schedule[0].fault is not a known fault; did you mean crash?");
 }
 
 } // namespace

@@ -14,7 +14,7 @@ const node_sample second_host{.name = "host2", .actors = {{.id = 9, .name = "inf
 
 std::string search(const std::vector<node_sample>& nodes, std::string_view name) {
   const auto found = find_actor(nodes, name);
-  return found ? found->node + ":" + std::to_string(found->id) : found.error();
+  return found ? found->node + ":" + std::to_string(found->id) : found.error().message();
 }
 
 TEST(find_actor, a_unique_label_role_or_kind_selects_the_node_too) {

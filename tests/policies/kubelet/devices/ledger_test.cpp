@@ -18,7 +18,7 @@ struct devices_ledger : testing::Test {
   /// Gives the container devices, or says why not.
   std::string take(const asker& who, std::size_t count, const id_set& preferred = {}) {
     auto choice = all.choose(who, gpu, count);
-    if (!choice) return choice.error();
+    if (!choice) return choice.error().message();
     if (!*choice) return "has them";
     auto picked = choice->value().pick(preferred);
     all.give({who.pod, who.container, gpu, picked, {{"for", who.container}}});

@@ -60,7 +60,7 @@ TEST(node_memory, volumes_of_huge_pages) {
         "containers":[{{"name":"app","resources":{{"limits":{}}}}}]}})",
                                     medium, limits));
     auto places = volume_places(*pod, "/p");
-    return places ? (*places)[0].page_size : "error: " + places.error();
+    return places ? (*places)[0].page_size : "error: " + places.error().message();
   };
   EXPECT_EQ(size("HugePages-1024Mi", R"({"hugepages-2Mi":"2Mi","hugepages-1Gi":"1Gi"})"), "1Gi");
   EXPECT_EQ(size("HugePages-1Gi", R"({"hugepages-2Mi":"2Mi"})"), size("HugePages", "{}"));

@@ -45,7 +45,7 @@ TEST(pressure, thresholds_are_written_as_for_a_kubelet) {
     if (*why == 0)
       EXPECT_TRUE(read) << text;
     else
-      EXPECT_THAT(read ? "" : read.error(), HasSubstr(why)) << text;
+      EXPECT_THAT(read ? "" : read.error().message(), HasSubstr(why)) << text;
   }
 }
 

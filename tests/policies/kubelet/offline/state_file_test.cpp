@@ -61,9 +61,9 @@ TEST_F(offline_state_file, rejects_any_damage_before_the_last_batch) {
 }
 
 TEST_F(offline_state_file, rejects_a_newer_format_and_another_owner) {
-  EXPECT_EQ(decode_file("me", "troupe-offline-state 2 me\n").error(),
+  EXPECT_EQ(decode_file("me", "troupe-offline-state 2 me\n").error().message(),
             "it has format 2, and this release reads format 1");
-  EXPECT_EQ(decode_file("you", base).error(), "it belongs to another node or cluster");
+  EXPECT_EQ(decode_file("you", base).error().message(), "it belongs to another node or cluster");
 }
 
 TEST_F(offline_state_file, notices_secrets_that_are_no_longer_current) {

@@ -43,9 +43,9 @@ TEST(container_config, run_as_non_root) {
   auto spec = [](std::string_view user) {
     return fmt::format(R"({{"containers":[{{"name":"app","securityContext":{{"runAsNonRoot":true{}}}}}]}})", user);
   };
-  EXPECT_EQ(make(spec("")).error(),
+  EXPECT_EQ(make(spec("")).error().message(),
             R"x(container has runAsNonRoot and image will run as root (pod: "web_default(u1)", container: app))x");
-  EXPECT_EQ(make(spec(R"(,"runAsUser":0)")).error(),
+  EXPECT_EQ(make(spec(R"(,"runAsUser":0)")).error().message(),
             R"x(container's runAsUser breaks non-root policy (pod: "web_default(u1)", container: app))x");
   EXPECT_TRUE(make(spec(R"(,"runAsUser":7)")));
   container_inputs in;
@@ -56,7 +56,7 @@ TEST(container_config, run_as_non_root) {
   in = {};
   in.image_user_name = "www";
   EXPECT_EQ(
-      make(spec(""), in).error(),
+      make(spec(""), in).error().message(),
       "container has runAsNonRoot and image has non-numeric user (www), cannot verify user is non-root "
       "(pod: \"web_default(u1)\", container: app)");
 }
@@ -82,7 +82,7 @@ TEST(container_config, seccomp_profiles_are_named_as_the_runtime_takes_them) {
     EXPECT_EQ(made->secure.seccomp, c.expected) << c.name;
   }
   EXPECT_EQ(
-      make(R"({"securityContext":{"seccompProfile":{"type":"Localhost"}},"containers":[{"name":"app"}]})").error(),
+      make(R"({"securityContext":{"seccompProfile":{"type":"Localhost"}},"containers":[{"name":"app"}]})").error().message(),
       "localhostProfile must be set if seccompProfile type is Localhost.");
 }
 

@@ -6,7 +6,7 @@ namespace {
 
 std::string look_up(std::string_view text, std::string_view key = "K") {
   auto found = value_in_env_file(text, key);
-  if (!found) return "error: " + found.error();
+  if (!found) return "error: " + found.error().message();
   return *found ? "[" + found->value() + "]" : "none";
 }
 
@@ -46,7 +46,7 @@ TEST(env_file, references) {
   const env_file_texts texts{{{"v", "f"}, "K='1'"}, {{"v", "gone"}, std::nullopt}, {{"v", "bad"}, "K"}};
   auto value = [&](std::string_view reference) {
     auto found = value_of_file_key(parse_object(reference), texts);
-    return !found ? "error: " + found.error() : *found ? **found : "none";
+    return !found ? "error: " + found.error().message() : *found ? **found : "none";
   };
   EXPECT_EQ(value(R"({"volumeName":"v","path":"f","key":"K"})"), "1");
   EXPECT_EQ(value(R"({"volumeName":"v","path":"f","key":"L"})"),

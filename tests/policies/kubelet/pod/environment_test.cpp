@@ -21,7 +21,7 @@ object_source source() {
 std::string run(std::string_view container) {
   auto pod = make_pod();
   auto out = environment_of(*pod, parse_object(container), source(), {{"10.0.0.1"}, {}});
-  if (!out) return "error: " + out.error();
+  if (!out) return "error: " + out.error().message();
   std::string text;
   for (auto& [k, v] : out->variables)
     if (!k.starts_with("DB_") || k == "DB_SERVICE_HOST") text += k + "=" + v + ";";

@@ -41,7 +41,7 @@ TEST(expansion, variables_that_double_are_rejected) {
   env.resize(60, {{"name", "V"}, {"value", "$(V)$(V)"}});
   const auto result = environment_of(*make_pod(), api::json::object{{"env", env}}, {}, {});
   ASSERT_FALSE(result);
-  EXPECT_EQ(result.error(), R"(the environment is larger than the limit of 6291456 bytes at variable "V")");
+  EXPECT_EQ(result.error().message(), R"(the environment is larger than the limit of 6291456 bytes at variable "V")");
 }
 
 TEST(expansion, imports_count_against_the_limit) {
@@ -64,10 +64,10 @@ TEST(expansion, command_args_and_sub_paths_have_limits) {
   inputs.env = {{"V", std::string(2 << 20, 'x')}};
   const auto config = container_config_of(*pod, container, inputs);
   ASSERT_FALSE(config);
-  EXPECT_EQ(config.error(), "command and args are larger than the limit of 6291456 bytes");
+  EXPECT_EQ(config.error().message(), "command and args are larger than the limit of 6291456 bytes");
   const auto mounts = volume_mounts(container.spec, {volume_place{.name = "v"}}, lookup_in(inputs.env));
   ASSERT_FALSE(mounts);
-  EXPECT_EQ(mounts.error(), R"(failed to expand subPathExpr of volumeMount "v": the path is longer than 4096 bytes)");
+  EXPECT_EQ(mounts.error().message(), R"(failed to expand subPathExpr of volumeMount "v": the path is longer than 4096 bytes)");
 }
 
 } // namespace

@@ -17,7 +17,7 @@ api::object_ptr take(std::string_view text, std::string_view file = "/m/web.yaml
 
 std::string refusal(std::string_view text) {
   auto pod = read(json::parse(text), "f", "n1");
-  return pod ? "none" : pod.error();
+  return pod ? "none" : pod.error().message();
 }
 
 TEST(static_pod, is_named_after_its_node_and_has_defaults) {

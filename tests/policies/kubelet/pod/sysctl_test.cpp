@@ -51,7 +51,7 @@ TEST(sysctl, patterns_are_checked_when_the_node_starts) {
   EXPECT_EQ(*sysctl_patterns("kernel.msg*,net.core.somaxconn"),
             (std::vector<std::string>{"kernel.msg*", "net.core.somaxconn"}));
   EXPECT_TRUE(sysctl_patterns("")->empty());
-  EXPECT_EQ(sysctl_patterns("vm.*").error(), "the sysctls \"vm.*\" are not known to be namespaced");
+  EXPECT_EQ(sysctl_patterns("vm.*").error().message(), "the sysctls \"vm.*\" are not known to be namespaced");
   for (auto bad : {"*", "kernel.*", "net.*.x", "Net.core", "net..core", "a b"})
     EXPECT_FALSE(sysctl_patterns(bad)) << bad;
 }

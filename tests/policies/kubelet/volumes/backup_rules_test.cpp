@@ -38,7 +38,7 @@ TEST(backup_rules, only_the_cgroup_of_the_pod_is_frozen) {
 
 std::string eviction_reserve_error(std::string_view thresholds, const metrics::file_system& disk, std::uint64_t bytes) {
   const auto checked = check_eviction_reserve(parse_thresholds(thresholds).value(), disk, bytes);
-  return checked ? "" : checked.error();
+  return checked ? "" : checked.error().message();
 }
 
 TEST(backup_rules, a_copy_stops_above_the_eviction_threshold) {

@@ -31,8 +31,8 @@ TEST(claimed_volume, says_what_is_missing) {
                   missing_case{bound, R"({"metadata":{"name":"v"}})", "is not bound to PVC"}}) {
     auto found = claimed_volumes(*claimant, source_with(c.claim, c.volume));
     ASSERT_FALSE(found);
-    EXPECT_NE(found.error().find(c.why), std::string::npos) << found.error();
-    EXPECT_TRUE(found.error().starts_with("Unable to attach or mount volumes: unmounted volumes=[data]"));
+    EXPECT_NE(found.error().message().find(c.why), std::string::npos) << found.error();
+    EXPECT_TRUE(found.error().message().starts_with("Unable to attach or mount volumes: unmounted volumes=[data]"));
   }
 }
 
@@ -54,7 +54,7 @@ TEST(claimed_volume, is_a_device_or_files_for_all_containers) {
       "claimRef":{{"name":"c","namespace":"default","uid":"u"}}}}}})",
                               mode);
     auto found = claimed_volumes(*user, source_with(bound, volume));
-    return found ? std::string() : found.error().substr(found.error().rfind(": ") + 2);
+    return found ? std::string() : found.error().message().substr(found.error().message().rfind(": ") + 2);
   };
   EXPECT_EQ(why("volumeMounts", "Filesystem"), "");
   EXPECT_EQ(why("volumeDevices", "Block"), "");

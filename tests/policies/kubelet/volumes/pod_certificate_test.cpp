@@ -27,7 +27,7 @@ TEST(pod_certificate, too_many_sources_fail_the_mount) {
   volume_files files;
   const auto filled = fill_pod_certificates(files, corev1::pod(*pod).spec().volumes()[0], states);
   ASSERT_FALSE(filled);
-  EXPECT_EQ(filled.error(), "a pod can have at most 64 podCertificate sources");
+  EXPECT_EQ(filled.error().message(), "a pod can have at most 64 podCertificate sources");
 }
 
 TEST(pod_certificate, a_checkpoint_keeps_the_credential) {

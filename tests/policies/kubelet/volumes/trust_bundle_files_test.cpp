@@ -27,7 +27,7 @@ volume_file bundle_file(const std::string& fields, const std::string& security =
   const auto volume = *corev1::pod(*pod).spec().volumes().begin();
   auto files = volume_content(*pod, volume, {}, {}, {}).value();
   const auto filled = fill_trust_bundles(files, volume, sample_bundles(), bytes_max);
-  return filled ? files.at("p") : volume_file{filled.error()};
+  return filled ? files.at("p") : volume_file{filled.error().message()};
 }
 
 TEST(trust_bundle_files, a_name_selects_one_bundle) {

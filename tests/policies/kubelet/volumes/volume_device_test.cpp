@@ -24,7 +24,7 @@ TEST(volume_device, says_what_is_wrong) {
   auto why = [](std::string_view device) {
     auto found =
         volume_devices(parse_object(R"({"name":"app","volumeDevices":[)" + std::string(device) + "]}"), block_places);
-    return found ? std::string() : found.error();
+    return found ? std::string() : found.error().message();
   };
   EXPECT_EQ(why(R"({"name":"files","devicePath":"/dev/x"})"),
             "cannot find volume \"files\" to pass into container \"app\"");

@@ -22,7 +22,7 @@ std::string run(std::string_view volume, const token_table& tokens = {}) {
   auto pod =
       make_pod(R"({"containers":[{"name":"app","resources":{"limits":{"cpu":"2"}}}]})", R"({"labels":{"a":"b"}})");
   auto out = volume_content(*pod, parse_object(volume), source(), {}, tokens);
-  if (!out) return "error: " + out.error();
+  if (!out) return "error: " + out.error().message();
   std::string text;
   for (auto& [path, file] : *out)
     text += fmt::format("{}:{:o}:{};", path, file.mode, file.bytes.size() == 2 ? "two" : file.bytes);

@@ -26,7 +26,7 @@ TEST(credential_provider, programs_are_asked_about_their_images) {
 }
 
 TEST(credential_provider, mistakes_are_told) {
-  auto why = [](const char* text) { return parse_credential_providers(api::json::parse(text).as_object()).error(); };
+  auto why = [](const char* text) { return parse_credential_providers(api::json::parse(text).as_object()).error().message(); };
   EXPECT_EQ(why("{}"), "at least 1 item in plugins is required");
   EXPECT_EQ(why(R"({"providers":[{"name":"../x"}]})"), "provider name \"../x\" is not a valid executable name");
   EXPECT_EQ(why(R"({"providers":[{"name":"x"}]})"), "provider x has no matchImages");
@@ -65,7 +65,7 @@ TEST(credential_provider, invalid_token_attributes_are_rejected) {
 
 TEST(credential_provider, a_request_has_the_token_and_only_the_listed_annotations) {
   const auto p = parse_token_provider("{}").value().at(0);
-  EXPECT_EQ(provider_annotations(p.token.value(), {}).error(), "role");
+  EXPECT_EQ(provider_annotations(p.token.value(), {}).error().message(), "role");
   const auto account = api::parse_or_empty(R"({"metadata":{"annotations":{"role":"","zone":"z","other":"o"}}})");
   const provider_token sent{"jwt", provider_annotations(p.token.value(), account).value()};
   EXPECT_TRUE(provider_request(p, "a", &sent)

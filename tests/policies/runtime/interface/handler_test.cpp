@@ -25,7 +25,7 @@ TEST(handler, a_custom_handler_uses_its_path_and_can_replace_a_built_in_one) {
 TEST(handler, an_invalid_list_names_the_cause) {
   const auto error = [](std::string_view list) {
     const auto parsed = parse_custom_handlers(list);
-    return parsed ? "" : parsed.error();
+    return parsed ? "" : parsed.error().message();
   };
   EXPECT_EQ(error(""), "");
   EXPECT_EQ(error("gpu"), "\"gpu\" is not NAME=PATH");

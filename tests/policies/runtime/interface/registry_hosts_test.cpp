@@ -58,9 +58,9 @@ TEST(registry_hosts, the_registry_itself_is_the_last_resort) {
 }
 
 TEST(registry_hosts, mistakes_are_told) {
-  EXPECT_EQ(parse_hosts("a = 1\nserver = [", "/", "reg.test").error().substr(0, 7), "line 2:");
-  EXPECT_EQ(parse_hosts("capabilities = [\"fly\"]", "/", "reg.test").error(), "unknown capability fly");
-  EXPECT_EQ(parse_hosts("dial_timeout = \"soon\"", "/", "reg.test").error(), "invalid dial_timeout \"soon\"");
+  EXPECT_EQ(parse_hosts("a = 1\nserver = [", "/", "reg.test").error().message().substr(0, 7), "line 2:");
+  EXPECT_EQ(parse_hosts("capabilities = [\"fly\"]", "/", "reg.test").error().message(), "unknown capability fly");
+  EXPECT_EQ(parse_hosts("dial_timeout = \"soon\"", "/", "reg.test").error().message(), "invalid dial_timeout \"soon\"");
 }
 
 TEST(registry_hosts, folders_and_dockers_files) {

@@ -27,7 +27,7 @@ TEST(shard_hosts, must_be_reachable_store_hosts_of_an_upgraded_cluster) {
   auto nodes = three_stores_and_an_api_server();
   const auto error_for = [&](const std::string& name) {
     const auto found = resolve_hosts({name}, nodes, {1, 2, 4});
-    return found ? std::string() : found.error();
+    return found ? std::string() : found.error().message();
   };
   EXPECT_EQ(resolve_hosts({"n2", "n1", "n2"}, nodes, {1, 2}).value(), (node_ids{1, 2}));
   EXPECT_TRUE(error_for("n9").starts_with("there is no node"));

@@ -75,7 +75,7 @@ TEST(shard_map_json, with_a_volatile_shard_is_nothing_for_older_programs) {
     bad.replace(bad.find(r.part), r.part.size(), r.instead);
     auto map = decode_shard_map(bad);
     ASSERT_FALSE(map) << bad;
-    EXPECT_NE(map.error().find(r.why), std::string::npos) << map.error();
+    EXPECT_NE(map.error().message().find(r.why), std::string::npos) << map.error();
   }
 }
 
@@ -99,11 +99,11 @@ TEST(shard_map_json, refuses_what_it_does_not_know) {
        }) {
     auto map = decode_shard_map(r.text);
     ASSERT_FALSE(map) << r.text;
-    EXPECT_NE(map.error().find(r.why), std::string::npos) << map.error();
+    EXPECT_NE(map.error().message().find(r.why), std::string::npos) << map.error();
   }
   auto text = encode(rich());
   text.replace(text.find("copying"), 7, "waiting");
-  EXPECT_NE(decode_shard_map(text).error().find("phase"), std::string::npos);
+  EXPECT_NE(decode_shard_map(text).error().message().find("phase"), std::string::npos);
 }
 
 TEST(shard_map_json, survives_damage) {

@@ -98,7 +98,7 @@ TEST(live_faults, say_why_they_are_not_possible) {
   for (auto what : {fault_kind::bit_rot, fault_kind::lost_store, fault_kind::slow, fault_kind::container_kill}) {
     auto m = measures_of({.what = what, .node = 1}, "abc", 3, {});
     ASSERT_FALSE(m.has_value()) << policies::chaos::text(what);
-    EXPECT_FALSE(m.error().empty());
+    EXPECT_FALSE(m.error().message().empty());
   }
 }
 

@@ -26,9 +26,9 @@ TEST(live_given, the_first_of_each_role_stand_for_the_scenarios_nodes) {
   ASSERT_TRUE(chosen) << chosen.error();
   EXPECT_EQ(names(*chosen), "acb");
   EXPECT_EQ(chosen->at(1).api_port, 6444);
-  EXPECT_EQ(choose_nodes(nodes, faults, {.control_plane = 3, .workers = 1}).error(),
+  EXPECT_EQ(choose_nodes(nodes, faults, {.control_plane = 3, .workers = 1}).error().message(),
             "the scenario has 3 control-plane nodes and 1 workers, but the cluster has 2 and 1");
-  EXPECT_EQ(choose_nodes(nodes, faults, {.control_plane = 1, .workers = 2}).error(),
+  EXPECT_EQ(choose_nodes(nodes, faults, {.control_plane = 1, .workers = 2}).error().message(),
             "d: it was started without --allow-chaos");
 }
 
@@ -61,7 +61,7 @@ TEST(live_given, nodes_do_to_themselves_what_they_can) {
     EXPECT_EQ(paths, c.paths);
   }
   for (auto what : {fault_kind::power, fault_kind::bit_rot, fault_kind::full_disk, fault_kind::slow, fault_kind::reset})
-    EXPECT_THAT(orders_of({.what = what, .node = 1}, three).error(), HasSubstr("cannot"))
+    EXPECT_THAT(orders_of({.what = what, .node = 1}, three).error().message(), HasSubstr("cannot"))
         << policies::chaos::text(what);
 }
 

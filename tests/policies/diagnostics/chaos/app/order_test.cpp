@@ -23,7 +23,7 @@ TEST(app_order, rejects_what_a_node_must_not_do) {
         document_of(order{.type = fault_type::loss, .target = std::string(32, 'a'), .for_ms = 5, .amount = 1});
     document[field] = value;
     const auto result = read_order(document);
-    return result ? "" : result.error();
+    return result ? "" : result.error().message();
   };
   EXPECT_EQ(error_with("fault", "command"), "a node cannot inject \"command\"");
   EXPECT_EQ(error_with("forMs", -1), "a fault must last from 1 to 600000 ms");

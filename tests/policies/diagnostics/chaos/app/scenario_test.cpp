@@ -38,7 +38,7 @@ TEST(app_scenario, a_recovery_limit_alone_allows_errors) {
 
 TEST(app_scenario, errors_name_the_field) {
   const auto expect_error = [](const auto& result, const std::string& text) {
-    EXPECT_THAT(result ? "" : result.error(), testing::HasSubstr(text));
+    EXPECT_THAT(result ? "" : result.error().message(), testing::HasSubstr(text));
   };
   expect_error(parse_app("{fault: kil}"), "faults[0].fault is not a known fault");
   expect_error(parse_app("7"), "faults[0].fault is missing");
