@@ -80,7 +80,7 @@ void autoscaler_state::changed(const informer::update& u) {
     auto before = std::exchange(e.object, object);
     // Its own status comes back, too: only another wish is a reason to look before the time.
     if (before && before->uid() != object->uid()) e.memory = {};
-    if (!before || before->uid() != object->uid() || before->spec() != object->spec()) begin(key);
+    if (!before || before->uid() != object->uid() || !text::equal_json(before->spec(), object->spec())) begin(key);
   };
   std::set<api::object_key> present;
   for (auto& c : u.changes) {

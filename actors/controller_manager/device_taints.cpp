@@ -72,7 +72,7 @@ private:
     if (c.before && (!c.after || c.after->uid() != c.before->uid())) evicted_.erase(c.before->key());
     if (!c.after) return;
     add(c.after->key());
-    if (c.before && c.before->spec() == c.after->spec()) return;
+    if (c.before && text::equal_json(c.before->spec(), c.after->spec())) return;
     for (const auto& claim : view.of(dra::claims_type))
       if (controllers::selected_devices(*c.after, *claim) > 0) add_users(*claim, add);
   }

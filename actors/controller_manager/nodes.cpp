@@ -24,7 +24,7 @@ std::string_view ready_status(corev1::node node) {
 }
 
 bool same_taints(corev1::node a, corev1::node b) {
-  return a.spec().taints().document() == b.spec().taints().document();
+  return text::equal_json(a.spec().taints().document(), b.spec().taints().document());
 }
 
 std::string_view node_of(corev1::pod pod) { return pod.spec().node_name(); }
@@ -35,7 +35,7 @@ bool stays_in_place(const informer::change& c) {
 }
 
 bool same_tolerations(corev1::pod a, corev1::pod b) {
-  return a.spec().tolerations().document() == b.spec().tolerations().document();
+  return text::equal_json(a.spec().tolerations().document(), b.spec().tolerations().document());
 }
 
 /// Which pods a node has, so that a change of one node is no walk over all pods.

@@ -92,7 +92,7 @@ void remote_objects::put(source& from, const api::object_ptr& object) const {
   // Some API services present another object under its UID. That object keeps its place in the graph.
   const auto* node = graph_.find(object->uid());
   if (node && (node->type != from.type.resource || node->object->key() != object->key())) return;
-  if (node && node->object->metadata() == object->metadata()) return;
+  if (node && text::equal_json(node->object->metadata(), object->metadata())) return;
   from.objects.put(object);
   collector_.put(from.type.resource, object);
 }
@@ -217,7 +217,7 @@ task<> remote_objects::execute(policies::schema::registry_ptr types, controllers
     const auto planned = from->objects.find(step.key);
     const auto current = co_await refresh(from, step.key);
     if (!current) co_return;
-    if (!planned || current->uid() != step.uid || current->metadata() != planned->metadata())
+    if (!planned || current->uid() != step.uid || !text::equal_json(current->metadata(), planned->metadata()))
       throw remote_error(step.type, "the object has changed since it was listed");
     step.resource_version = api::string_at(current->metadata(), {"resourceVersion"});
   }

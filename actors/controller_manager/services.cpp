@@ -30,7 +30,7 @@ void service_of_slice(const api::object& slice, const enqueue& add) {
 /// The services whose selector matches the pod as it was or as it is.
 void services_of_pod(const informer::change& c, controllers::service_index& index, const enqueue& add) {
   if (!controllers::changes_backend(c.before.pointer().get(), c.after.pointer().get())) return;
-  if (c.before && (!c.after || c.before->labels() != c.after->labels()))
+  if (c.before && (!c.after || !text::equal_json(c.before->labels(), c.after->labels())))
     std::ranges::for_each(index.put_pod(*c.before), add);
   if (c.after) std::ranges::for_each(index.put_pod(*c.after), add);
 }

@@ -18,7 +18,7 @@ void enqueue_undecided_requests(const tables& view, const enqueue& add) {
 
 bool changes_addresses(const informer::change& c) {
   const auto addresses = [](const api::object& node) { return corev1::node(node).status().addresses(); };
-  return !c.before || !c.after || addresses(*c.before).document() != addresses(*c.after).document();
+  return !c.before || !c.after || !text::equal_json(addresses(*c.before).document(), addresses(*c.after).document());
 }
 
 } // namespace

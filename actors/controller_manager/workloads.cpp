@@ -37,8 +37,8 @@ std::optional<api::object_key> owner_of(const object_handle& object, std::string
 
 /// Nodes tell that they are alive all the time. Only what decides about pods matters here.
 bool offers_the_same_place(const api::object& a, const api::object& b) {
-  return a.labels() == b.labels() &&
-         corev1::node(a).spec().taints().document() == corev1::node(b).spec().taints().document();
+  return text::equal_json(a.labels(), b.labels()) &&
+         text::equal_json(corev1::node(a).spec().taints().document(), corev1::node(b).spec().taints().document());
 }
 
 void sets_of_node(const informer::change& c, const api::object_table& sets, controllers::daemon_index& index,

@@ -78,7 +78,7 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
   }
   const corev1::pod_spec spec = object->spec();
   if (!spec.node_name().empty()) {
-    bool news = assumed.erase(key) != 0 || !on_node || on_node->object->labels() != object->labels();
+    bool news = assumed.erase(key) != 0 || !on_node || !text::equal_json(on_node->object->labels(), object->labels());
     queue.erase(key);
     volume_claims.forget(key);
     device_claims.forget(key, true);

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/json_equality.hpp"
 #include <boost/json.hpp>
 #include <cstdint>
 #include <initializer_list>

@@ -7,14 +7,14 @@ namespace {
 
 bool same_rules(const pod_info& a, const pod_info& b) {
   if (!a.neighbours || !b.neighbours) return a.neighbours == b.neighbours;
-  return corev1::pod_spec(a.object->spec()).affinity().document() ==
-         corev1::pod_spec(b.object->spec()).affinity().document();
+  return text::equal_json(corev1::pod_spec(a.object->spec()).affinity().document(),
+                          corev1::pod_spec(b.object->spec()).affinity().document());
 }
 
 /// A new version of a pod that differs only in what nobody counts it by, as most do.
 bool counts_the_same(const pod_info& a, const pod_info& b) {
   return a.uid == b.uid && a.node_name == b.node_name && a.deleting == b.deleting && a.replicas_of == b.replicas_of &&
-         a.object->labels() == b.object->labels() && same_rules(a, b);
+         text::equal_json(a.object->labels(), b.object->labels()) && same_rules(a, b);
 }
 
 } // namespace
@@ -51,7 +51,7 @@ void cluster::put_node(const api::object_ptr& node) {
   auto& n = node_of(std::string(node->name()));
   bool was = n.object() != nullptr;
   auto zone = n.zone();
-  if (!was || n.object()->labels() != node->labels()) topologies_.clear();
+  if (!was || !text::equal_json(n.object()->labels(), node->labels())) topologies_.clear();
   if (was) count_images(n, -1);
   n.set_object(node);
   count_images(n, 1);
@@ -145,7 +145,7 @@ const topology& cluster::topology_of(const std::string& label) const {
 
 void cluster::put_namespace(const api::object_ptr& ns) {
   auto& known = namespaces_[std::string(ns->name())];
-  if (known ? known->labels() != ns->labels() : !ns->labels().empty()) counts_.forget();
+  if (known ? !text::equal_json(known->labels(), ns->labels()) : !ns->labels().empty()) counts_.forget();
   known = ns;
 }
 

@@ -222,7 +222,7 @@ task<> dynamic_admission::call_mutating(const operation_ptr& op, admission_input
     }
     if (!changed || !target) continue;
     const auto readmitted = readmit(*target, *input.object);
-    if (readmitted->body() != input.object->body()) input.object = readmitted;
+    if (!text::equal_json(readmitted->body(), input.object->body())) input.object = readmitted;
   }
   co_await op->queue->regain_turn(op);
 }
@@ -282,7 +282,7 @@ bool dynamic_admission::defers(const operation_ptr& op) {
 api::result<void> dynamic_admission::check_parameter_access(const write& x) const {
   auto same = [&](std::string_view member) {
     auto *now = api::find(*x.body, {"spec", member}), *before = x.current->spec().if_contains(member);
-    return now && before ? *now == *before : now == before;
+    return now && before ? text::equal_json(*now, *before) : now == before;
   };
   if (x.current && same("paramKind") && same("paramRef") && same("policyName")) return {};
   auto& of_kind = x.op->type->storage.resource.starts_with("mutating") ? admission_policy::mutating_type

@@ -52,7 +52,7 @@ void aggregator_state::changed(const informer::update& u) {
   bool affects_routing = u.replace;
   for (auto& c : u.changes) {
     if ((c.before && !is_local(*c.before)) || (c.after && !is_local(*c.after))) affects_routing = true;
-    if (c.before && (!c.after || c.before->spec() != c.after->spec()))
+    if (c.before && (!c.after || !text::equal_json(c.before->spec(), c.after->spec())))
       for (const auto* reason : {bad_discovery, status_not_written})
         problems.clear(reason, subject_of(c.before->name()));
     if (!c.after) {
@@ -61,7 +61,7 @@ void aggregator_state::changed(const informer::update& u) {
     }
     const std::string service(c.after->name());
     auto before = std::exchange(all[service].known.service, c.after);
-    if (!before || before->spec() != c.after->spec()) start_task(check(service));
+    if (!before || !text::equal_json(before->spec(), c.after->spec())) start_task(check(service));
   }
   if (affects_routing) publish();
 }
@@ -119,7 +119,7 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
   }
   e.failures = body ? 0 : e.failures + 1;
   check_again(service, body ? check_period : policies::queueing::backoff_delay(first_retry, longest_retry, e.failures));
-  if (resources && e.known.resources ? *resources == *e.known.resources : resources == e.known.resources) return;
+  if (resources && e.known.resources ? text::equal_json(*resources, *e.known.resources) : resources == e.known.resources) return;
   e.known.resources = std::move(resources);
   publish();
 }

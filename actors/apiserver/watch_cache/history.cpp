@@ -22,7 +22,8 @@ std::size_t share_of_type(const memory_budget& budget) {
 }
 
 bool is_same_version(const api::object& a, const api::object& b) {
-  return a.revision() == b.revision() && a.is_partial() == b.is_partial() && a.resident_fields() == b.resident_fields();
+  return a.revision() == b.revision() && a.is_partial() == b.is_partial() &&
+         text::equal_json(a.resident_fields(), b.resident_fields());
 }
 
 } // namespace

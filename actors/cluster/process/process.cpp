@@ -1,4 +1,5 @@
 #include "actors/cluster/process/process.hpp"
+#include "actors/framework/base/process_number.hpp"
 #include "actors/apiserver/settings_files.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/backup/round.hpp"
@@ -253,6 +254,7 @@ cluster_process::cluster_process(prepared_node node, process_options options)
   auto& r = *resources_;
   r.config = std::move(node.config);
   r.options = std::move(options);
+  unwrap(verify_process_number(*system_config_));
   check_etcd_listener(r.config);
   const auto hang_timeout = unwrap(watchdog_timeout());
   open_resources(r, node.keys);

@@ -12,17 +12,26 @@
 /// definition goes before the library's: a number that is new in each actor system.
 namespace {
 std::atomic<std::uint32_t> simulated_process{0};
+thread_local std::uint32_t last_process_number = 0;
 } // namespace
 namespace caf::detail {
 uint32_t get_process_id() {
   auto wanted = simulated_process.load();
-  return wanted != 0 ? wanted : std::random_device{}();
+  last_process_number = wanted != 0 ? wanted : std::random_device{}();
+  return last_process_number;
 }
 } // namespace caf::detail
 
 namespace troupe::actors {
 
 void simulate_process(std::uint32_t number) noexcept { simulated_process = number; }
+
+error_or<> verify_process_number(const caf::actor_system_config& config) {
+  const auto node = caf::node_id::default_data::local(config);
+  if (static_cast<const caf::node_id::default_data&>(*node).process_id() == last_process_number) return {};
+  return failure("this build of CAF ignores Troupe's process ID, so nodes could not detect each other's restarts; use "
+                 "a shared CAF library that is linked without -Bsymbolic, such as Debian's");
+}
 
 environment::environment(config c)
     : seed_(c.seed), wall_clock_(std::move(c.wall_clock)), clock_problem_(std::move(c.clock_problem)),

@@ -152,7 +152,8 @@ task<shared<watch_cache::list_result>> informer_state::list() {
       const auto kept = to_keep(item);
       const object_handle known{kept ? objects.find(kept->key()) : nullptr};
       const bool unchanged =
-          known && known->is_partial() == kept->is_partial() && known->resident_fields() == kept->resident_fields();
+          known && known->is_partial() == kept->is_partial() &&
+              text::equal_json(known->resident_fields(), kept->resident_fields());
       all.items.push_back(unchanged ? known : kept);
     }
   }

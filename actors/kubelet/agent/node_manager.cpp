@@ -198,7 +198,7 @@ task<> node_manager::update_node_status() {
       written["allocatable"].as_object().insert(change);
   const bool first_report = reported_at_ == api::time_point{};
   status_busy_ =
-      context_.api_server && (written != status || rules::node_status_due(reported_, status, reported_at_, now, every));
+      context_.api_server && (!text::equal_json(written, status) || rules::node_status_due(reported_, status, reported_at_, now, every));
   if (!status_busy_ && found && found->code == 404) {
     // The write confirms that the Node is gone, as after a restore. A node that was removed loses its links first.
     status_busy_ = true;

@@ -150,7 +150,7 @@ task<> driver_registry::write_node_objects(driver_ptr d) {
     const bool outdated = stored && volumes::has_outdated_entry(*stored, d->about);
     const auto body =
         outdated ? volumes::without_driver(*stored, d->about.name) : volumes::with_driver(stored, *node, d->about);
-    if (stored && body == stored->body()) break;
+    if (stored && text::equal_json(body, stored->body())) break;
     const auto write = stored ? apiserver::update(api_.user(), csi_nodes_path, body)
                               : apiserver::create(api_.user(), csi_nodes_path, body);
     const auto reply = co_await api_.execute(write);

@@ -60,7 +60,7 @@ task<api::object_ptr> try_read(const kubelet::node_api_caller& api, const apiser
 /// Returns the stored PVC. Fails if it has changed since `claim` was read.
 task<api::object_ptr> write_claim_status(const kubelet::node_api_caller& api, api::object_ptr claim,
                                          api::json::object body) {
-  if (body == claim->body()) co_return claim;
+  if (text::equal_json(body, claim->body())) co_return claim;
   const auto call = apiserver::update(api.user(), kubelet::api_paths::volume_claims, std::move(body), "status");
   co_return co_await api.execute_checked(call);
 }

@@ -42,7 +42,7 @@ shared<informer::update> restored_update(const api::group_resource& type, const 
 
 bool same_objects(const api::object_table& a, const api::object_table& b) {
   return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](const auto& x, const auto& y) {
-           return x == y || x->body() == y->body();
+           return x == y || text::equal_json(x->body(), y->body());
          });
 }
 
@@ -216,7 +216,7 @@ bool offline_state_state::apply_nodes(const informer::update& update) {
     const auto key = (change.after ? change.after : change.before)->key();
     const auto before = nodes.find(key);
     const auto after = change.after ? offline::without_heartbeats(*change.after) : nullptr;
-    if (before && after && before->body() == after->body()) continue;
+    if (before && after && text::equal_json(before->body(), after->body())) continue;
     after ? nodes.put(after) : nodes.erase(key);
     changed = true;
   }

@@ -171,7 +171,8 @@ void pod_state::on_pod_changed(const object_handle& fresh) {
   }
   if (fresh->revision() > context_.pod->revision()) {
     const bool relabeled =
-        fresh->labels() != context_.pod->labels() || fresh->annotations() != context_.pod->annotations();
+        !text::equal_json(fresh->labels(), context_.pod->labels()) ||
+            !text::equal_json(fresh->annotations(), context_.pod->annotations());
     context_.pod = fresh;
     if (relabeled) volumes_.refresh(); // Downward API volumes show both.
   }

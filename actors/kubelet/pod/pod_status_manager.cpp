@@ -168,7 +168,7 @@ void pod_status_manager::checkpoint_status() {
   if (context_.is_offline() || backoff_.failures() > 0 || node::is_static(*context_.pod))
     status = policies::offline::local_status(node::pod_status(*context_.pod, context_.record, context_.now()),
                                              context_.record.sandbox_ready);
-  if (status == context_.checkpoint.status) return;
+  if (text::equal_json(status, context_.checkpoint.status)) return;
   context_.checkpoint.status = std::move(status);
   context_.save_checkpoint();
 }

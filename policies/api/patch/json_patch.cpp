@@ -129,7 +129,7 @@ private:
   /// A missing member equals null, as in the library that Kubernetes uses.
   bool test(const tokens& path, const json::value& value) {
     auto* target = resolve(root_, path, path.size());
-    if (target) return *target == value;
+    if (target) return text::equal_json(*target, value);
     return value.is_null() && !path.empty() && resolve(root_, path, path.size() - 1);
   }
 

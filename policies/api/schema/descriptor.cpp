@@ -59,7 +59,7 @@ bool other_changed(const type_info& type, const json::object& before, const json
 bool has_content_of(const json::object& before, const json::object& after) {
   return std::ranges::all_of(before, [&](auto& member) {
     auto* now = after.if_contains(member.key());
-    return member.key() == "metadata" || (now && *now == member.value());
+    return member.key() == "metadata" || (now && text::equal_json(*now, member.value()));
   });
 }
 

@@ -36,17 +36,17 @@ bool equal_values(const value_info& shape, const json::value& a, const json::val
   if (!a.is_structured()) return a == b;
   if (shape.type && shape.type->choice) {
     const auto* chosen = shape.type->alternative(a.is_object() ? value_kind::object : value_kind::array);
-    return chosen ? equal_values(chosen->value, a, b, mode) : a == b;
+    return chosen ? equal_values(chosen->value, a, b, mode) : text::equal_json(a, b);
   }
   if (shape.type && a.is_object()) return equal(*shape.type, a.get_object(), b.get_object(), mode);
-  if (!shape.element) return a == b;
+  if (!shape.element) return text::equal_json(a, b);
   if (a.is_object()) return equal_maps(*shape.element, a.get_object(), b.get_object(), mode);
   return std::ranges::equal(a.get_array(), b.get_array(),
                             [&](const auto& x, const auto& y) { return equal_values(*shape.element, x, y, mode); });
 }
 
 bool equal_fields(const field_info* field, const json::value* a, const json::value* b, equality mode) {
-  if (!field) return a && b ? *a == *b : a == b;
+  if (!field) return a && b ? text::equal_json(*a, *b) : a == b;
   static const json::value absent;
   const auto &x = a ? *a : absent, &y = b ? *b : absent;
   if (field->pointer && x.is_null() != y.is_null()) return false;

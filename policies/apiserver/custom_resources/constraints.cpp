@@ -50,7 +50,7 @@ std::string_view type_word(const json::value& value) {
 
 bool same_value(const json::value& a, const json::value& b) {
   return a.is_number() && b.is_number() && a.kind() != b.kind() ? a.to_number<double>() == b.to_number<double>()
-                                                                : a == b;
+                                                                : text::equal_json(a, b);
 }
 
 std::string shown_value(const json::value& value) {
@@ -248,7 +248,7 @@ std::string shown_path(const field_path& at) {
 
 void check_constraints(api::field_errors& out, const field_path& at, const json::value& value,
                        const json::value* before, const structural& of) {
-  if (out.size() < complaints_max && (!before || *before != value)) value_check(out, at, value, before, of).run();
+  if (out.size() < complaints_max && (!before || !text::equal_json(*before, value))) value_check(out, at, value, before, of).run();
 }
 
 } // namespace troupe::policies::custom_resources

@@ -124,7 +124,7 @@ bool is_shared(const json::array& versions, std::string_view member) {
   auto* first = api::find(versions.front(), {member});
   return std::ranges::all_of(versions, [&](auto& other) {
     auto* own = api::find(other, {member});
-    return first && own && *first == *own;
+    return first && own && text::equal_json(*first, *own);
   });
 }
 
@@ -133,7 +133,7 @@ bool had_schema(const report& out, const json::object& schema) {
   auto* versions = out.before() ? api::array_at(*out.before(), {"spec", "versions"}) : nullptr;
   return versions && std::ranges::any_of(*versions, [&](auto& version) {
            auto* was = api::object_at(version, {"schema", "openAPIV3Schema"});
-           return was && *was == schema;
+           return was && text::equal_json(*was, schema);
          });
 }
 

@@ -42,7 +42,7 @@ public:
              bool unchanged) {
     if (!of.has_rules || value.is_null() || stopped_) return;
     if (before && before->is_null()) before = nullptr;
-    unchanged = unchanged || (before && *before == value);
+    unchanged = unchanged || (before && text::equal_json(*before, value));
     for (auto& rule : of.rules)
       if (!stopped_) run(rule, at, value, before, of, unchanged);
     if (auto* items = of.items ? value.if_array() : nullptr) {

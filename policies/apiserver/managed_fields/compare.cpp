@@ -76,7 +76,7 @@ void compare_repeated(const twins& each, const shape& item, differences& out) {
   const bool repeated_before = each.before.size() > 1, repeated_after = each.after.size() > 1;
   if (repeated_before && repeated_after) {
     self.changed = !std::equal(each.before.begin(), each.before.end(), each.after.begin(), each.after.end(),
-                               [](auto* a, auto* b) { return *a == *b; });
+                               [](auto* a, auto* b) { return text::equal_json(*a, *b); });
   } else if (repeated_before) {
     if (!each.after.empty()) self = compare_values_of(nullptr, each.after.front(), item, below);
     self.removed = true;
@@ -107,13 +107,13 @@ const json::object no_members;
 const json::array no_items;
 
 own_path compare_as(const shape& type, const json::value* before, const json::value* after, differences& below) {
-  auto leaf = [&] { return own_path{!before || (after && *before != *after), !after}; };
+  auto leaf = [&] { return own_path{!before || (after && !text::equal_json(*before, *after)), !after}; };
   const own_path self{!before, !after};
   if (type.is_leaf() || type.is == shape::form::free) return leaf();
   if (type.is == shape::form::list) {
     auto *x = before ? before->if_array() : nullptr, *y = after ? after->if_array() : nullptr;
     if ((!x || x->empty()) && (!y || y->empty())) return leaf();
-    if (x && y && *x == *y) return {};
+    if (x && y && text::equal_json(*x, *y)) return {};
     compare_items(x ? *x : no_items, y ? *y : no_items, type, below);
     return self;
   }

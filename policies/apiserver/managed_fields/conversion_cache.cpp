@@ -28,7 +28,7 @@ std::optional<api::json::object> conversion_cache::convert(api::json::object bod
       api::ensure_object(body, {"metadata"}).emplace(field, *value);
   auto input = api::object::make(std::move(body));
   for (const auto& known : conversions_)
-    if (known.to.get() == &target && known.input->body() == input->body()) return known.output->body();
+    if (known.to.get() == &target && text::equal_json(known.input->body(), input->body())) return known.output->body();
   auto version = &target == type_.get() ? type_ : schema::descriptor_ptr(types_, &target);
   conversions_.push_back({std::move(version), std::move(input), nullptr});
   return std::nullopt;

@@ -147,7 +147,7 @@ tl::expected<applied, conflicts> apply(const kind_rules& kind, const versioned& 
   version_differences changes(kind, live, out.body);
   auto lost = take_from_others(changes, managers, manager);
   if (!force && !lost.empty()) return tl::unexpected(std::move(lost));
-  out.same = out.body == live.body;
+  out.same = text::equal_json(out.body, live.body);
   out.managers = std::move(managers);
   return out;
 }

@@ -93,7 +93,7 @@ json::array begin_entries(const author& by, const json::object* live, json::obje
     // Most clients send back what they have read.
     for (auto& entry : given)
       if (auto* each = entry.if_object(); each && each->contains("fieldsV1")) (void)fields_text_of(*each);
-    if (!reset && old && given == *old)
+    if (!reset && old && text::equal_json(given, *old))
       out = std::move(given);
     else if (auto read = reset ? std::nullopt : read_entries(given))
       out = write_entries(*read);

@@ -79,7 +79,7 @@ plan plan_cluster_info(const cluster_info_view& view, api::time_point now) {
   for (const auto& secret : view.secrets.in_namespace("kube-system"))
     if (const auto token = authentication::token_in(*secret, "signing", now))
       data[std::string(signature_prefix) + token->id] = detached_signature(kubeconfig, *token);
-  if (data == before.document()) return out;
+  if (text::equal_json(data, before.document())) return out;
   body["data"] = std::move(data);
   const api::group_resource type{"", "configmaps"};
   out.then(current ? update(type, std::move(body)) : create(type, std::move(body)));

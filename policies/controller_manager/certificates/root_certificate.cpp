@@ -34,7 +34,8 @@ plan plan_root_certificate(const root_certificate_view& view, const api::object_
     return out;
   }
   const auto has = corev1::config_map(*current).data();
-  if (has.document() == data.get_object() && current->annotations().contains(description_key)) return out;
+  if (text::equal_json(has.document(), data.get_object()) && current->annotations().contains(description_key))
+    return out;
   auto body = editable(*current);
   corev1::config_map_editor(body).set_data(data);
   edit_metadata(body).set_in_annotations(description_key, description);

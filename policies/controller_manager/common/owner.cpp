@@ -53,7 +53,8 @@ std::vector<api::object_ptr> owned_and_orphans(const api::object_table& table, c
 
 bool is_new_orphan(const api::object* before, const api::object* after) {
   if (!after || after->controller_owner()) return false;
-  return !before || before->controller_owner() || before->uid() != after->uid() || before->labels() != after->labels();
+  return !before || before->controller_owner() || before->uid() != after->uid() ||
+         !text::equal_json(before->labels(), after->labels());
 }
 
 bool may_select(const api::object& owner, const api::object& dependent) {

@@ -119,7 +119,7 @@ bool changes_backend(const api::object* before, const api::object* after) {
     return std::tuple(pod.uid(), pod.deleting(), api::is_pod_ready(pod), pod_ips(pod),
                       corev1::pod(pod).spec().node_name());
   };
-  return state_of(*before) != state_of(*after) || before->labels() != after->labels();
+  return state_of(*before) != state_of(*after) || !text::equal_json(before->labels(), after->labels());
 }
 
 std::string_view pod_ip(corev1::pod pod) noexcept { return pod.status().pod_ip(); }

@@ -92,7 +92,7 @@ struct chart_planner {
     const json::array subjects(1, json::object{{"kind", "ServiceAccount"}, {"name", account}, {"namespace", key.ns}});
     body["subjects"] = subjects;
     const auto present = tables(bindings_type).find({"", binding_name});
-    if (present && api::list_at(present->body(), {"subjects"}) == subjects) return;
+    if (present && text::equal_json(api::list_at(present->body(), {"subjects"}), subjects)) return;
     revoke_access();
     write(controllers::create(bindings_type, std::move(body)));
   }
@@ -136,7 +136,7 @@ struct chart_planner {
     set("Failed", failed);
     if (set("Ready", reason == "Installed") && (failed || reason == "Stalled"))
       out.events.push_back({chart, true, reason, "Helm has not succeeded. " + message});
-    if (status != chart->status()) out.then(controllers::update_status(charts_type, *chart, std::move(status)));
+    if (!text::equal_json(status, chart->status())) out.then(controllers::update_status(charts_type, *chart, std::move(status)));
   }
 
   void release() {

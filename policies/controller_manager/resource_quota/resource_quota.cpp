@@ -94,7 +94,8 @@ plan plan_resource_quota(const resource_quota_view& view, const api::object_key&
   for (auto& [name, amount] : amounts) used[name] = amount.text();
   const auto had = corev1::resource_quota(*quota).status();
   out.look_again_after(period);
-  if (had.hard() && had.used() && had.hard().document() == hard_of(*quota) && had.used().document() == used) return out;
+  if (had.hard() && had.used() && text::equal_json(had.hard().document(), hard_of(*quota)) &&
+      text::equal_json(had.used().document(), used)) return out;
   if (lowers(had.used(), amounts)) out.look_again_after(doubt);
   json::object status;
   corev1::resource_quota_status_editor(status).set_hard(hard_of(*quota)).set_used(used);

@@ -156,7 +156,7 @@ std::string lost_update(const json::object& was, const json::object& now) {
                            from ? json::serialize(*from) : "none", to ? json::serialize(*to) : "none");
   };
   for (auto& m : *a)
-    if (auto* to = b->if_contains(m.key()); !to || *to != m.value()) note(m.key(), &m.value(), to);
+    if (auto* to = b->if_contains(m.key()); !to || !text::equal_json(*to, m.value())) note(m.key(), &m.value(), to);
   for (auto& m : *b)
     if (!a->contains(m.key())) note(m.key(), nullptr, &m.value());
   if (count <= 1) return {};

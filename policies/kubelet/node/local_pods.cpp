@@ -13,7 +13,7 @@ void local_pods::entry::serve(const api::json::object& status, std::vector<event
   }
   if (!served)
     events.push_back({event_type::added, next});
-  else if (served != next && served->body() != next->body())
+  else if (served != next && !text::equal_json(served->body(), next->body()))
     events.push_back({event_type::modified, next});
   served = std::move(next);
 }

@@ -11,7 +11,7 @@ std::optional<api::json::array> addresses_patch(corev1::node_status stored, core
     (is_own ? reported : foreign).push_back(each.document());
   }
   auto out = own.addresses().document();
-  if (out == reported) return std::nullopt;
+  if (text::equal_json(out, reported)) return std::nullopt;
   out.insert(out.end(), foreign.begin(), foreign.end());
   out.push_back(api::json::object{{"$patch", "replace"}});
   return out;

@@ -40,7 +40,7 @@ void add_differences(std::string& out, const api::object_table& before, const ap
     while (old != before.end() && position(*old) < position(object))
       delete_old();
     if (old != before.end() && position(*old) == position(object)) {
-      const bool same = *old == object || (*old)->body() == object->body();
+      const bool same = *old == object || text::equal_json((*old)->body(), object->body());
       ++old;
       if (same) continue;
     }

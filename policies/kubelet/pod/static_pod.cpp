@@ -80,7 +80,7 @@ bool shows(const api::object& mirror, const api::object& pod) {
 }
 
 bool same(const api::object& a, const api::object& b) {
-  return a.uid() == b.uid() && a.spec() == b.spec() && a.labels() == b.labels() && a.annotations() == b.annotations();
+  return a.uid() == b.uid() && text::equal_json(a.spec(), b.spec()) && text::equal_json(a.labels(), b.labels()) && text::equal_json(a.annotations(), b.annotations());
 }
 
 json::object mirror_of(const api::object& pod, const api::object& node) {

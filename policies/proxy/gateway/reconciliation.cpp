@@ -205,7 +205,7 @@ json::array parent_statuses(const resolved_route& route, api::time_point now) {
       continue;
     }
     auto* ref = api::object_at(old, {"parentRef"});
-    auto same = std::ranges::find_if(left, [&](auto& each) { return ref && *ref == each.first; });
+    auto same = std::ranges::find_if(left, [&](auto& each) { return ref && text::equal_json(*ref, each.first); });
     if (same == left.end()) continue;
     out.push_back(parent_status(route, same->first, same->second, list_at(old, {"conditions"}), now));
     left.erase(same);
@@ -219,7 +219,7 @@ json::array parent_statuses(const resolved_route& route, api::time_point now) {
 void write_service(const resolved_gateway& gateway, controllers::batch& to) {
   if (gateway.refused || gateway.name_taken || gateway.object->deleting()) return;
   auto wanted = wanted_service(gateway);
-  if (gateway.service && (gateway.service->deleting() || wanted == gateway.service->body())) return;
+  if (gateway.service && (gateway.service->deleting() || text::equal_json(wanted, gateway.service->body()))) return;
   to.push_back(gateway.service ? controllers::update(services_type, std::move(wanted))
                                : controllers::create(services_type, std::move(wanted)));
   to.back().exists_is_success = true;

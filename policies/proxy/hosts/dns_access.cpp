@@ -118,7 +118,7 @@ controllers::plan plan_dns_access(const dns_access_view& view, const api::object
     auto creation = controllers::create(network_policies_type, std::move(wanted));
     creation.on_failure = {policy, true, "FailedCreate", "Cannot create the policy that allows cluster DNS: {error}"};
     out.then(std::move(creation));
-  } else if (auto body = controllers::editable(*existing); body["spec"] != wanted["spec"]) {
+  } else if (auto body = controllers::editable(*existing); !text::equal_json(body["spec"], wanted["spec"])) {
     body["spec"] = wanted["spec"];
     out.then(controllers::update(network_policies_type, std::move(body)));
   }

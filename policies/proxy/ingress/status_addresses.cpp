@@ -81,7 +81,7 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
     for (auto& entry : status_entries(*node))
       ours.push_back(std::move(entry));
   ours.insert(ours.end(), others.begin(), others.end());
-  if (present.document() == ours) return std::nullopt;
+  if (text::equal_json(present.document(), ours)) return std::nullopt;
   return ours;
 }
 

@@ -79,7 +79,8 @@ bool node_info::port_taken(const host_port& p) const noexcept {
 bool node_info::offers_the_same(const node_info& o) const {
   return !object_ == !o.object_ && unschedulable_ == o.unschedulable_ && taints_ == o.taints_ &&
          allocatable_ == o.allocatable_ &&
-         (!object_ || (object_->labels() == o.object_->labels() && api::have_same_features(*object_, *o.object_)));
+         (!object_ || (text::equal_json(object_->labels(), o.object_->labels()) &&
+             api::have_same_features(*object_, *o.object_)));
 }
 
 bool node_affinity::matches(const pod_info& pod, std::string_view node_name, api::string_map node_labels) {

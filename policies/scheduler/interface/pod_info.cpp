@@ -158,8 +158,8 @@ std::string image_name(std::string_view image) {
 }
 
 bool needs_new_attempt(const pod_info& before, const pod_info& after) {
-  return before.uid != after.uid || before.object->spec() != after.object->spec() ||
-         before.object->labels() != after.object->labels();
+  return before.uid != after.uid || !text::equal_json(before.object->spec(), after.object->spec()) ||
+         !text::equal_json(before.object->labels(), after.object->labels());
 }
 
 } // namespace troupe::policies::scheduling
