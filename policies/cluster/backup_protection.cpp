@@ -87,6 +87,7 @@ api::json::object backup_row(const backup_entry& backup) {
   row["bytes"] = backup.bytes;
   row["state"] = states.at(static_cast<std::size_t>(backup.health));
   if (backup.verified) row["verified"] = api::format_time(*backup.verified);
+  if (!backup.caveat.empty()) row["message"] = backup.caveat;
   if (backup.is_damaged()) row["message"] = backup.problem;
   return row;
 }

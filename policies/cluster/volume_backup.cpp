@@ -2,6 +2,7 @@
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/api/storage/pod_claim.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -182,6 +183,24 @@ bool job_may_access(std::string_view kind, const repository_access& access) {
   // restic can rebuild its index from the data.
   return access.verb != action::remove || kind == "prune" || access.file.starts_with("locks/") ||
          access.file.starts_with("index/");
+}
+
+api::json::object backup_notes(const api::json::object& previous, const api::json::value& result) {
+  const bool had_hook = api::bool_at(previous, {"hook"});
+  auto caveat = text::valid_utf8(api::string_at(result, {"caveat"}).substr(0, 500));
+  if (had_hook && !api::find(result, {"hook"})) caveat = "no pod was running, so the pre hook was skipped";
+
+  const auto before = [&](std::string_view key) { return api::int_at(previous, {"origin", key}); };
+  const auto now = [&](std::string_view key) { return api::int_at(result, {"origin", key}, before(key)); };
+  // A restore or a move creates a directory. One that existed all along was hidden by a mount.
+  const bool is_uncovered = now("mountPathLength") < before("mountPathLength") && now("created") != before("created") &&
+                            now("created") < before("seen");
+  if (is_uncovered)
+    caveat = "the volume's disk was not mounted, so the data may be outdated; mount it, or recreate the directory";
+  api::json::object origin;
+  for (const auto* key : {"mountPathLength", "created", "seen"})
+    origin[key] = is_uncovered ? before(key) : now(key);
+  return {{"hook", api::bool_at(result, {"hook"}, had_hook)}, {"caveat", caveat}, {"origin", origin}};
 }
 
 } // namespace troupe::policies::cluster

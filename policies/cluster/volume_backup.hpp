@@ -84,4 +84,8 @@ struct repository_access {
 /// Whether a job of this kind may send the request. Only "backup" and "prune" may change the repository.
 [[nodiscard]] bool job_may_access(std::string_view kind, const repository_access& access);
 
+/// Returns what a backup's index file records besides the PVC: `hook`, `caveat` and `origin`. It compares the node's
+/// `result` with the `previous` index file, to notice a skipped hook or a disk that is no longer mounted.
+[[nodiscard]] api::json::object backup_notes(const api::json::object& previous, const api::json::value& result);
+
 } // namespace troupe::policies::cluster

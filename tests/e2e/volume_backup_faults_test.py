@@ -129,13 +129,28 @@ def test_a_replaced_sub_path_and_a_covered_volume_are_reported(c):
     with Hosts(1) as hosts:
         mounts = [{"name": "a", "mountPath": "/a"}, {"name": "a", "mountPath": "/b", "subPath": "db"}]
         lab = Lab(c, hosts).start(claims="a", volumeMounts=mounts)
-        for is_replaced in False, True:
-            backup = lab.begin("backup", "a")
-            expect_equal((backup.wait(180), 'subPath "db" was replaced' in backup.text()), (0, is_replaced))
-            (lab.path("a") / "db").rename(lab.path("a") / f"db-{is_replaced}")
-            (lab.path("a") / "db").mkdir()
+        expect_equal(lab.volume("backup", "a")[0].get("message"), None)
+        lab.annotate(pre_hook="[ -L /a/db ] || mv /a/db /a/old")
+        expect_in('subPath "db" was replaced', lab.volume("backup", "a")[0].get("message", ""))
+        (lab.path("a") / "db").symlink_to((lab.path("a") / "old").rename(lab.path("a").with_name("outside")))
+        expect_in('subPath "db" was replaced', lab.volume("backup", "a")[0].get("message", ""))
         expect_equal(hosts[0].start("mount", "-t", "tmpfs", "disk", lab.path("a")).wait(), 0)
         lab.fails("pod writer still uses the former directory", "backup", "a")
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_the_last_backup_of_an_unmounted_disk_is_kept(c):
+    with Hosts(1) as hosts:
+        lab = Lab(c, hosts).start("--backup-retention", "1", claims="a")
+        lab.k.run("delete", "pod", "writer")
+        mount = 'mount -t tmpfs disk "$0" && echo new >"$0/file"'
+        expect_equal(hosts[0].start("sh", "-c", mount, lab.path("a")).wait(), 0)
+        (good,) = lab.volume("backup", "a")
+        expect_equal(hosts[0].start("umount", lab.path("a")).wait(), 0)
+        for _ in range(2):
+            expect_in("was not mounted", lab.volume("backup", "a")[0].get("message", ""))
+        lab.volume("restore", "a", "--overwrite", "--backup", good["id"])
+        expect_equal(lab.volume("backup", "a")[0].get("message"), None)
 
 
 @long_only("volume_backup.lost_data_is_restored_from_s3")

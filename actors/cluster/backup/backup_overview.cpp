@@ -92,6 +92,8 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
     auto row = protection_row(facts, operation.env->now());
     if (const auto last = default_backup(facts.backups, facts.lineage); last && !last->caveat.empty())
       report.warnings.emplace_back(fmt::format("in the last backup of {}, {}", last->claim.text(), last->caveat));
+    else if (last && last->bytes == 0 && std::ranges::any_of(facts.backups, &backup_entry::bytes))
+      report.warnings.emplace_back("the last backup of " + last->claim.text() + " is empty, but an older one has data");
     row["kind"] = "Volume";
     row["namespace"] = each.claim->ns();
     row["name"] = each.claim->name();

@@ -317,11 +317,10 @@ void volume_repository::commit_backup(api::time_point taken, const api::json::va
   backup.sequence = next_sequence(destination_.index(owner_.claim), taken);
   if (!policies::cluster::parse_index_file(index_file(backup))) throw command_error("restic did not report a snapshot");
   if (!folder_->read("config", 0, 0)) throw command_error(folder_->location() + " disappeared during the backup");
-  const bool had_hook = !backups_.empty() && api::bool_at(destination_.saved_claim(backups_.back()), {"hook"});
+  const auto previous = backups_.empty() ? api::json::object() : destination_.saved_claim(backups_.back());
   auto saved = claim;
-  saved["hook"] = api::bool_at(result, {"hook"}, had_hook);
-  saved["caveat"] = text::valid_utf8(api::string_at(result, {"caveat"}).substr(0, 500));
-  if (had_hook && !api::find(result, {"hook"})) saved["caveat"] = "no pod was running, so the pre hook was skipped";
+  for (const auto& note : policies::cluster::backup_notes(previous, result))
+    saved[note.key()] = note.value();
   destination_.store->write(index_file(backup), api::json::serialize(saved));
   spdlog::info("volume_backup: saved pvc={} id={}", backup.claim.text(), backup.id);
   list_files();

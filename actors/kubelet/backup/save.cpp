@@ -4,10 +4,13 @@
 #include "actors/kubelet/volumes/volume_space.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/mounts.hpp"
+#include "net/owned/tree_change.hpp"
 #include "net/owned/tree_copy.hpp"
 #include "policies/kubelet/volumes/backup_rules.hpp"
+#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 namespace troupe::actors::kubelet {
 
@@ -20,6 +23,7 @@ struct staged_volume {
   restic_runner restic;
   std::uintmax_t free_bytes_min = 0;
   std::string warning{};
+  api::json::object origin{};
 };
 
 struct volume_writer {
@@ -66,8 +70,11 @@ std::string replaced_sub_path(const volume_writer& writer, const std::string& di
       if (point.find(pins) == std::string::npos) continue;
       std::error_code error;
       const std::string source = std::filesystem::read_symlink(point + ".source", error);
-      if (source.starts_with(directory + "/") && !std::filesystem::equivalent(point, source, error))
-        return fmt::format("subPath {:?} was replaced, so the backup lacks what pod {} writes there; restart the pod",
+      if (!source.starts_with(directory + "/")) continue;
+      const bool leaves_volume = (std::filesystem::relative(source, directory, error) / "").native().starts_with("../");
+      if (leaves_volume || !std::filesystem::equivalent(point, source, error))
+        return fmt::format("subPath {:?} was replaced, so the backup lacks what pod {} wrote there; copy that data "
+                           "from the pod before you restart it",
                            source.substr(directory.size() + 1), writer.name);
     }
   }
@@ -90,8 +97,10 @@ std::string check_pod_mounts(const backup_job& job, const api::json::array& volu
         // A mount over the volume propagates to `point`, but not into the containers.
         if ((!std::filesystem::equivalent(point, job.path_of(volume), error) && !error) ||
             net::owned::has_hidden_mount(point))
-          throw command_error(fmt::format("{} was replaced, and pod {} still uses the former directory; delete the pod",
-                                          job.path_of(volume), writer.name));
+          throw command_error(
+              fmt::format("{} was replaced, and pod {} still uses the former directory; copy any data that "
+                          "you need from the pod, and delete the pod",
+                          job.path_of(volume), writer.name));
       }
       if (caveat.empty()) caveat = replaced_sub_path(writer, job.path_of(volume), points);
     }
@@ -171,6 +180,17 @@ std::string repair_repository(const backup_job& job, const restic_runner& restic
   return warning;
 }
 
+/// See `policies::cluster::backup_notes`.
+api::json::object origin_of_volume(const backup_job& job, const std::string& path) {
+  struct statx status{};
+  net::owned::require_call(::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME | STATX_CTIME, &status) == 0, "stat", path);
+  const auto created = (status.stx_mask & STATX_BTIME) != 0 ? status.stx_btime : status.stx_ctime;
+  const auto now = job.config.node->env->now().time_since_epoch();
+  return {{"mountPathLength", net::owned::mount_of(std::filesystem::canonical(path)).mount_point.size()},
+          {"created", created.tv_sec * 1'000'000 + created.tv_nsec / 1'000},
+          {"seen", std::chrono::duration_cast<std::chrono::microseconds>(now).count()}};
+}
+
 std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::array& volumes) {
   std::vector<staged_volume> staged;
   const auto memory_bytes = copy_memory_bytes(*job.config.node->env) / std::max<std::size_t>(volumes.size(), 1);
@@ -183,7 +203,7 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
     if (api::bool_at(volume, {"locked"})) restic.run({"unlock"}); // It removes only stale locks.
     auto warning = repair_repository(job, restic, volume);
     staged.push_back({scratch, net::owned::tree_copy(path, scratch + "/data", memory_bytes), std::move(restic),
-                      std::filesystem::space(scratch).available / 2, std::move(warning)});
+                      std::filesystem::space(scratch).available / 2, std::move(warning), origin_of_volume(job, path)});
   }
   return staged;
 }
@@ -199,6 +219,7 @@ api::json::array upload_staged_copies(const backup_job& job, const std::vector<s
                                         {"bytes", api::int_at(summary, {"total_bytes_processed"})},
                                         {"warning", volume.warning},
                                         {"caveat", caveat},
+                                        {"origin", volume.origin},
                                         {"addedBytes", api::int_at(summary, {"data_added"})}});
   }
   return results;
@@ -241,6 +262,7 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
   for (const auto& writer : afterwards)
     if (std::ranges::find(writers, writer.uid, &volume_writer::uid) == writers.end())
       throw command_error(fmt::format("pod {} started during the backup; try again", writer.name));
+  if (caveat.empty()) caveat = check_pod_mounts(job, volumes, afterwards);
   const auto failure = co_await job.resume_pods();
   job.save_journal();
   if (!failure.empty()) throw command_error(failure);

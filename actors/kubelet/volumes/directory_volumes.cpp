@@ -167,6 +167,7 @@ void install_volume(const std::string& draft, const std::string& path, std::stri
     throw_if_failed(storage::files::sync(parent));
     return throw_if_failed(storage::files::sync(fs::path(draft).parent_path()));
   }
+  if (errno == EBUSY) throw std::runtime_error(path + " is a mount point; unmount it, or use --to NAME");
   net::owned::require_call(errno == EINVAL, "replace", path);
   // This file system cannot exchange names. After a crash, the previous content is where no cleanup deletes it.
   const auto previous = parent / (".replaced" + suffix);
