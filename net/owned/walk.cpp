@@ -22,9 +22,9 @@ std::string path_of_descriptor(int descriptor) { return fmt::format("/proc/self/
 
 tl::unexpected<error> system_failure(std::string_view operation, std::string_view path) {
   const int reason = errno;
-  auto text = fmt::format("{} {}: {}", operation, path, std::strerror(reason));
+  const auto cause = error::from_errno(fmt::format("{} {}", operation, path), reason);
   errno = reason;
-  return tl::unexpected(std::move(text));
+  return failure(cause);
 }
 
 std::string walker::describe(std::string_view name) const {
