@@ -42,8 +42,8 @@ struct cache_reaper_state {
 
 /// Keeps the supervisor of caches and informers in step with the resource types.
 cache_reaper_actor::behavior_type cache_reaper(stateful<cache_reaper_state, cache_reaper_actor::base>* self,
-                                               const directory::directory_actor& directory,
-                                               const weak_handle<>& owner, caf::actor_id owner_id) {
+                                               const directory::directory_actor& directory, const weak_handle<>& owner,
+                                               caf::actor_id owner_id) {
   // Watchers of a deleted type have this long to receive its last events.
   static constexpr caf::timespan grace = std::chrono::seconds(10);
   dependencies(self, directory).subscribe(roles::resource_types);

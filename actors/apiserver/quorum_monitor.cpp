@@ -25,7 +25,7 @@ void check_quorum(stateful<quorum_monitor_state, task_actor::base>* self) {
   if (state.quorum.lost())
     problems.raise(std::move(problem), store::quorum_probe::interval);
   else
-    problems.clear_all(problem.reason);
+    problems.clear_all(health::quorum_lost);
   state.quorum.tick(self->core(), state.member);
   self->after("check_quorum", store::quorum_probe::interval, [self] { check_quorum(self); });
 }

@@ -52,8 +52,8 @@ reply reply_of(const outbound::answer& got) {
       policies::schema::parse_document(policies::schema::body_format::json, got.body, {.bytes_max = got.body.size()});
   const bool whole = got.status != 0 && document && document->is_object();
   if (!whole || (got.status >= 400 && api::string_at(*document, {"kind"}) != "Status"))
-    return failed(
-        api::service_unavailable(got.success() ? "the server's response is not an object" : got.success().error().message()));
+    return failed(api::service_unavailable(got.success() ? "the server's response is not an object"
+                                                         : got.success().error().message()));
   auto out = succeeded(api::object::make(document->get_object()), got.status);
   for (auto& item : api::list_at(*document, {"items"})) {
     if (!item.is_object()) return failed(api::service_unavailable("an item of the server's list is not an object"));

@@ -131,8 +131,7 @@ error_or<std::string> flatten_admission_config(const std::string& path) {
     if (!documents) return failure(fmt::format("{}", file), documents.error());
     for (const auto& document : *documents)
       out.append(api::json::serialize(document)).push_back('\n');
-    if (out.size() > bytes_max)
-      return failure(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
+    if (out.size() > bytes_max) return failure(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
   }
   if (out.empty()) return tl::unexpected(path + ": its directories contain no manifests");
   return out;

@@ -1,7 +1,7 @@
 #include "actors/apiserver/worker.hpp"
 #include "actors/apiserver/filter_chain.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/values.hpp"
 #include <algorithm>
 
@@ -24,14 +24,12 @@ struct worker_parts {
   }
 
   void report_missing_secret(const shards::shard_map& map) {
-    constexpr health::problem_kind missing{"EncryptionSecretMissing",
-                                           "Restore the current pki directory of this node, and restart it."};
     std::string cause;
     if (map.encrypted)
       for (const auto& type : map.encrypted->types)
         if (!shards::check_encryption_key(env.config().cipher, &map, type))
           cause = "this API server lacks the current encryption secret, so it cannot write " + type;
-    missing.set(*env.self(), "", cause);
+    health::reporter(*env.self()).set(health::encryption_secret_missing, "", cause);
   }
 
   [[nodiscard]] api::json::object describe() const {

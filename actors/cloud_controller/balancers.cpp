@@ -11,10 +11,7 @@ namespace {
 
 const apiserver::resource_path services_path{"", "v1", "services"};
 
-using policies::controllers::write_conflict_reason;
 constexpr const char* overwrite_cause = "another controller keeps changing the load balancer's address; backing off";
-constexpr const char* overwrite_fix = "To use another load balancer, such as MetalLB, start Troupe with --disable "
-                                      "load-balancer, or give the Service a loadBalancerClass.";
 
 std::string sync_failure(std::string_view verb, std::string_view why) {
   return fmt::format("Error syncing load balancer: failed to {} load balancer: {}", verb, why);
@@ -98,7 +95,8 @@ void controller_state::record_ensured(const work_item& t, const api::object_ptr&
   const bool is_repeat = !news && written != service && status == known.status;
   if (is_repeat) known.overwrites.repeat(self->clock().now());
   if (is_repeat && known.overwrites.is_looping(self->clock().now()))
-    record(*service, true, write_conflict_reason, fmt::format("{}. {}", overwrite_cause, overwrite_fix));
+    record(*service, true, health::write_conflict.reason,
+           fmt::format("{}. {}", overwrite_cause, health::balancer_overwritten.fix));
   else if (!refusal.empty() && news)
     record(*service, true, "SyncLoadBalancerFailed", sync_failure("ensure", refusal));
   else if (news)
@@ -112,8 +110,8 @@ void controller_state::report_overwrites(const work_item& t) {
   const auto now = self->clock().now();
   const auto known = balancers.find(t.key);
   if (known == balancers.end() || !known->second.overwrites.is_looping(now))
-    return problems.clear(write_conflict_reason, t.subject());
-  problems.raise({write_conflict_reason, t.subject(), overwrite_cause, overwrite_fix, true});
+    return problems.clear(health::write_conflict, t.subject());
+  problems.raise(health::balancer_overwritten, t.subject(), overwrite_cause);
   queue.add_after(t, now, known->second.overwrites.expiry() - now);
 }
 

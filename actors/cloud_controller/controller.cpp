@@ -14,7 +14,6 @@
 namespace troupe::actors::cloud {
 
 namespace {
-constexpr const char* sync_reason = "CloudSyncFailing";
 
 rules::answer provider_failure(std::string reason) { return {.error = std::move(reason)}; }
 
@@ -126,7 +125,7 @@ task<> controller_state::describe_provider(work_item t) {
 }
 
 void controller_state::done(const work_item& t, std::optional<api::duration> again) {
-  problems.clear(sync_reason, t.subject());
+  problems.clear(health::cloud_sync_failing, t.subject());
   if (t.what == work_item::kind::balancer) report_overwrites(t);
   queue.forget(t);
   if (again && again->count() > 0) queue.add_after(t, self->clock().now(), *again);
@@ -139,10 +138,8 @@ void controller_state::retry(const work_item& t, std::string_view why) {
     last_failure = why;
     spdlog::warn("cloud: retrying key=\"{}\" error={}", t.key.text(), api::json::serialize(api::json::string(why)));
   }
-  problems.raise({sync_reason, t.subject(), std::string(why.empty() ? "another client keeps changing the object" : why),
-                  "Check the cloud provider and the object's Events. The cloud controller keeps retrying.",
-                  t.what == work_item::kind::balancer},
-                 std::chrono::minutes(2));
+  problems.raise(t.what == work_item::kind::balancer ? health::balancer_sync_failing : health::cloud_sync_failing,
+                 t.subject(), std::string(why.empty() ? "another client keeps changing the object" : why));
   queue.retry(t, self->clock().now());
   queue.done(t);
   pump();

@@ -97,24 +97,22 @@ struct remote_state {
   std::uint64_t last = 0;
 };
 
-remote_provider_actor::behavior_type remote_provider(remote_state::self_pointer self,
-                                                     const directory::directory_actor& directory,
-                                                     remote_config config) {
+remote_provider_actor::behavior_type
+remote_provider(remote_state::self_pointer self, const directory::directory_actor& directory, remote_config config) {
   self->state.config = std::move(config);
   directory::offer(directory, roles::cloud_provider, self);
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"host", s.config.url.host}, {"port", s.config.url.port}, {"requests", s.open.size()}};
   });
-  return {[self](call_atom, const std::string& operation, const std::string& document) -> caf::result<std::string> {
-            const auto promise = self->make_promise<std::string>();
-            self->state.send(operation, document, promise);
-            return promise;
-          },
-          [](watch_atom, const caf::actor&) {},
-          [self](http_reply_atom, std::uint64_t number, const std::string& text) {
-            self->state.answered(number, text);
-          }};
+  return {
+      [self](call_atom, const std::string& operation, const std::string& document) -> caf::result<std::string> {
+        const auto promise = self->make_promise<std::string>();
+        self->state.send(operation, document, promise);
+        return promise;
+      },
+      [](watch_atom, const caf::actor&) {},
+      [self](http_reply_atom, std::uint64_t number, const std::string& text) { self->state.answered(number, text); }};
 }
 
 } // namespace

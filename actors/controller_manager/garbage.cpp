@@ -232,16 +232,15 @@ task<> garbage_state::run_step(const controllers::step& step, std::string& error
 }
 
 void garbage_state::done(const std::string& uid, const std::string& error) {
-  constexpr const char* reason = "GarbageCollectionFailing";
   --in_work;
   if (const auto* node = error.empty() ? nullptr : graph.find(uid)) {
     queue.retry(uid, self->clock().now());
     const auto& subject = failing[uid] = node->type.text() + "/" + node->object->key().text();
-    problems.raise({reason, subject, error, "Resolve the error, or correct the object's ownerReferences.", true},
-                   failure_grace);
+    problems.raise(health::garbage_collection_failing, subject, error, failure_grace);
   } else {
     queue.forget(uid);
-    if (const auto reported = failing.extract(uid)) problems.clear(reason, reported.mapped());
+    if (const auto reported = failing.extract(uid))
+      problems.clear(health::garbage_collection_failing, reported.mapped());
   }
   queue.done(uid);
   pump();

@@ -13,7 +13,6 @@ namespace {
 
 constexpr std::chrono::seconds remote_poll_period{30}, remote_first_retry{1}, remote_call_timeout{15};
 constexpr std::size_t remote_pages_max = 2000, remote_bytes_max = 32 << 20;
-constexpr auto remote_list_problem = "APIServiceListFailing";
 
 apiserver::user collector_user() { return apiserver::component("system:kube-controller-manager"); }
 
@@ -58,7 +57,7 @@ void remote_objects::set_types(const policies::schema::registry& types) {
     const auto from = sources_.extract(name).mapped();
     replace(*from, {});
     from->removed = true;
-    problems_.clear(remote_list_problem, name.text());
+    problems_.clear(health::api_service_list_failing, name.text());
   }
   for (const auto& [name, type] : wanted) {
     if (sources_.contains(name)) continue;
@@ -122,13 +121,12 @@ task<> remote_objects::poll(source_ptr from) {
       if (from->removed) co_return;
       replace(*from, objects);
       from->available = true;
-      problems_.clear(remote_list_problem, subject);
+      problems_.clear(health::api_service_list_failing, subject);
     } catch (const request_error& error) {
       if (from->removed) co_return;
       from->available = false;
-      problems_.raise({remote_list_problem, subject, "the garbage collector cannot list " + user_text(error.cause()),
-                       "Check the server that the APIService refers to, or delete the APIService.", true},
-                      failure_grace);
+      problems_.raise(health::api_service_list_failing, subject,
+                      "the garbage collector cannot list " + user_text(error.cause()), failure_grace);
     }
     if (from->available) collector_.listed(!was_available);
     if (from->available) retries.reset();

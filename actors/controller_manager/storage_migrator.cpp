@@ -4,7 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/controller_manager/storage_migration/storage_migration.hpp"
@@ -22,9 +22,6 @@ namespace migrations = policies::storage_migration;
 
 const apiserver::resource_path migrations_path{"storagemigration.k8s.io", "v1", "storageversionmigrations"};
 const apiserver::resource_path crds_path{"apiextensions.k8s.io", "v1", "customresourcedefinitions"};
-
-constexpr health::problem_kind migration_stalled{
-    "StorageMigrationStalled", "Fix the cause, or delete the StorageVersionMigration.", std::chrono::minutes(2), true};
 
 /// An API server of an earlier release also responds with 404 if it does not know the resource type.
 bool says_object_is_missing(const apiserver::reply& reply, std::string_view name) {
@@ -126,7 +123,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   migrations::failure failure;
   try {
     const bool done = co_await step(work);
-    migration_stalled.set(*self_, subject, "");
+    health::reporter(*self_).set(health::storage_migration_stalled, subject, "");
     backoff_.forget(uid);
     if (done) pending_.erase(uid);
     co_return;
@@ -145,7 +142,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   } catch (const migrations::failure& error) {
     failure.message += "; " + error.message;
   }
-  migration_stalled.set(*self_, subject, failure.message);
+  health::reporter(*self_).set(health::storage_migration_stalled, subject, failure.message);
 }
 
 task<bool> storage_migrator_state::step(pending_migration& work) {

@@ -24,7 +24,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   if (!seams) {
     // The previous process may have had --allow-chaos.
     if (const auto undone = chaos::undo_abandoned_faults(host.instance, helper); !undone)
-      health::reporter().raise({"FaultNotUndone", {}, undone.error().message(), "Delete the pod that the file names."});
+      health::reporter().raise(health::fault_not_undone, {}, undone.error().message());
     return out;
   }
   const chaos::chaos_config config{host.node_ip, seams, chaos::real_means(host.instance, helper)};

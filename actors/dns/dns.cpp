@@ -2,7 +2,7 @@
 #include "actors/dns/standby.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/asio/guard.hpp"
@@ -16,13 +16,6 @@
 namespace troupe::actors::dns {
 
 namespace {
-
-constexpr health::problem_kind dns_not_listening{
-    "DNSNotListening", "Check that the node may add the address and listen on it.", std::chrono::seconds(30)};
-constexpr health::problem_kind external_name_not_resolved{
-    "ExternalNameNotResolved", "Check that the node reaches its upstream DNS servers, and that they resolve the name."};
-constexpr health::problem_kind dns_handover_failed{
-    "DNSHandoverFailed", "DNS queries may have failed during a restart. End any process named troupe-dns.", {}, true};
 
 constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
 
@@ -119,7 +112,7 @@ void dns_state::close() {
   server = {};
   if (config.release_address) config.release_address(0);
   unavailable.clear();
-  dns_not_listening.set(*self, config.address, "");
+  health::reporter(*self).set(health::dns_not_listening, config.address, "");
   announce();
 }
 
@@ -143,7 +136,7 @@ void dns_state::open() {
     if (index) server.publish(index);
     announce();
   }
-  dns_not_listening.set(*self, config.address, result ? "" : result.error().message());
+  health::reporter(*self).set(health::dns_not_listening, config.address, result ? "" : result.error().message());
   if (result) {
     unavailable.clear();
   } else {
@@ -199,9 +192,8 @@ void record_lookup(const pod_failures::recorder& failures, const text::ip_addres
   failures.with_log([&](auto& log, auto now) { log.add_lookup(client, query.name, family, error, now); });
 }
 
-error_or<running_server> start_server(const dns_config& config, std::uint64_t seed,
-                                                       const health::reporter& problems,
-                                                       const pod_failures::recorder& failures) {
+error_or<running_server> start_server(const dns_config& config, std::uint64_t seed, const health::reporter& problems,
+                                      const pod_failures::recorder& failures) {
   auto address = policies::services::parse_address(config.address);
   if (!address) return failure("invalid IP address: " + config.address);
   service_config how{.address = *address, .port = 0, .own_address = false};
@@ -210,14 +202,14 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
   how.external_network = config.external_network;
   how.on_response = std::bind_front(record_lookup, failures);
   how.on_lookup_failure = [problems](const std::string& name) {
-    problems.record(external_name_not_resolved.about(name, "the upstream DNS servers failed or did not respond"));
+    problems.record(health::external_name_not_resolved, name, "the upstream DNS servers failed or did not respond");
   };
   if (config.resolv_conf) {
     how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
     how.upstreams = how.look();
   }
   const auto report = [problems, subject = config.address](const auto& result) {
-    if (!result) problems.record(dns_handover_failed.about(subject, result.error().message()));
+    if (!result) problems.record(health::dns_handover_failed, subject, result.error().message());
   };
   const auto inherited = net::dns::request_sockets(standby_socket(config.run_dir));
   report(inherited);
@@ -274,7 +266,7 @@ dns_actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const 
     config.release_address = [own = *address, standby, problems = health::reporter(parent)](std::uint16_t port) {
       if (port == 0)
         if (const auto ended = net::dns::end_handover(standby, true); !ended)
-          problems.record(dns_handover_failed.about(own.to_string(), ended.error().message()));
+          problems.record(health::dns_handover_failed, own.to_string(), ended.error().message());
       if (auto done = net::dns::release_loopback_address(own, port); !done)
         spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());
     };

@@ -52,8 +52,7 @@ struct service_config {
 class service {
 public:
   /// Listens in the network namespace of the calling thread.
-  [[nodiscard]] static error_or<std::unique_ptr<service>> start(const service_config& config,
-                                                                                 std::uint64_t seed);
+  [[nodiscard]] static error_or<std::unique_ptr<service>> start(const service_config& config, std::uint64_t seed);
   ~service();
   service(const service&) = delete;
   service& operator=(const service&) = delete;

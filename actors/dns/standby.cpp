@@ -43,9 +43,8 @@ service_config standby_config(const std::vector<std::string>& arguments) {
 
 } // namespace
 
-error_or<> start_standby(const std::string& run_dir, const service& running,
-                                              const service_config& config,
-                                              const policies::services::dns_snapshot& records) {
+error_or<> start_standby(const std::string& run_dir, const service& running, const service_config& config,
+                         const policies::services::dns_snapshot& records) {
   const net::process::fd memory(::memfd_create("dns-records", MFD_CLOEXEC));
   std::ofstream file(path_of_descriptor(memory.number()));
   write_snapshot(file, records);

@@ -14,9 +14,8 @@ inline constexpr std::string_view standby_command = "dns-standby";
 [[nodiscard]] inline std::string standby_socket(const std::string& run_dir) { return run_dir + "/dns.sock"; }
 
 /// Starts the standby for `running`, which was started with `config`. Blocks until it has loaded the records.
-[[nodiscard]] error_or<> start_standby(const std::string& run_dir, const service& running,
-                                                            const service_config& config,
-                                                            const policies::services::dns_snapshot& records);
+[[nodiscard]] error_or<> start_standby(const std::string& run_dir, const service& running, const service_config& config,
+                                       const policies::services::dns_snapshot& records);
 
 /// The main function of the standby. `resolv_conf` returns the current content of the host's file.
 [[nodiscard]] int run_standby(const std::vector<std::string>& arguments,

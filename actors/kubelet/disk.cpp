@@ -1,7 +1,7 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/node_logs.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
@@ -20,8 +20,6 @@ namespace troupe::actors::kubelet {
 namespace fs = std::filesystem;
 
 namespace {
-
-constexpr health::problem_kind log_not_removed{"LogNotRemoved", "Check the node's disk, and remove the path."};
 
 bool is_host_path(const volume_order& volume) { return volume.place.kind == policies::node::volume_kind::host_path; }
 
@@ -125,7 +123,7 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
           if (logs.empty()) return;
           // Leftover logs must not keep the pod from being deleted.
           if (const auto done = runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs)); !done)
-            log_not_removed.record(*self, logs, done.error().message());
+            health::reporter(*self).record(health::log_not_removed, logs, done.error().message());
         });
       },
       [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },

@@ -1,7 +1,7 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/image_reference.hpp"
@@ -15,8 +15,6 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-constexpr health::problem_kind pressure_not_relieved{
-    "PressureNotRelieved", "Check the container runtime, and free memory or disk space on the node."};
 /// An evicted pod has this long to free its resources before the next pod is evicted.
 constexpr std::chrono::seconds victim_timeout{30};
 } // namespace
@@ -26,7 +24,7 @@ task<> eviction_manager_state::relieve(task<> steps) {
   try {
     co_await steps;
   } catch (const request_error& error) {
-    pressure_not_relieved.record(*self, "", error.what());
+    health::reporter(*self).record(health::pressure_not_relieved, "", error.what());
   }
   busy = false;
 }
@@ -94,7 +92,7 @@ task<> eviction_manager_state::track_images(std::set<std::string> pinned) {
 task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
   const auto pinned = config.pinned_images ? config.pinned_images() : std::set<std::string>();
   if (!pinned) {
-    pressure_not_relieved.record(*self, "", pinned.error().message());
+    health::reporter(*self).record(health::pressure_not_relieved, "", pinned.error().message());
     co_return;
   }
   co_await track_images(*pinned);
@@ -105,7 +103,7 @@ task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
       spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
       ++images_removed;
     } catch (const request_error& error) {
-      pressure_not_relieved.record(*self, i.id, error.what());
+      health::reporter(*self).record(health::pressure_not_relieved, i.id, error.what());
     }
   }
 }

@@ -1,7 +1,7 @@
 #include "actors/kubelet/manifests.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/documents/document.hpp"
@@ -18,12 +18,6 @@ namespace troupe::actors::kubelet {
 namespace fs = std::filesystem;
 
 namespace {
-
-constexpr health::problem_kind static_pods_unreadable{
-    "StaticPodsUnreadable", "Make the path readable. Until then, changes to static pods are ignored.",
-    std::chrono::seconds(2)};
-constexpr health::problem_kind static_pod_invalid{"StaticPodInvalid", "Correct or remove the file.",
-                                                  std::chrono::seconds(2)};
 
 /// The files there, each with what changes when it does. Names that begin with a dot are those of editors.
 /// Throws if a file may exist but cannot be examined.
@@ -69,19 +63,19 @@ bool manifests_state::look() {
   try {
     there = files_at(config.path);
   } catch (const std::system_error& error) {
-    static_pods_unreadable.set(*self, config.path, error.what());
+    health::reporter(*self).set(health::static_pods_unreadable, config.path, error.what());
     return false; // The pods keep running.
   }
-  static_pods_unreadable.set(*self, config.path, "");
+  health::reporter(*self).set(health::static_pods_unreadable, config.path, "");
   const auto is_removed = [&](const auto& each) { return !there.contains(each.first); };
   for (const auto& each : files)
-    if (is_removed(each)) static_pod_invalid.set(*self, each.first, "");
+    if (is_removed(each)) health::reporter(*self).set(health::static_pod_invalid, each.first, "");
   bool changed = std::erase_if(files, is_removed) != 0;
   for (auto& [file, identity] : there) {
     auto& known = files[file];
     if (known.identity == identity) continue;
     auto pod = read_manifest(file, config.node);
-    static_pod_invalid.set(*self, file, pod ? "" : pod.error().message());
+    health::reporter(*self).set(health::static_pod_invalid, file, pod ? "" : pod.error().message());
     if (!pod) continue; // The file may be half written, so its previous pod stays.
     known.identity = identity;
     changed = changed || !known.pod || !policies::static_pods::same(*known.pod, **pod);

@@ -1,7 +1,7 @@
 #include "actors/kubelet/meter.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
@@ -21,8 +21,6 @@ namespace {
 constexpr std::int64_t remembered_us = 120'000'000;
 constexpr std::string_view node_id = "/";
 constexpr std::chrono::seconds volume_stats_timeout{2};
-constexpr health::problem_kind volume_unresponsive{"VolumeUnresponsive", "Check the volume's server and driver.",
-                                                   std::chrono::seconds(10), true};
 
 /// Where the machine itself is not measured: the sum of its pods.
 void add_up(measures::machine_usage& m, const measures::usage& u) {
@@ -102,13 +100,13 @@ task<> meter_state::add_volumes(measures::node_stats& result) {
       } catch (const request_error& error) {
         const auto subject = fmt::format("pods/{}/{}", pod.ns, pod.name);
         const auto cause = fmt::format("cannot measure volume {}: {}", place.volume, error.what());
-        volume_unresponsive.set(*self, subject, cause);
+        health::reporter(*self).set(health::volume_unresponsive, subject, cause);
         failed.insert(subject);
       }
     }
   }
   for (const auto& subject : std::exchange(unresponsive, failed))
-    if (!failed.contains(subject)) volume_unresponsive.set(*self, subject, "");
+    if (!failed.contains(subject)) health::reporter(*self).set(health::volume_unresponsive, subject, "");
 }
 
 /// Questions that came meanwhile and want more are asked next.

@@ -3,7 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/client.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/untrusted_json.hpp"
 #include "policies/api/view.hpp"
@@ -13,8 +13,6 @@
 namespace troupe::actors::metrics {
 
 namespace {
-
-constexpr health::problem_kind node_metrics_missing{"NodeMetricsMissing", "Check the node's kubelet."};
 
 namespace json = api::json;
 
@@ -105,7 +103,8 @@ task<> collector_state::refresh(std::string node) {
   const auto text = co_await self->request(reader, timeout, read_usage_atom::value).or_error();
   auto usage = text ? parse(node, *text) : nullptr;
   if (text && !usage)
-    node_metrics_missing.record(*self, "nodes/" + node, "the response is not a JSON object of at most 4 MiB");
+    health::reporter(*self).record(health::node_metrics_missing, "nodes/" + node,
+                                   "the response is not a JSON object of at most 4 MiB");
   // An unreachable node is reported as NotReady, but a failing runtime may affect only the metrics.
   if (!text && nodes[node].known)
     spdlog::warn("metrics: node_omitted node={} why=\"{}\"", node, actors::text_of(text.error()));

@@ -16,9 +16,7 @@ task_actor::behavior_type cleanup_actor(stateful<cleanup_state, task_actor::base
   tell_state(self, [component] { return api::json::object{{"component", component}}; });
   self->defer("clean_up", [self, component, remove] {
     const auto errors = remove();
-    if (!errors.empty())
-      health::reporter(*self).record({"CleanupFailed", component, errors.front(),
-                                      "Kernel objects of a stopped component may remain. Restart this node to retry."});
+    if (!errors.empty()) health::reporter(*self).record(health::cleanup_failed, component, errors.front());
     self->quit(errors.empty() ? caf::error() : make_error(errc::unavailable, errors.front()));
   });
   return no_messages();

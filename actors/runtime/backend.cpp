@@ -73,13 +73,11 @@ void operation_meter::record(std::chrono::steady_clock::time_point started, bool
 
 void backend::report(const error_or<>& done, std::string_view step, const std::string& id) const {
   if (done) return;
-  problems.record({"RuntimeOperationFailed", id, fmt::format("cannot {}: {}", step, done.error()),
-                   "Check the container runtime, the network plugins and the node's disk."});
+  problems.record(health::runtime_operation_failed, id, fmt::format("cannot {}: {}", step, done.error()));
 }
 
-health::problem unreadable_state(std::string subject, std::string cause) {
-  return {"RuntimeStateUnreadable", std::move(subject), std::move(cause),
-          "Check the node's disk, and that its pods are running."};
+health::problem unreadable_state(std::string_view subject, std::string_view cause) {
+  return {health::runtime_state_unreadable, subject, cause};
 }
 
 bool read_state(const std::string& directory, sandbox_record& record) {

@@ -77,7 +77,7 @@ public:
 
   /// Puts the limits in the records into effect. `before`: those that the pod has now.
   virtual error_or<> resize(const sandbox_record& s, const policies::oci::resources& before,
-                         const std::vector<container_record>& containers) = 0;
+                            const std::vector<container_record>& containers) = 0;
 
   /// Updates the cgroups of the QoS classes and their root, given the limits of all running pods.
   virtual error_or<> update_qos(const policies::oci::limits_by_cgroup& pods) = 0;
@@ -115,7 +115,7 @@ public:
 /// Calls `set_limits(path, limits)` for the cgroups of the QoS classes and their root. Returns the last error.
 template <class SetLimits>
 error_or<> apply_qos(const policies::oci::limits_by_cgroup& pods, const policies::oci::resources& all_pods,
-                           const SetLimits& set_limits) {
+                     const SetLimits& set_limits) {
   error_or<> out;
   for (const auto& [path, limits] : policies::oci::qos_limits(pods, all_pods))
     if (auto done = set_limits(path, limits); !done) out = done;
@@ -123,7 +123,7 @@ error_or<> apply_qos(const policies::oci::limits_by_cgroup& pods, const policies
 }
 
 /// Describes state that recovery cannot read, and the consequence.
-[[nodiscard]] health::problem unreadable_state(std::string subject, std::string cause);
+[[nodiscard]] health::problem unreadable_state(std::string_view subject, std::string_view cause);
 
 /// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is damaged.
 bool read_state(const std::string& directory, sandbox_record& record);

@@ -45,9 +45,9 @@ error_or<std::string> saved_endpoint(const process_config& host) {
   auto endpoint = files::read(file).value_or("");
   if (!endpoint.empty() || !files::exists(file)) return endpoint;
   return failure(fmt::format("{} is empty or unreadable, so the runtime of this node's pods is unknown; if "
-                                         "you have changed the runtime, stop the pods of the previous one; then "
-                                         "delete the file",
-                                         file));
+                             "you have changed the runtime, stop the pods of the previous one; then "
+                             "delete the file",
+                             file));
 }
 
 void leave_others(const process_config& host, const std::string& before) {

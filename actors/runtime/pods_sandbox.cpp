@@ -1,6 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/blocking/answer.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/pods.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
@@ -41,8 +41,6 @@ bool has_ports(const sandbox_record& s) {
 } // namespace
 
 void pods_state::update_qos() {
-  static constexpr health::problem_kind qos_not_applied{
-      "QoSNotApplied", "Check the node's cgroups. Its pods may use more memory than --system-reserved leaves them."};
   const std::string lane = "qos";
   if (pool->jobs_in(lane) > 1) return; // The waiting job will see this change too.
   auto job = [this, m = machine]() -> job_work {
@@ -51,7 +49,7 @@ void pods_state::update_qos() {
       if (entry.record.status.ready) limits[entry.record.cgroup] = entry.record.status.config.limits;
     return [m, limits = std::move(limits)]() -> then {
       const auto done = m->update_qos(limits);
-      qos_not_applied.set(m->problems, {}, done ? "" : done.error().message());
+      m->problems.set(health::qos_not_applied, {}, done ? "" : done.error().message());
       return {};
     };
   };

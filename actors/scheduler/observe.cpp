@@ -1,18 +1,11 @@
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 
 namespace troupe::actors::scheduler {
-
-namespace {
-
-constexpr health::problem_kind taint_rules_unavailable{
-    "DeviceTaintRulesUnavailable", "Upgrade all API servers, and run 'troupe doctor'.", std::chrono::seconds(30), true};
-
-} // namespace
 
 void scheduler_state::process_backlog() {
   backlog.process([this](const informer::update& u) { pods_changed(u); });
@@ -160,10 +153,12 @@ task<> scheduler_state::detect_missing_taint_rules() {
     if (devices_known.contains(type.resource)) co_return;
     const auto types = env->types();
     if (const auto* known = types->find_stored(type); !known || !known->stored()) break;
-    taint_rules_unavailable.set(*self, "", "the rules are not loaded, so pods that need devices stay Pending");
+    health::reporter(*self).set(health::device_taint_rules_unavailable, "",
+                                "the rules are not loaded, so pods that need devices stay Pending");
   }
-  health::reporter(*self).raise(
-      taint_rules_unavailable.about("", "the API server runs a release without them, so the scheduler ignores them"));
+  health::reporter(*self).raise(health::device_taint_rules_unavailable, "",
+                                "the API server runs a release without them, so the scheduler ignores them",
+                                std::chrono::seconds(0));
   devices_known.insert(type.resource);
   resume();
 }
@@ -177,7 +172,8 @@ bool scheduler_state::knows_devices_for(const scheduling::pod_info& pod) const {
 
 void scheduler_state::devices_changed(const informer::update& u) {
   devices_known.insert(u.type.resource);
-  if (u.type == policies::dra::taint_rules_type) taint_rules_unavailable.set(*self, "", "");
+  if (u.type == policies::dra::taint_rules_type)
+    health::reporter(*self).set(health::device_taint_rules_unavailable, "", "");
   if (u.replace) all.devices.clear(u.type);
   bool helps_all = u.replace || u.type != policies::dra::claims_type;
   for (auto& c : u.changes) {

@@ -34,7 +34,7 @@ bool may_support(const plugins& binaries, const json::object& config, std::strin
 } // namespace
 
 error_or<result> add_chain(const plugins& binaries, const plugin_chain& chain, const attachment& to,
-                                            milliseconds timeout) {
+                           milliseconds timeout) {
   const auto deadline = steady_clock::now() + timeout;
   result out;
   for (auto config : chain) {
@@ -55,7 +55,7 @@ error_or<result> add_chain(const plugins& binaries, const plugin_chain& chain, c
 }
 
 error_or<> delete_chain(const plugins& binaries, const plugin_chain& chain, const attachment& to,
-                                             const json::object& added, milliseconds timeout) {
+                        const json::object& added, milliseconds timeout) {
   error_or<> out;
   const auto deadline = steady_clock::now() + timeout;
   for (auto remaining = std::ssize(chain); remaining > 0; --remaining) {

@@ -86,8 +86,7 @@ private:
 
 } // namespace
 
-error_or<std::vector<text::ip_range>> reserve_addresses(const bridge_network& network,
-                                                                         const attachment& to) try {
+error_or<std::vector<text::ip_range>> reserve_addresses(const bridge_network& network, const attachment& to) try {
   const auto cidrs = parse_pod_cidrs(network.subnet);
   if (!cidrs) return tl::unexpected(cidrs.error());
   const lease_directory leases(network, to);

@@ -8,7 +8,7 @@ namespace troupe::net::cni {
 
 /// Reserves one address in each CIDR, round robin. After a failure, the caller must call `release_addresses`.
 [[nodiscard]] error_or<std::vector<text::ip_range>> reserve_addresses(const bridge_network& network,
-                                                                                       const attachment& to);
+                                                                      const attachment& to);
 /// Succeeds if the attachment has no address.
 [[nodiscard]] error_or<> release_addresses(const bridge_network& network, const attachment& to);
 

@@ -134,8 +134,7 @@ error_or<plugin_chain> load_network(const std::string& directory) {
     if (chain) return chain;
     skipped += fmt::format("; {}: {}", file.filename().string(), chain.error());
   }
-  return failure(
-      fmt::format("no {}CNI configuration in {}{}", skipped.empty() ? "" : "valid ", directory, skipped));
+  return failure(fmt::format("no {}CNI configuration in {}{}", skipped.empty() ? "" : "valid ", directory, skipped));
 }
 
 error_or<json::object> capability_args(const oci::sandbox_config& pod, std::string_view cgroup) {

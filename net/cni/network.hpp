@@ -25,7 +25,7 @@ inline constexpr std::string_view published_file = "10-troupe.conflist";
 
 /// Returns the capability arguments that containerd offers for a pod. Fails if a bandwidth annotation is invalid.
 [[nodiscard]] error_or<api::json::object> capability_args(const policies::oci::sandbox_config& pod,
-                                                                           std::string_view cgroup);
+                                                          std::string_view cgroup);
 
 /// Gives each plugin a `runtimeConfig` with the arguments of the capabilities that it declares.
 void apply_capabilities(plugin_chain& chain, const api::json::object& args);

@@ -35,9 +35,8 @@ std::string find_plugin(std::string_view path, std::string_view type) {
   return {};
 }
 
-error_or<std::string> plugins::call(std::string_view verb, const attachment& to,
-                                                     const json::object& config,
-                                                     std::chrono::milliseconds timeout) const {
+error_or<std::string> plugins::call(std::string_view verb, const attachment& to, const json::object& config,
+                                    std::chrono::milliseconds timeout) const {
   auto type = std::string(api::string_at(config, {"type"}));
   auto program = find_plugin(path_, type);
   if (program.empty()) return failure(fmt::format("failed to find plugin \"{}\" in path [{}]", type, path_));
@@ -49,7 +48,7 @@ error_or<std::string> plugins::call(std::string_view verb, const attachment& to,
 }
 
 error_or<result> plugins::add(const bridge_network& network, const std::vector<port>& ports,
-                                               const attachment& to) const {
+                              const attachment& to) const {
   auto out = attach_to_bridge(network, to);
   if (!out) {
     (void)detach_from_bridge(network, to); // The caller's `remove` repeats this and reports a failure.
@@ -64,15 +63,15 @@ error_or<result> plugins::add(const bridge_network& network, const std::vector<p
   return out;
 }
 
-error_or<> plugins::map_ports(const bridge_network& network, const std::vector<port>& ports,
-                                                   const attachment& to, const json::object& previous) const {
+error_or<> plugins::map_ports(const bridge_network& network, const std::vector<port>& ports, const attachment& to,
+                              const json::object& previous) const {
   auto done = call("ADD", to, portmap_config(network, ports, previous));
   if (!done) return tl::unexpected(done.error());
   return {};
 }
 
-error_or<> plugins::remove(const bridge_network& network, const std::vector<port>& ports,
-                                                const attachment& to, const json::object& previous) const {
+error_or<> plugins::remove(const bridge_network& network, const std::vector<port>& ports, const attachment& to,
+                           const json::object& previous) const {
   error_or<> out;
   if (!ports.empty())
     if (auto done = call("DEL", to, portmap_config(network, ports, previous)); !done)

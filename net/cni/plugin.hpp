@@ -33,18 +33,16 @@ public:
 
   /// Attaches a pod to the built-in network, and undoes that on failure. Only host ports need a plugin.
   [[nodiscard]] error_or<result> add(const bridge_network& network, const std::vector<port>& ports,
-                                                      const attachment& to) const;
+                                     const attachment& to) const;
   /// Makes the rules of its host ports again, which somebody has flushed. `previous` is what `add` answered.
-  [[nodiscard]] error_or<> map_ports(const bridge_network& network,
-                                                          const std::vector<port>& ports, const attachment& to,
-                                                          const api::json::object& previous) const;
+  [[nodiscard]] error_or<> map_ports(const bridge_network& network, const std::vector<port>& ports,
+                                     const attachment& to, const api::json::object& previous) const;
   /// Detaches it; fine where it is not attached. `previous` is what `add` answered.
-  [[nodiscard]] error_or<> remove(const bridge_network& network, const std::vector<port>& ports,
-                                                       const attachment& to, const api::json::object& previous) const;
+  [[nodiscard]] error_or<> remove(const bridge_network& network, const std::vector<port>& ports, const attachment& to,
+                                  const api::json::object& previous) const;
   /// Runs the plugin that `config` names and returns its output.
-  error_or<std::string> call(std::string_view verb, const attachment& to,
-                                              const api::json::object& config,
-                                              std::chrono::milliseconds timeout = std::chrono::seconds(30)) const;
+  error_or<std::string> call(std::string_view verb, const attachment& to, const api::json::object& config,
+                             std::chrono::milliseconds timeout = std::chrono::seconds(30)) const;
 
 private:
   std::string path_;

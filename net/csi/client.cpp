@@ -33,7 +33,7 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
 
 template <class Stub, class Request, class Response>
 error_or<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
-                     const Request& request, std::chrono::seconds timeout = limit) {
+                       const Request& request, std::chrono::seconds timeout = limit) {
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   Response out;

@@ -57,7 +57,7 @@ struct client::stub {
 
   template <class Request, class Response>
   error_or<Response> ask(grpc::Status (plugin_stub::*verb)(grpc::ClientContext*, const Request&, Response*),
-                       const Request& request) {
+                         const Request& request) {
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + limit);
     Response out;

@@ -149,8 +149,7 @@ private:
 
 } // namespace
 
-error_or<std::unique_ptr<socket_server>> socket_server::open(const std::string& path,
-                                                                              std::vector<method> methods) {
+error_or<std::unique_ptr<socket_server>> socket_server::open(const std::string& path, std::vector<method> methods) {
   auto server = std::make_unique<listening_server>(std::move(methods));
   if (auto listening = server->listen(path); !listening) return tl::unexpected(listening.error());
   return std::unique_ptr<socket_server>(std::move(server));

@@ -34,7 +34,7 @@ public:
 
   /// Replaces an existing socket.
   [[nodiscard]] static error_or<std::unique_ptr<socket_server>> open(const std::string& path,
-                                                                                      std::vector<method> methods);
+                                                                     std::vector<method> methods);
   virtual ~socket_server() = default;
 };
 

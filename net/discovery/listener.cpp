@@ -128,8 +128,8 @@ std::uint16_t listener::port() const { return core_->socket.local_endpoint().por
 error_or<listener> listener::open(asio::io_context& context, const group& where, handler handle) {
   auto c = std::make_shared<core>(context, where, std::move(handle));
   if (auto e = c->open(); e)
-    return failure(fmt::format("listen for discovery on {} port {} (UDP): {}",
-                                           where.address.to_string(), where.port, e.message()));
+    return failure(fmt::format("listen for discovery on {} port {} (UDP): {}", where.address.to_string(), where.port,
+                               e.message()));
   c->join();
   c->receive();
   return listener(std::move(c));

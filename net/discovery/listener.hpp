@@ -21,8 +21,7 @@ public:
   /// Several programs of one machine may listen to the same group. Interfaces that come later are joined within ten
   /// seconds; the kernel bounds how many (20, igmp_max_memberships), and those with the highest index stay out. The
   /// error is a sentence.
-  [[nodiscard]] static error_or<listener> open(boost::asio::io_context& context, const group& where,
-                                                                handler handle);
+  [[nodiscard]] static error_or<listener> open(boost::asio::io_context& context, const group& where, handler handle);
   listener(listener&&) noexcept;
   listener& operator=(listener&&) noexcept;
   ~listener();

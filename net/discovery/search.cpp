@@ -75,8 +75,8 @@ struct asking {
 
 } // namespace
 
-error_or<std::size_t>
-search(const search_config& config, const std::function<std::string()>& make_query, const answer_taker& take) {
+error_or<std::size_t> search(const search_config& config, const std::function<std::string()>& make_query,
+                             const answer_taker& take) {
   asio::io_context context{1};
   auto end = clock::now() + config.limit;
   asking first{config.where, config.repeat, make_query, take, context, end};

@@ -22,7 +22,7 @@ using answer_taker =
 /// Sends what `make_query` gives to the group, on each interface another one, again and again, and hands every datagram
 /// that comes back to `take`. Blocks until that says that it is enough, at most for the limit. How many queries went
 /// out; none if no interface does multicast. The error is a sentence.
-[[nodiscard]] error_or<std::size_t>
-search(const search_config& config, const std::function<std::string()>& make_query, const answer_taker& take);
+[[nodiscard]] error_or<std::size_t> search(const search_config& config, const std::function<std::string()>& make_query,
+                                           const answer_taker& take);
 
 } // namespace troupe::net::discovery

@@ -264,8 +264,7 @@ bool server::is_drained() const {
   return !core_->receiving && !core_->accepting && core_->in_flight == 0 && core_->connections.empty();
 }
 
-error_or<server> server::listen(asio::io_context& context, const server_config& config,
-                                                 resolver resolve) {
+error_or<server> server::listen(asio::io_context& context, const server_config& config, resolver resolve) {
   // A free port is chosen for datagrams; for streams it may be taken, and then another one is tried.
   constexpr int tries = 32;
   auto c = std::make_shared<core>(context, config, resolve);

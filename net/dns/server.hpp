@@ -58,8 +58,8 @@ class server {
 public:
   /// Called once for each question; must call the function once, then or later, from the same thread.
   using resolver = std::function<void(const message& asked, bool stream, std::function<void(message)> reply)>;
-  [[nodiscard]] static error_or<server> listen(boost::asio::io_context& context,
-                                                                const server_config& config, resolver resolve);
+  [[nodiscard]] static error_or<server> listen(boost::asio::io_context& context, const server_config& config,
+                                               resolver resolve);
   server(server&&) noexcept;
   server& operator=(server&&) noexcept;
   ~server(); ///< Closes all sockets; answers that come later go nowhere.

@@ -38,8 +38,7 @@ public:
   using protocol = std::function<std::unique_ptr<driver>(connection&)>;
 
   /// Listens and starts. The error is a sentence for the operator ("listen on 10.0.0.1:6443: Address already in use").
-  [[nodiscard]] static error_or<std::unique_ptr<listener>> start(listener_config config,
-                                                                                  protocol speak);
+  [[nodiscard]] static error_or<std::unique_ptr<listener>> start(listener_config config, protocol speak);
   /// As `stop`.
   ~listener();
   listener(const listener&) = delete;

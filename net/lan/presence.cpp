@@ -95,8 +95,7 @@ private:
         complain(netlink::remove_address({on->index, narrowed(each), narrowed(each).bits()}));
     held_ = std::move(addresses);
     for (auto& each : held_)
-      if (!find(each))
-        complain(failure("no Ethernet interface is in the subnet of a load balancer address"));
+      if (!find(each)) complain(failure("no Ethernet interface is in the subnet of a load balancer address"));
     renew();
   }
 
@@ -211,8 +210,7 @@ private:
 
 } // namespace
 
-error_or<std::unique_ptr<presence>> open_presence(const address& of_node, presence::listener heard,
-                                                                   ipv4_mode mode) {
+error_or<std::unique_ptr<presence>> open_presence(const address& of_node, presence::listener heard, ipv4_mode mode) {
   auto made = std::make_unique<ethernet_presence>(of_node, std::move(heard), mode);
   if (auto opened = made->open(); !opened) return tl::unexpected(opened.error());
   return std::unique_ptr<presence>(std::move(made));

@@ -41,7 +41,7 @@ enum class ipv4_mode : std::uint8_t {
 /// On the Ethernet interfaces of the calling thread's network namespace, with a thread of its own; needs CAP_NET_RAW.
 ///
 /// IPv6 addresses are leased to the kernel, which answers NDP.
-[[nodiscard]] error_or<std::unique_ptr<presence>>
-open_presence(const address& of_node, presence::listener heard, ipv4_mode mode = ipv4_mode::arp_only);
+[[nodiscard]] error_or<std::unique_ptr<presence>> open_presence(const address& of_node, presence::listener heard,
+                                                                ipv4_mode mode = ipv4_mode::arp_only);
 
 } // namespace troupe::net::lan

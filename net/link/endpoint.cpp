@@ -37,7 +37,7 @@ endpoint::endpoint(endpoint_config config, tls::context context, std::function<v
       pause_(io_), context_(std::move(context)) {}
 
 error_or<std::unique_ptr<endpoint>> endpoint::start(endpoint_config config,
-                                                                     std::function<void(connection_ptr)> accepted) {
+                                                    std::function<void(connection_ptr)> accepted) {
   auto context = make_context(config.own);
   if (!context) return tl::make_unexpected(context.error());
   std::unique_ptr<endpoint> out(new endpoint(std::move(config), std::move(*context), std::move(accepted)));
@@ -53,8 +53,7 @@ error_or<std::unique_ptr<endpoint>> endpoint::start(endpoint_config config,
   if (!error) a.listen(asio::socket_base::max_listen_connections, error);
   if (error)
     return failure(fmt::format("listen for other nodes on {}: {}; choose another port with --link-port",
-                                           text::join_host_port(out->config_.address, out->config_.port),
-                                           error.message()));
+                               text::join_host_port(out->config_.address, out->config_.port), error.message()));
   out->port_ = a.local_endpoint().port();
   out->accept();
   out->thread_ = std::thread([e = out.get()] {

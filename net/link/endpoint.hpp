@@ -41,8 +41,8 @@ using connection_ptr = std::shared_ptr<connection>;
 class endpoint {
 public:
   /// `accepted` runs on the endpoint's thread for each stranger that has proved himself. The error is a sentence.
-  [[nodiscard]] static error_or<std::unique_ptr<endpoint>>
-  start(endpoint_config config, std::function<void(connection_ptr)> accepted);
+  [[nodiscard]] static error_or<std::unique_ptr<endpoint>> start(endpoint_config config,
+                                                                 std::function<void(connection_ptr)> accepted);
   ~endpoint();
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }

@@ -52,10 +52,9 @@ error_or<> raise_limit(sd_bus* bus, const shutdown_delay::options& o) {
   if (code < 0) return failure("cannot reload the configuration of systemd-logind: " + error.text(code));
   for (auto end = std::chrono::steady_clock::now() + reload_patience; limit_of(bus) < o.wanted;) {
     if (std::chrono::steady_clock::now() > end)
-      return failure(
-          fmt::format("systemd-logind allows delays of {} s at most, not {} s: see InhibitDelayMaxSec "
-                      "in logind.conf(5)",
-                      limit_of(bus) / 1s, o.wanted.count()));
+      return failure(fmt::format("systemd-logind allows delays of {} s at most, not {} s: see InhibitDelayMaxSec "
+                                 "in logind.conf(5)",
+                                 limit_of(bus) / 1s, o.wanted.count()));
     std::this_thread::sleep_for(50ms);
   }
   return {};
@@ -122,8 +121,7 @@ shutdown_delay::shutdown_delay(std::unique_ptr<parts> p) : parts_(std::move(p)) 
 shutdown_delay::~shutdown_delay() = default;
 void shutdown_delay::release() { parts_->release(); }
 
-error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& wanted,
-                                                                                 std::function<void(bool)> told) {
+error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& wanted, std::function<void(bool)> told) {
   auto p = std::make_unique<parts>();
   p->told = std::move(told);
   sd_bus* raw = nullptr;

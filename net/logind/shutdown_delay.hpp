@@ -18,8 +18,7 @@ public:
   };
   /// `told` is called on another thread: with true when the machine begins to go down, with false when it stays up
   /// after all; the next shutdown is held up again then. Fails where there is no such service.
-  static error_or<std::unique_ptr<shutdown_delay>> begin(const options& wanted,
-                                                                          std::function<void(bool)> told);
+  static error_or<std::unique_ptr<shutdown_delay>> begin(const options& wanted, std::function<void(bool)> told);
   ~shutdown_delay();
   /// The machine may go down now.
   void release();

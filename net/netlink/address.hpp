@@ -33,7 +33,6 @@ struct address {
 
 /// Adds a single address that the kernel removes after `lease` unless it is added again. It can be used at once, and is
 /// not chosen as the source of connections to other hosts.
-[[nodiscard]] error_or<> lease_address(std::uint32_t index, const ip_address& ip,
-                                                            std::chrono::seconds lease);
+[[nodiscard]] error_or<> lease_address(std::uint32_t index, const ip_address& ip, std::chrono::seconds lease);
 
 } // namespace troupe::net::netlink

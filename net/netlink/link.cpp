@@ -147,7 +147,7 @@ error_or<> make_vxlan(const std::string& name, const vxlan& kind, const hardware
 }
 
 error_or<> make_bridge_port(const std::string& name, std::uint32_t bridge_index, const std::string& peer,
-                         const std::string& peer_netns, std::uint32_t mtu) {
+                            const std::string& peer_netns, std::uint32_t mtu) {
   if (!fits(name) || !fits(peer)) return bad_name(fits(name) ? peer : name);
   const process::fd netns(::open(peer_netns.c_str(), O_RDONLY | O_CLOEXEC));
   if (const int error = errno; !netns) return failure("open " + peer_netns, error);

@@ -37,19 +37,16 @@ struct link {
 
 /// Makes a bridge that is up, with a hardware address made from its gateway address, so that the
 /// bridge keeps it while ports come and go. Fine if it exists.
-[[nodiscard]] error_or<> make_bridge(const std::string& name, const text::ip_address& gateway,
-                                                          std::uint32_t mtu);
+[[nodiscard]] error_or<> make_bridge(const std::string& name, const text::ip_address& gateway, std::uint32_t mtu);
 /// Makes a VXLAN device that is up. Fails if an interface of this name is there, or another device with this port and
 /// number.
-[[nodiscard]] error_or<> make_vxlan(const std::string& name, const vxlan& kind,
-                                                         const hardware_address& hardware, std::uint32_t mtu);
+[[nodiscard]] error_or<> make_vxlan(const std::string& name, const vxlan& kind, const hardware_address& hardware,
+                                    std::uint32_t mtu);
 /// Creates a veth pair. `name` is up, and is a port of the bridge in hairpin mode. `peer` is down, and is in the
 /// network namespace that `peer_netns` pins.
-[[nodiscard]] error_or<> make_bridge_port(const std::string& name, std::uint32_t bridge_index,
-                                                               const std::string& peer, const std::string& peer_netns,
-                                                               std::uint32_t mtu);
-[[nodiscard]] error_or<> set_hardware_address(const std::string& name,
-                                                                   const hardware_address& hardware);
+[[nodiscard]] error_or<> make_bridge_port(const std::string& name, std::uint32_t bridge_index, const std::string& peer,
+                                          const std::string& peer_netns, std::uint32_t mtu);
+[[nodiscard]] error_or<> set_hardware_address(const std::string& name, const hardware_address& hardware);
 /// Creates a WireGuard device that is down. Returns false if the kernel does not support WireGuard.
 [[nodiscard]] error_or<bool> make_wireguard(const std::string& name);
 /// Fine if it does not exist.

@@ -27,8 +27,7 @@ struct route {
 
 /// Returns the source address of connections to `destination`, or nothing if no route leads there. Unlike `routes`,
 /// this covers the rules and tables of policy routing, which VPNs use.
-[[nodiscard]] error_or<std::optional<text::ip_address>>
-source_address_for(const text::ip_address& destination);
+[[nodiscard]] error_or<std::optional<text::ip_address>> source_address_for(const text::ip_address& destination);
 
 /// Adds the route, in place of one to the same destination with the same metric. An IPv4 next hop need not be in a
 /// range of the interface.

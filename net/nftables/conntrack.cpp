@@ -66,8 +66,7 @@ tl::unexpected<error> failed(const char* what) {
 }
 
 template <class Change>
-error_or<std::size_t> for_each_entry(const std::set<udp_flow>& flows, const udp_targets& targets,
-                                                      Change change_entry) {
+error_or<std::size_t> for_each_entry(const std::set<udp_flow>& flows, const udp_targets& targets, Change change_entry) {
   if (flows.empty() && targets.empty()) return 0;
   handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
   if (!reader || !writer) return failed("cannot open the conntrack table");

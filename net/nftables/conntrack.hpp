@@ -28,8 +28,7 @@ using udp_targets = std::map<std::pair<ip_address, std::uint16_t>, std::set<endp
 /// Deletes the conntrack entries of `flows`, and of flows to `targets` that lead to none of their endpoints. UDP has no
 /// close, so a client with a fixed source port would keep its stale entry forever. Blocks for one scan of the conntrack
 /// table. Returns the number of deleted entries.
-[[nodiscard]] error_or<std::size_t> forget(const std::set<udp_flow>& flows,
-                                                            const udp_targets& targets = {});
+[[nodiscard]] error_or<std::size_t> forget(const std::set<udp_flow>& flows, const udp_targets& targets = {});
 
 /// Lets the conntrack entries of `flows` expire after `idle`, unless a packet renews them. Unlike `forget`, this loses
 /// no response that is in flight. Blocks for one scan. Returns the number of entries found.

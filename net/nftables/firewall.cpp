@@ -76,8 +76,7 @@ std::string firewall_advice(std::string_view family, std::string_view table, std
                      table, error.substr(0, error.find('\n')));
 }
 
-error_or<firewall_report> open_firewall(std::string_view instance, const passage& p,
-                                                         firewall_memory& memory) {
+error_or<firewall_report> open_firewall(std::string_view instance, const passage& p, firewall_memory& memory) {
   firewall_report out;
   auto comment = fmt::format("troupe-{}", instance);
   auto now = generation();

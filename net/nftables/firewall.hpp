@@ -19,7 +19,7 @@ struct firewall_memory {
 /// Has packets of pods accepted by all filters of this network namespace that would refuse them, with rules that carry
 /// the comment "troupe-<instance>"; removes such rules where they are not needed (any more). Blocks.
 [[nodiscard]] error_or<firewall_report> open_firewall(std::string_view instance, const passage& p,
-                                                                       firewall_memory& memory);
+                                                      firewall_memory& memory);
 
 /// What helps where a filter of nftables lets nobody change it.
 [[nodiscard]] std::string firewall_advice(std::string_view family, std::string_view table, std::string_view error,

@@ -9,8 +9,7 @@ namespace troupe::net::process {
 /// kernel and cannot be killed: it is left behind then, and reaped when it has ended by another start.
 class background {
 public:
-  [[nodiscard]] static error_or<background> start(command_line argv,
-                                                                   std::vector<std::string> env = {});
+  [[nodiscard]] static error_or<background> start(command_line argv, std::vector<std::string> env = {});
   background(background&& other) noexcept;
   background& operator=(background&&) = delete;
   ~background();

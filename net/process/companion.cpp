@@ -10,8 +10,7 @@
 
 namespace troupe::net::process {
 
-error_or<std::unique_ptr<companion>> companion::start(command_line argv,
-                                                                       std::vector<std::string> env) {
+error_or<std::unique_ptr<companion>> companion::start(command_line argv, std::vector<std::string> env) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return failure(std::string("cannot create a socket: ") + std::strerror(errno));

@@ -9,8 +9,7 @@ namespace troupe::net::process {
 /// destroyed or this process dies, so the child can clean up even after SIGKILL.
 class companion {
 public:
-  [[nodiscard]] static error_or<std::unique_ptr<companion>> start(command_line argv,
-                                                                                   std::vector<std::string> env = {});
+  [[nodiscard]] static error_or<std::unique_ptr<companion>> start(command_line argv, std::vector<std::string> env = {});
   companion(child process, fd socket) : child_(std::move(process)), socket_(std::move(socket)) {}
   companion(const companion&) = delete;
   companion& operator=(const companion&) = delete;

@@ -31,7 +31,7 @@ std::vector<std::string> files_in(const fs::path& directory) {
 }
 
 error_or<std::vector<oci::registry_host>> settings_of(const std::string& registry,
-                                                                       const std::vector<std::string>& folders) {
+                                                      const std::vector<std::string>& folders) {
   for (auto& folder : folders)
     for (auto& name : oci::host_directories(registry)) {
       auto directory = fs::path(folder) / name;
@@ -79,8 +79,7 @@ error_or<tls::context> security_of(const oci::registry_host& from) {
 
 } // namespace
 
-error_or<std::vector<host>> hosts_of(const std::string& registry,
-                                                      const std::vector<std::string>& folders) {
+error_or<std::vector<host>> hosts_of(const std::string& registry, const std::vector<std::string>& folders) {
   auto all = settings_of(registry, folders);
   if (!all) return tl::unexpected(all.error());
   std::vector<host> out;

@@ -25,6 +25,6 @@ struct host {
 /// Reads `hosts.toml`, or else docker's files of certificates, from the first of `folders` that tells of the registry;
 /// without any, the registry itself. The error names the file.
 [[nodiscard]] error_or<std::vector<host>> hosts_of(const std::string& registry,
-                                                                    const std::vector<std::string>& folders);
+                                                   const std::vector<std::string>& folders);
 
 } // namespace troupe::net::registry

@@ -85,7 +85,8 @@ error_or<std::string> content_md5(const curl::body_stream& content) {
   std::string buffer(64 << 10, '\0');
   for (auto left = content.size; left > 0;) {
     const auto count = content.read(buffer.data(), std::min<std::uint64_t>(left, buffer.size()));
-    if (!count || *count == 0) return tl::unexpected(count ? std::string("the content ended early") : count.error().message());
+    if (!count || *count == 0)
+      return tl::unexpected(count ? std::string("the content ended early") : count.error().message());
     EVP_DigestUpdate(context.get(), buffer.data(), *count);
     left -= *count;
   }
@@ -192,7 +193,7 @@ error_or<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::s
 }
 
 error_or<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,
-                                                      std::uint64_t length, std::size_t bytes_max) {
+                                                       std::uint64_t length, std::size_t bytes_max) {
   std::string range;
   if (offset > 0 || length > 0)
     range = fmt::format("bytes={}-{}", offset, length > 0 ? std::to_string(offset + length - 1) : "");

@@ -30,10 +30,10 @@ public:
   /// Returns the names with this prefix, and their sizes. Unless it is `recursive`, a server leaves out the names that
   /// have a slash after the prefix.
   [[nodiscard]] error_or<std::map<std::string, std::uint64_t>> list_objects(const std::string& prefix,
-                                                                           bool recursive = true);
+                                                                            bool recursive = true);
   /// Returns part of an object, or nothing if it does not exist. A length of 0 means the rest.
   [[nodiscard]] error_or<std::optional<std::string>> get_range(const std::string& name, std::uint64_t offset,
-                                                              std::uint64_t length, std::size_t bytes_max);
+                                                               std::uint64_t length, std::size_t bytes_max);
   /// The server rejects the object unless its content has this SHA-256, in hexadecimal.
   [[nodiscard]] error_or<> put(const std::string& name, const body_opener& open, const std::string& sha256);
   /// `consume` calls `read` until it returns 0. It runs again if the download is retried.

@@ -15,8 +15,7 @@ constexpr std::chrono::seconds job_timeout{30};
 error_or<bus_ptr> connect_to_bus() {
   sd_bus* bus = nullptr;
   if (const int code = sd_bus_open_system(&bus); code < 0)
-    return failure(
-        fmt::format("cannot connect to the system bus: {}; install and start dbus", std::strerror(-code)));
+    return failure(fmt::format("cannot connect to the system bus: {}; install and start dbus", std::strerror(-code)));
   return bus_ptr(bus);
 }
 

@@ -8,8 +8,7 @@
 namespace troupe::net::systemd {
 
 /// Starts the slice with these resource control properties, or updates them if it exists.
-[[nodiscard]] error_or<> start_slice(const std::string& unit,
-                                                          const std::map<std::string, std::uint64_t>& properties);
+[[nodiscard]] error_or<> start_slice(const std::string& unit, const std::map<std::string, std::uint64_t>& properties);
 
 /// Stops the slice and all units in it, which kills their processes. An unknown slice is no error.
 [[nodiscard]] error_or<> stop_slice(const std::string& unit);

@@ -40,13 +40,9 @@ std::string read_or_empty(const std::string& path, std::size_t most) {
   return all.size() > most ? all.substr(all.size() - most) : all;
 }
 
-error_or<std::string> read_text(const std::string& path) {
-  return read_as(path, policies::documents::to_utf8);
-}
+error_or<std::string> read_text(const std::string& path) { return read_as(path, policies::documents::to_utf8); }
 
-error_or<std::string> read_word(const std::string& path) {
-  return read_as(path, policies::documents::to_word);
-}
+error_or<std::string> read_word(const std::string& path) { return read_as(path, policies::documents::to_word); }
 
 error_or<std::string> read_pem(const std::string& path) {
   auto bytes = read_bytes(path);

@@ -8,8 +8,7 @@ namespace troupe::net::user_files {
 constexpr std::size_t text_file_max = 3 << 20;
 
 /// Reads a file or pipe of at most `most` bytes. The error begins with the path.
-[[nodiscard]] error_or<std::string> read_bytes(const std::string& path,
-                                                                std::size_t most = text_file_max);
+[[nodiscard]] error_or<std::string> read_bytes(const std::string& path, std::size_t most = text_file_max);
 
 /// Returns the last `most` bytes of a file, or an empty string if the file cannot be read.
 [[nodiscard]] std::string read_or_empty(const std::string& path, std::size_t most = std::string::npos);

@@ -1,4 +1,5 @@
 #include "policies/cluster/certificate_expiry.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -12,7 +13,7 @@ node::component_failure expiry_problem(const certificate_expirations& certificat
       expiring.push_back(fmt::format("pki/{}.crt {} at {}", name, expiration < now ? "expired" : "expires",
                                      api::format_time(expiration)));
   if (expiring.empty()) return {};
-  return {"CertificateExpiring", text::join(expiring, "; ")};
+  return {health::certificate_expiring.reason, text::join(expiring, "; ")};
 }
 
 } // namespace troupe::policies::cluster

@@ -8,7 +8,7 @@
 namespace troupe::policies::cluster {
 
 struct manifest_file {
-  std::string name;                               ///< Relative to the directory
+  std::string name;              ///< Relative to the directory
   error_or<std::string> content; ///< The error says why the file could not be read.
 };
 

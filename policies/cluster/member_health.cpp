@@ -1,4 +1,5 @@
 #include "policies/cluster/member_health.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -9,10 +10,8 @@ namespace {
 constexpr std::string_view clone_marker = "this data directory is a copy";
 
 health::problem unreachable_node(const node_record& node) {
-  return {"NodeUnreachable", "nodes/" + node.name, fmt::format("there is no link to this member at {}", node.address),
-          fmt::format("Start Troupe on that host and check the network. If the host is permanently lost, run 'troupe "
-                      "node remove {}'.",
-                      node.name)};
+  return {health::node_unreachable, "nodes/" + node.name,
+          fmt::format("there is no link to this member at {}", node.address)};
 }
 
 } // namespace
@@ -38,8 +37,7 @@ std::vector<health::problem> missing_members(const node_identity& self, const st
   const auto missing = expected - available - component_set{component::kubelet, component::proxy};
   for (const auto& row : component_table())
     if (missing.has(row.id))
-      out.push_back({"ComponentUnavailable", std::string(row.name), "no reachable host has this component",
-                     fmt::format("Start its host, or run 'troupe component add {} --to HOST'.", row.name)});
+      out.push_back({health::component_unavailable, row.name, "no reachable host has this component"});
   return out;
 }
 
@@ -58,9 +56,8 @@ bool links_prove_membership(const node_identity& self, const std::vector<node_re
 }
 
 health::problem clone_incident(const std::string& name, const std::string& address) {
-  return {"NodeCloned", "nodes/" + name,
-          fmt::format("a second process at {} has this node's identity, and was rejected", address),
-          "On the host with the copied data directory, run 'troupe node reset', and join with another --node-name."};
+  return {health::node_cloned, "nodes/" + name,
+          fmt::format("a second process at {} has this node's identity, and was rejected", address)};
 }
 
 std::string clone_error(const std::string& name) {

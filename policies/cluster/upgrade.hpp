@@ -52,8 +52,7 @@ struct request {
 
 /// Returns the nodes to restart, in order. An upgrade starts with the control plane and a rollback with the workers,
 /// so that no worker is newer than the control plane. The store's leader is the last control-plane node.
-[[nodiscard]] error_or<std::vector<node>> plan_rollout(const std::vector<node>& all,
-                                                                        const request& wanted);
+[[nodiscard]] error_or<std::vector<node>> plan_rollout(const std::vector<node>& all, const request& wanted);
 
 /// Returns a format that `target` may write on the node and its running build cannot read, or an empty string.
 [[nodiscard]] std::string format_preventing_rollback(const node& n, build target);

@@ -66,9 +66,8 @@ api::json::object restored_claim(const api::json::object& saved, const restore_t
   return body;
 }
 
-error_or<std::string> choose_existing_data(const backup_entry& backup,
-                                                            const std::vector<std::string>& holders,
-                                                            std::string_view chosen_node) {
+error_or<std::string> choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders,
+                                           std::string_view chosen_node) {
   if (holders.empty()) return std::string();
   if (std::ranges::count(holders, chosen_node) > 0) return std::string(chosen_node);
   auto message = fmt::format("its directory still exists on node {}; to use that data, run 'troupe backup restore {} "

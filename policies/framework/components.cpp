@@ -93,8 +93,7 @@ error_or<component_set> parse_components(std::string_view list, component_set al
     if (name.empty()) continue;
     const auto named = components_named(allowed == replaceable_components ? from_k3s_name(name) : name);
     if (named.empty() || !allowed.has_all(named))
-      return failure(
-          fmt::format("\"{}\" is not one of: {}", name, text::replace_all(to_text(allowed), ",", ", ")));
+      return failure(fmt::format("\"{}\" is not one of: {}", name, text::replace_all(to_text(allowed), ",", ", ")));
     out = out | named;
   }
   return out;

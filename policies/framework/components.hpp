@@ -101,7 +101,7 @@ struct component_info {
 
 /// Parses a comma-separated list of names in `allowed`. A role stands for its components if they are all allowed.
 [[nodiscard]] error_or<component_set> parse_components(std::string_view list,
-                                                                        component_set allowed = placeable_components);
+                                                       component_set allowed = placeable_components);
 /// Parses a stored list. Names that a later release added are skipped.
 [[nodiscard]] component_set known_components(std::string_view list);
 /// Returns the names in table order, separated by commas.

@@ -136,8 +136,8 @@ error_or<> add_edits(json::object& spec, const json::value* edits, const device_
 
 } // namespace
 
-error_or<> add_cdi(json::object& spec, const std::vector<std::string>& names,
-                                        std::span<const json::value> descriptions, const device_finder& find) {
+error_or<> add_cdi(json::object& spec, const std::vector<std::string>& names, std::span<const json::value> descriptions,
+                   const device_finder& find) {
   std::vector<described> all;
   std::vector<std::string> missing;
   for (auto& name : names) {
@@ -145,8 +145,7 @@ error_or<> add_cdi(json::object& spec, const std::vector<std::string>& names,
     if (!all.back().device) missing.push_back(name);
   }
   if (!missing.empty())
-    return failure(
-        fmt::format("CDI device injection failed: unresolvable CDI devices {}", fmt::join(missing, ", ")));
+    return failure(fmt::format("CDI device injection failed: unresolvable CDI devices {}", fmt::join(missing, ", ")));
   std::set<const json::value*> common; // What a description says of all its devices is done once.
   for (auto& each : all) {
     if (common.insert(each.all).second)

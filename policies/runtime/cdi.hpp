@@ -16,7 +16,6 @@ using device_finder = std::function<error_or<device_node>(const device&)>;
 /// descriptions say of variables, device nodes, mounts, hooks and groups. Later descriptions go before earlier ones.
 /// Fails with a text for the user if a device is in none of them.
 [[nodiscard]] error_or<> add_cdi(api::json::object& spec, const std::vector<std::string>& names,
-                                                      std::span<const api::json::value> descriptions,
-                                                      const device_finder& find);
+                                 std::span<const api::json::value> descriptions, const device_finder& find);
 
 } // namespace troupe::policies::oci

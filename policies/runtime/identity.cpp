@@ -49,8 +49,8 @@ std::vector<std::uint32_t> groups_of(std::string_view groups, std::string_view u
 
 } // namespace
 
-error_or<identity> resolve_identity(std::string_view image_user, const security& secure,
-                                                     std::string_view passwd, std::string_view group) {
+error_or<identity> resolve_identity(std::string_view image_user, const security& secure, std::string_view passwd,
+                                    std::string_view group) {
   identity out;
   std::string_view user_text = image_user, group_text;
   if (auto colon = image_user.find(':'); colon != std::string_view::npos) {

@@ -18,6 +18,6 @@ struct identity {
 /// `passwd` and `group` are the contents of the image's files, empty where there are none. Groups that the image lists
 /// for the user are added unless the security context forbids it. Fails for a name that the files do not have.
 [[nodiscard]] error_or<identity> resolve_identity(std::string_view image_user, const security& secure,
-                                                                   std::string_view passwd, std::string_view group);
+                                                  std::string_view passwd, std::string_view group);
 
 } // namespace troupe::policies::oci

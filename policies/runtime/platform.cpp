@@ -76,7 +76,7 @@ error_or<descriptor> manifest_for(const platform& node, const index_document& in
   }
   if (best) return *best;
   return failure(fmt::format("no match for platform in manifest: the node is {}, the image is for {}",
-                                    platform_text(node), others.empty() ? "none" : others));
+                             platform_text(node), others.empty() ? "none" : others));
 }
 
 error_or<std::vector<descriptor>> images_for(const platform& node, const index_document& index) {

@@ -29,7 +29,6 @@ struct platform {
 [[nodiscard]] error_or<descriptor> manifest_for(const platform& node, const index_document& index);
 
 /// The images in the index of an archive. Entries of one name that say for which platform they are, are one image.
-[[nodiscard]] error_or<std::vector<descriptor>> images_for(const platform& node,
-                                                                            const index_document& index);
+[[nodiscard]] error_or<std::vector<descriptor>> images_for(const platform& node, const index_document& index);
 
 } // namespace troupe::policies::oci

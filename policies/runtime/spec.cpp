@@ -177,8 +177,7 @@ const std::vector<std::string>& read_only_paths() {
   return all;
 }
 
-error_or<std::vector<std::string>> arguments(const container_config& container,
-                                                              const image_config& image) {
+error_or<std::vector<std::string>> arguments(const container_config& container, const image_config& image) {
   auto out = !container.command.empty() ? container.command : image.entrypoint;
   // ENTRYPOINT [""] clears the entry point of a base image.
   if (container.command.empty() && out.size() == 1 && out.front().empty()) out.clear();

@@ -58,7 +58,7 @@ struct spec_input {
 /// The process's argument list: command replaces the entry point and drops the image's arguments, args replaces those
 /// only. Fails with "no command specified".
 [[nodiscard]] error_or<std::vector<std::string>> arguments(const container_config& container,
-                                                                            const image_config& image);
+                                                           const image_config& image);
 
 /// The OCI runtime configuration (config.json, version 1.0.2) of a container. A privileged one has no seccomp filter,
 /// whatever it asks for.

@@ -10,24 +10,35 @@ namespace {
 
 error_code code_of_errno(int number) {
   switch (number) {
-  case EINVAL: return error_code::invalid_argument;
+  case EINVAL:
+    return error_code::invalid_argument;
   case ENOENT:
   case ENODEV:
-  case ESRCH: return error_code::not_found;
-  case EEXIST: return error_code::already_exists;
+  case ESRCH:
+    return error_code::not_found;
+  case EEXIST:
+    return error_code::already_exists;
   case EADDRINUSE:
-  case EBUSY: return error_code::in_use;
+  case EBUSY:
+    return error_code::in_use;
   case EACCES:
-  case EPERM: return error_code::permission_denied;
+  case EPERM:
+    return error_code::permission_denied;
   case EDQUOT:
-  case ENOSPC: return error_code::no_space;
+  case ENOSPC:
+    return error_code::no_space;
   case ENOSYS:
-  case EOPNOTSUPP: return error_code::unsupported;
+  case EOPNOTSUPP:
+    return error_code::unsupported;
   case EAGAIN:
-  case ECONNREFUSED: return error_code::unavailable;
-  case ETIMEDOUT: return error_code::timed_out;
-  case ECANCELED: return error_code::canceled;
-  default: return error_code::unknown;
+  case ECONNREFUSED:
+    return error_code::unavailable;
+  case ETIMEDOUT:
+    return error_code::timed_out;
+  case ECANCELED:
+    return error_code::canceled;
+  default:
+    return error_code::unknown;
   }
 }
 

@@ -69,7 +69,7 @@ def problems() -> Iterator[str]:
         code = "\n".join(re.findall(r"```(?:sh|console)\n.*?```|`[^`\n]+`", page.read_text(), re.S))
         yield from (f"{page.relative_to(ROOT)}: {found}" for found in unknown_in_invocations(code, commands))
     for top in ("actors", "net", "policies", "storage", "tools"):
-        for source in (ROOT / top).rglob("*.cpp"):
+        for source in (*(ROOT / top).rglob("*.cpp"), *(ROOT / top).rglob("catalog.hpp")):
             name, text = str(source.relative_to(ROOT)), messages(source.read_text())
             yield from (f"{name}: {found}" for found in unknown_in_invocations(text, commands))
             if not name.startswith(FOREIGN_FLAGS):

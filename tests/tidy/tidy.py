@@ -8,6 +8,7 @@ import re
 import sys
 
 import actor_rules
+import problem_catalog
 from source_tree import source_files
 
 root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".").resolve()
@@ -123,6 +124,9 @@ held = [
     rule("split this class by ownership", list(actor_rules.scattered_classes(actor_sources))),
     rule("request from a callback; use a task", list(actor_rules.chained_callbacks(actor_sources))),
     rule("co_await that GCC 12 may miscompile; use named variables", list(actor_rules.unsafe_awaits(actor_sources))),
+    rule("stale page; run tests/tidy/problem_catalog.py", problem_catalog.stale_pages(root)),
+    rule("define this problem in the catalog", list(matching(("actors/", "tools/"), r"problem_kind( \w+)?( = )?\{"))),
+    rule("use a name from codes.hpp", list(matching(("policies/diagnostics/why/",), r'(\b(code|detail) [!=]?= |log_cause\{)"[A-Z][a-z]'))),
     rule("dead file", list(unincluded())),
     rule("documented components", undocumented_components()),
     rule("clock or chance not injected", [x for x in matching(("actors/", "storage/"), r"system_clock::now|random_device|\brand\(\)") if not x.startswith("actors/framework/base/")]),

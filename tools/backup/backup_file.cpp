@@ -3,8 +3,8 @@
 
 namespace troupe::tools::backup {
 
-error_or<storage::backup::summary>
-verify(const std::string& path, const std::function<void(const storage::backup::entry&)>& look) {
+error_or<storage::backup::summary> verify(const std::string& path,
+                                          const std::function<void(const storage::backup::entry&)>& look) {
   auto source = read_from(path);
   if (!source) return tl::unexpected(source.error());
   storage::backup::reader from(std::move(*source));

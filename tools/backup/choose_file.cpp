@@ -37,23 +37,21 @@ std::string newest_files_table(const file_histories& histories) {
 
 } // namespace
 
-error_or<std::string> choose_backup_file(const std::vector<std::string>& names,
-                                                          std::string_view lineage,
-                                                          const std::function<bool(const std::string&)>& is_intact) {
+error_or<std::string> choose_backup_file(const std::vector<std::string>& names, std::string_view lineage,
+                                         const std::function<bool(const std::string&)>& is_intact) {
   const auto all = group_backup_files(names);
   if (all.empty())
     return failure("the directory has no cluster backups with standard names. Check that it is mounted, "
-                               "or name a file with --from");
+                   "or name a file with --from");
   auto selected = all;
   if (!lineage.empty()) std::erase_if(selected, [&](const auto& each) { return each.first.second != lineage; });
   if (selected.empty())
-    return failure(
-        fmt::format("the directory has no backups of lineage {}:\n{}Select one of these lineages.", lineage,
-                    newest_files_table(all)));
+    return failure(fmt::format("the directory has no backups of lineage {}:\n{}Select one of these lineages.", lineage,
+                               newest_files_table(all)));
   if (selected.size() > 1)
     return failure(fmt::format("the directory has backups of several clusters or lineages:\n{}"
-                                           "Name a file with --from{}.",
-                                           newest_files_table(selected), lineage.empty() ? ", or add --lineage" : ""));
+                               "Name a file with --from{}.",
+                               newest_files_table(selected), lineage.empty() ? ", or add --lineage" : ""));
   const auto& history = selected.begin()->second;
   const auto found =
       std::find_if(history.rbegin(), history.rend(), [&](const auto& each) { return is_intact(each.id); });

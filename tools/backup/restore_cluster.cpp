@@ -295,8 +295,8 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
 
 } // namespace
 
-error_or<restored_cluster>
-restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds) try {
+error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const cluster_facts& known,
+                                           std::int64_t now_seconds) try {
   if (!stores_in(s.data_dir).empty() && !s.replace)
     throw command_error(
         fmt::format("{} already contains a store: restore into a new directory, or move the store aside with --replace",

@@ -28,7 +28,7 @@ struct restored_cluster {
 
 /// Makes the data directory of a control-plane node, or gives an existing one of the same cluster the store of the
 /// backup, which was verified. The directory is new, or that of a node that does not run. The error is a sentence.
-[[nodiscard]] error_or<restored_cluster>
-restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds);
+[[nodiscard]] error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const cluster_facts& known,
+                                                         std::int64_t now_seconds);
 
 } // namespace troupe::tools::backup

@@ -11,7 +11,7 @@ namespace {
 namespace fs = std::filesystem;
 
 error_or<storage::mvcc::revision> fill_store(storage::backup::reader& from, const std::string& target,
-                                                              const storage::backup::restore_config& config) {
+                                             const storage::backup::restore_config& config) {
   auto to = actors::cluster::restored_store::create(target, config);
   if (!to) return tl::unexpected(to.error());
   if (auto head = from.open(); !head) return tl::make_unexpected(head.error().text());
@@ -25,9 +25,8 @@ error_or<storage::mvcc::revision> fill_store(storage::backup::reader& from, cons
 
 } // namespace
 
-error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from,
-                                                                     const std::string& target,
-                                                                     const storage::backup::restore_config& config) {
+error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from, const std::string& target,
+                                                    const storage::backup::restore_config& config) {
   std::error_code error;
   bool existed = fs::exists(target, error);
   if (existed && !fs::is_empty(target, error))

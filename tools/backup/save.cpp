@@ -117,8 +117,7 @@ joining::cluster_identity identity_in(const actors::cluster::cluster_config& con
   return out;
 }
 
-error_or<> from_stopped(const snapshot_settings& s, std::int64_t now_seconds,
-                                             const piece_sink& sink) {
+error_or<> from_stopped(const snapshot_settings& s, std::int64_t now_seconds, const piece_sink& sink) {
   storage::backup::header head{now_seconds, {}};
   std::optional<joining::cluster_identity> identity;
   auto path = s.data_dir;

@@ -73,7 +73,7 @@ error_or<bench_namespace> bench_namespace::open(api_client& api, const std::stri
 }
 
 error_or<> bench_namespace::clean_up(api_client& api, const std::string& run,
-                                                          const std::vector<std::string>& resources) {
+                                     const std::vector<std::string>& resources) {
   for (const auto& each : resources)
     if (auto ok = empty(api, collection(each, name_), "app.kubernetes.io%2Finstance%3D" + run); !ok)
       return failure(fmt::format("cannot clean up {} in namespace {}", each, name_), ok.error());

@@ -11,8 +11,7 @@ public:
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   /// Removes what the run made (objects of `resources`, like "configmaps" or "apps/deployments", with the run's label),
   /// and the namespace if it was made here. The error is a sentence.
-  [[nodiscard]] error_or<> clean_up(api_client& api, const std::string& run,
-                                                         const std::vector<std::string>& resources);
+  [[nodiscard]] error_or<> clean_up(api_client& api, const std::string& run, const std::vector<std::string>& resources);
 
 private:
   bench_namespace(std::string name, bool made) : name_(std::move(name)), made_(made) {}

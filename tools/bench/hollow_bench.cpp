@@ -98,7 +98,8 @@ private:
     return run_closed_loop(*to, what, plan, {});
   }
 
-  error_or<> count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent, const loop_result& created) {
+  error_or<> count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent,
+                   const loop_result& created) {
     const auto wanted = options_.bare ? options_.pods
                                       : options_.pods / std::min(options_.deployments, options_.pods) *
                                             std::min(options_.deployments, options_.pods);

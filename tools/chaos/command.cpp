@@ -60,15 +60,13 @@ std::string smaller(const run_settings& s, const policies::chaos::scenario& scen
   return fmt::format("troupe chaos run {} --engine sim --seed {}", file, seed);
 }
 
-error_or<report> run_once(const run_settings& s, const policies::chaos::scenario& scenario,
-                                           std::uint64_t seed) {
+error_or<report> run_once(const run_settings& s, const policies::chaos::scenario& scenario, std::uint64_t seed) {
   if (s.engine == "live") return live::live_run(scenario, seed, {s.image, s.kubeconfig, s.context}).run();
   return simulated_run(scenario, seed).run();
 }
 
 /// The file's scenario, with what flags say instead.
-error_or<policies::chaos::scenario> scenario_of(const run_settings& s,
-                                                                 const policies::documents::document& document) {
+error_or<policies::chaos::scenario> scenario_of(const run_settings& s, const policies::documents::document& document) {
   if (s.keep || !s.cluster.empty())
     return tl::make_unexpected(s.file + " lacks the key 'app', which --keep and --cluster need");
   auto scenario = scenario_in(document, s.file);

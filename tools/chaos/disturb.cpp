@@ -33,7 +33,7 @@ bool has_other_damaged_replica(const actors::simulation::world& world, std::uint
   for (const auto other : world.masters()) {
     if (other == node || !world.at(other)) continue;
     for (const auto& problem : actors::health::problems_of(world.at(other)->system()))
-      if (problem.reason == "ReplicaDamaged") return true;
+      if (problem.reason == policies::health::replica_damaged.reason) return true;
   }
   return false;
 }

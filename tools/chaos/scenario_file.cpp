@@ -7,7 +7,8 @@ namespace troupe::tools::chaos {
 
 error_or<policies::documents::document> load_document(const std::string& file) {
   return read_bytes(file).and_then([&](const std::string& bytes) {
-    return policies::documents::document::read(bytes).map_error([&](const auto& fault) { return error(fault.text(file)); });
+    return policies::documents::document::read(bytes).map_error(
+        [&](const auto& fault) { return error(fault.text(file)); });
   });
 }
 
@@ -18,7 +19,7 @@ error_or<policies::chaos::scenario> load_scenario(const std::string& file) {
 }
 
 error_or<policies::chaos::scenario> scenario_in(const policies::documents::document& document,
-                                                                 const std::string& file) {
+                                                const std::string& file) {
   auto out = policies::chaos::read_scenario(document);
   if (!out) return failure(fmt::format("{}", file), out.error());
   return out;

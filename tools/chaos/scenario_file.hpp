@@ -10,7 +10,7 @@ namespace troupe::tools::chaos {
 [[nodiscard]] error_or<policies::chaos::scenario> load_scenario(const std::string& file);
 /// The two steps of `load_scenario`, because a pipe can be read only once.
 [[nodiscard]] error_or<policies::documents::document> load_document(const std::string& file);
-[[nodiscard]] error_or<policies::chaos::scenario>
-scenario_in(const policies::documents::document& document, const std::string& file);
+[[nodiscard]] error_or<policies::chaos::scenario> scenario_in(const policies::documents::document& document,
+                                                              const std::string& file);
 
 } // namespace troupe::tools::chaos

@@ -29,9 +29,11 @@ template <class T> using api_result = tl::expected<T, api_error>;
 class api_client {
 public:
   /// Sends no request. `timeout` applies to each response.
-  [[nodiscard]] static error_or<std::unique_ptr<api_client>> open(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
+  [[nodiscard]] static error_or<std::unique_ptr<api_client>>
+  open(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
   /// Also checks the address and the credentials.
-  [[nodiscard]] static error_or<std::unique_ptr<api_client>> connect(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
+  [[nodiscard]] static error_or<std::unique_ptr<api_client>>
+  connect(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
   ~api_client();
 
   [[nodiscard]] const endpoint& to() const noexcept;

@@ -37,7 +37,8 @@ rules::findings examine_local_node(const doctor_settings& s, const std::string& 
   if (is_member) {
     const auto node = load_instance(data_dir);
     if (node) return examine_host(*node, true);
-    return {{"node", verdict::failed, "Cannot read the node in " + data_dir, "Run the command as root.", node.error().message()}};
+    return {{"node", verdict::failed, "Cannot read the node in " + data_dir, "Run the command as root.",
+             node.error().message()}};
   }
   actors::cluster::cluster_config node;
   node.data_dir = data_dir;
@@ -59,7 +60,8 @@ std::unique_ptr<api_client> connect_for_checks(const doctor_settings& s, rules::
   auto client = api_client::connect(*server, request_timeout);
   if (!client) {
     report.push_back({"api", verdict::failed, "Cannot connect to the API server at " + server->authority(),
-                      "Check the kubeconfig, and run 'troupe doctor' on a control-plane node.", client.error().message()});
+                      "Check the kubeconfig, and run 'troupe doctor' on a control-plane node.",
+                      client.error().message()});
     return nullptr;
   }
   if ((*client)->server_version().find("troupe") == std::string::npos) {

@@ -67,10 +67,9 @@ rules::findings examine_runtime(const cluster_config& node) {
   rules::findings out;
   if (node.container_runtime().kind == runtime_kind::cri) {
     if (const auto reachable = actors::cri::check_endpoint(node.container_runtime().endpoint); !reachable)
-      out.push_back({"runtime", verdict::failed,
-                     "The runtime at " + node.container_runtime().endpoint + " is not ready",
-                     "Start the runtime, enable its CRI plugin, and run the command as root.",
-                     reachable.error().message()});
+      out.push_back(
+          {"runtime", verdict::failed, "The runtime at " + node.container_runtime().endpoint + " is not ready",
+           "Start the runtime, enable its CRI plugin, and run the command as root.", reachable.error().message()});
     return rules::or_passed(std::move(out), "runtime",
                             "The runtime at " + node.container_runtime().endpoint + " responds");
   }

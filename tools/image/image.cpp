@@ -178,7 +178,7 @@ error_or<std::vector<std::string>> load_without_root(const std::string& data_dir
 /// Podman stores shop:1 as localhost/shop:1, but in a pod it means docker.io/library/shop:1. This adds the name that
 /// the user typed. An archive has no such name, so a local cluster gets the name without "localhost/".
 error_or<std::vector<std::string>> add_short_names(place& node, const std::vector<std::string>& loaded,
-                                                         const std::string& source, bool is_local_cluster) {
+                                                   const std::string& source, bool is_local_cluster) {
   constexpr std::string_view podman_prefix = "localhost/";
   std::error_code ignored;
   const bool is_file = source == "-" || std::filesystem::exists(source, ignored);

@@ -31,7 +31,8 @@ void require_unmounted(view volume) {
 
 json::value node_of_data_dir(session& s, const std::string& data_dir) {
   const auto local = actors::cluster::load_instance(data_dir);
-  if (!local) fail("cannot copy its data: {}; set --data-dir to the directory of this host's node", local.error().message());
+  if (!local)
+    fail("cannot copy its data: {}; set --data-dir to the directory of this host's node", local.error().message());
   auto node = s.server().find("/api/v1/nodes/" + local->node_name);
   if (node.is_null())
     fail("cannot copy its data: the node {} in {} is not in this cluster", local->node_name, data_dir);

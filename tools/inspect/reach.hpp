@@ -15,11 +15,11 @@ namespace troupe::tools::inspect {
 inline constexpr std::chrono::seconds usual_patience{8};
 
 /// A client for `/troupe/v1/inspect/`: of an API server, or of a node's port for other nodes.
-[[nodiscard]] error_or<std::unique_ptr<api_client>>
-open_inspector(const inspect_settings& s, std::chrono::milliseconds patience = usual_patience);
+[[nodiscard]] error_or<std::unique_ptr<api_client>> open_inspector(const inspect_settings& s,
+                                                                   std::chrono::milliseconds patience = usual_patience);
 /// The same, but always of an API server.
-[[nodiscard]] error_or<std::unique_ptr<api_client>>
-open_api(const inspect_settings& s, std::chrono::milliseconds patience = usual_patience);
+[[nodiscard]] error_or<std::unique_ptr<api_client>> open_api(const inspect_settings& s,
+                                                             std::chrono::milliseconds patience = usual_patience);
 
 /// What the user is told. Where nobody has answered: how to ask a node without an API server.
 [[nodiscard]] std::string in_words(const api_error& why, const inspect_settings& s);

@@ -20,8 +20,7 @@ namespace {
 /// Requests of HTTP checks that started on a node get this long to finish before the node fails.
 constexpr std::int64_t probe_move_ms = 1000;
 
-error_or<std::string> run_nft(const cluster_spec& spec, std::int64_t number,
-                                               const std::string& commands) {
+error_or<std::string> run_nft(const cluster_spec& spec, std::int64_t number, const std::string& commands) {
   error_or<std::string> result;
   unwrap(
       net::netlink::in_network("/run/netns/" + chaos::live::namespace_of(spec.name, static_cast<std::uint64_t>(number)),

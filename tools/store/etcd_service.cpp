@@ -12,10 +12,11 @@ etcd_service::~etcd_service() {
     caf::anon_send_exit(worker, caf::exit_reason::user_shutdown);
 }
 
-error_or<std::unique_ptr<etcd_service>>
-etcd_service::start(caf::actor_system& system, const actors::store::local_store_actor& store,
-                    const actors::environment_ptr& environment, const actors::etcd::worker_config& worker,
-                    const net::etcd::server_config& server, unsigned workers) {
+error_or<std::unique_ptr<etcd_service>> etcd_service::start(caf::actor_system& system,
+                                                            const actors::store::local_store_actor& store,
+                                                            const actors::environment_ptr& environment,
+                                                            const actors::etcd::worker_config& worker,
+                                                            const net::etcd::server_config& server, unsigned workers) {
   auto out = std::make_unique<etcd_service>();
   for (unsigned n = 0; n < std::max(1u, workers); ++n)
     out->workers_.push_back(system.spawn(actors::etcd::etcd_worker, store, environment, worker));

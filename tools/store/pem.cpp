@@ -24,8 +24,8 @@ error_or<> read_files(std::initializer_list<wanted> files) {
 
 } // namespace
 
-error_or<std::optional<net::etcd::server_tls>>
-read_server_tls(const std::string& certificate, const std::string& key, const std::string& client_ca) {
+error_or<std::optional<net::etcd::server_tls>> read_server_tls(const std::string& certificate, const std::string& key,
+                                                               const std::string& client_ca) {
   if (certificate.empty() && key.empty() && client_ca.empty()) return std::nullopt;
   if (certificate.empty() || key.empty()) return failure("TLS requires both --cert and --key");
   net::etcd::server_tls out;
@@ -34,8 +34,8 @@ read_server_tls(const std::string& certificate, const std::string& key, const st
   return out;
 }
 
-error_or<net::etcd::client_tls>
-read_client_tls(const std::string& ca, const std::string& certificate, const std::string& key) {
+error_or<net::etcd::client_tls> read_client_tls(const std::string& ca, const std::string& certificate,
+                                                const std::string& key) {
   if (certificate.empty() != key.empty()) return failure("--cert and --key must be used together");
   net::etcd::client_tls out;
   auto ok = read_files({{ca, out.ca}, {certificate, out.certificate}, {key, out.key}});

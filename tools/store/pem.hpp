@@ -10,7 +10,7 @@ namespace troupe::tools::store {
 [[nodiscard]] error_or<std::optional<net::etcd::server_tls>>
 read_server_tls(const std::string& certificate, const std::string& key, const std::string& client_ca);
 /// `certificate` and `key` may both be empty.
-[[nodiscard]] error_or<net::etcd::client_tls>
-read_client_tls(const std::string& ca, const std::string& certificate, const std::string& key);
+[[nodiscard]] error_or<net::etcd::client_tls> read_client_tls(const std::string& ca, const std::string& certificate,
+                                                              const std::string& key);
 
 } // namespace troupe::tools::store

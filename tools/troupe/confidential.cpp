@@ -40,13 +40,11 @@ void forget_variable(const char* name) {
   unsetenv(name);
 }
 
-error_or<std::string> read_secret_file(const std::string& flag, const std::string& file,
-                                                        const std::string& danger) {
+error_or<std::string> read_secret_file(const std::string& flag, const std::string& file, const std::string& danger) {
   struct stat facts{};
   // A pipe, as of a shell's <(…), has no readers but this one.
   if (stat(file.c_str(), &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & (S_IROTH | S_IWOTH)) != 0)
-    return failure(
-        fmt::format("{0}: all users on this host can read {1}, and {2}: chmod 600 {1}", flag, file, danger));
+    return failure(fmt::format("{0}: all users on this host can read {1}, and {2}: chmod 600 {1}", flag, file, danger));
   auto text = read_word(file);
   if (!text) return failure(fmt::format("{}", flag), text.error());
   return text;

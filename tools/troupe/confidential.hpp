@@ -18,7 +18,7 @@ void forget_variable(const char* name);
 /// The one word in a file that `flag` named. The error is a sentence; a file that everybody may read is refused, as
 /// `danger` says ("with it join the cluster").
 [[nodiscard]] error_or<std::string> read_secret_file(const std::string& flag, const std::string& file,
-                                                                      const std::string& danger);
+                                                     const std::string& danger);
 
 /// The first word on standard input.
 [[nodiscard]] error_or<std::string> read_secret_input(const std::string& flag);

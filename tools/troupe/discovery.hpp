@@ -12,8 +12,7 @@ namespace troupe::tools {
 
 /// What `settings` and the environment say of the secret; nothing if they do not. The error is a sentence: the file
 /// cannot be read, may be read by everybody, or has no secret in it.
-[[nodiscard]] error_or<std::optional<net::discovery::keys>>
-discovery_keys(const start_settings& settings);
+[[nodiscard]] error_or<std::optional<net::discovery::keys>> discovery_keys(const start_settings& settings);
 
 /// Takes the secret out of the environment, so that no program that this one starts has it. Before there are threads.
 void forget_discovery_secret();
@@ -23,7 +22,6 @@ struct discovered {
   std::string where; ///< which cluster, its addresses, and how many answers did not count: a sentence for the user
 };
 /// Searches this network for the cluster that knows the secret. Blocks. The error is a sentence with the remedy.
-[[nodiscard]] error_or<discovered> discover(const net::discovery::keys& keys,
-                                                             const net::discovery::search_config& how);
+[[nodiscard]] error_or<discovered> discover(const net::discovery::keys& keys, const net::discovery::search_config& how);
 
 } // namespace troupe::tools

@@ -50,9 +50,9 @@ error_or<endpoint> find_cluster(const cluster_choice& c) try {
       std::filesystem::exists(directory / "kubeconfig", error))
     return found;
   return failure(fmt::format("{}.\nThis node has no API server, so it has no kubeconfig. Run the command "
-                                         "on a host with an API server, or copy <data-dir>/kubeconfig from there and "
-                                         "set its server to that host's address.",
-                                         found.error()));
+                             "on a host with an API server, or copy <data-dir>/kubeconfig from there and "
+                             "set its server to that host's address.",
+                             found.error()));
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }

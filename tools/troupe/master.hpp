@@ -32,8 +32,8 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
 [[nodiscard]] std::string kubeconfig_of(const cluster_choice& c);
 [[nodiscard]] error_or<endpoint> find_cluster(const cluster_choice& c);
 /// Connects to that cluster. `timeout` applies to each response.
-[[nodiscard]] error_or<std::unique_ptr<api_client>> open_cluster(const cluster_choice& c,
-                                              std::chrono::milliseconds timeout = std::chrono::minutes(2));
+[[nodiscard]] error_or<std::unique_ptr<api_client>>
+open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
 /// Like `open_cluster`, but throws a `command_error`.
 [[nodiscard]] std::unique_ptr<api_client> connect_cluster(const cluster_choice& c);

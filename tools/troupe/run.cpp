@@ -385,7 +385,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   options.discovery = *secret;
   options.notify_socket = manager.socket_name();
   auto cluster = cluster_process::start(*node, std::move(options));
-  if (!cluster && revert_settings(config, local_host(), cluster.error().message())) return owner.process.restart(s.ready_fd);
+  if (!cluster && revert_settings(config, local_host(), cluster.error().message()))
+    return owner.process.restart(s.ready_fd);
   if (!cluster) return fail(s, cluster.error().message());
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto warnings = wait_until_ready(**cluster, ready, signals, owner, s, manager);

@@ -128,7 +128,8 @@ error_or<cluster_config> return_to(const start_settings& s) {
   if (!known) return known;
   if (known->founder)
     return failure(fmt::format("{0} belongs to the first node of a cluster; start it with 'troupe up "
-                                           "--data-dir {0}'", s.cluster.data_dir));
+                               "--data-dir {0}'",
+                               s.cluster.data_dir));
   auto config = complete_joined(std::move(*known), s.cluster, local_host());
   if (!config) return config;
   config->link_port = s.cluster.link_listener().port.value_or(config->link_port);

@@ -115,14 +115,14 @@ task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op,
   auto verdict = review.judge(body);
   if (failed_open(verdict))
     health::reporter(*env_.self())
-        .record({"WebhookSkipped", std::string(name),
-                 "a request was admitted without this webhook: " + (body ? "its response is invalid" : body.error().message()),
-                 "Repair the webhook, or set its failurePolicy to Fail."});
+        .record(health::webhook_skipped, name,
+                "a request was admitted without this webhook: " +
+                    (body ? "its response is invalid" : body.error().message()));
   co_return verdict;
 }
 
-task<error_or<std::vector<api::object_ptr>>> dynamic_admission::read_parameters(const operation& op,
-                                                                          const admission_policy::bound_policy& bound) {
+task<error_or<std::vector<api::object_ptr>>>
+dynamic_admission::read_parameters(const operation& op, const admission_policy::bound_policy& bound) {
   const auto types = env_.types();
   const auto source = admission_policy::parameter_query_of(bound, *types, op.ns());
   if (!source) co_return tl::unexpected(source.error());
@@ -130,8 +130,7 @@ task<error_or<std::vector<api::object_ptr>>> dynamic_admission::read_parameters(
   const descriptor_ptr type(types, source->type);
   const watch_cache::list_query wanted{.where = {source->ns, source->name}, .at_least = 0, .accepts_partial = true};
   auto all = co_await caches_.try_list(type->storage, wanted);
-  if (!all)
-    co_return failure(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
+  if (!all) co_return failure(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
   if (!type->custom) { // Only selected objects are loaded, unless a conversion could change their labels.
     const auto chosen = admission_policy::choose_parameters(bound, {all->items.begin(), all->items.end()});
     if (!chosen) co_return tl::unexpected(chosen.error());

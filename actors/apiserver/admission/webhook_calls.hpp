@@ -48,8 +48,8 @@ private:
                  policies::webhooks::verdict& result);
   task<policies::webhooks::verdict> call_webhook(const operation_ptr& op, std::string_view name,
                                                  const policies::webhooks::admission_review& review);
-  task<error_or<std::vector<api::object_ptr>>>
-  read_parameters(const operation& op, const policies::admission_policy::bound_policy& bound);
+  task<error_or<std::vector<api::object_ptr>>> read_parameters(const operation& op,
+                                                               const policies::admission_policy::bound_policy& bound);
   task<> change_version(const operation& op, const policies::schema::descriptor_ptr& from,
                         const policies::schema::descriptor_ptr& to, std::vector<object_handle>& objects);
   std::vector<admitter> matching(const operation& op, const admission_input& input, const std::vector<admitter>& all);

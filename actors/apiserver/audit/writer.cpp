@@ -118,15 +118,13 @@ void writer_state::write() {
   auto now = from->now();
   const health::reporter problems(*self);
   if (!error.empty())
-    problems.raise({"AuditLogUnwritable", "audit log", "audit events are lost: " + error,
-                    "Free disk space, or correct --audit-log-path and its permissions."});
+    problems.raise(health::audit_log_unwritable, "audit log", "audit events are lost: " + error);
   else if (written > written_before)
-    problems.clear_all("AuditLogUnwritable");
+    problems.clear_all(health::audit_log_unwritable);
   if (lost == told || now - told_at < silence) return;
   spdlog::error("audit: events_lost count={} why=\"{}\"", lost - told,
                 error.empty() ? "events arrived faster than they could be written" : error);
-  problems.record({"AuditEventsLost", "audit log", fmt::format("{} audit events were not written", lost),
-                   "Check the disk of the audit log, or log fewer requests with --audit-policy-file."});
+  problems.record(health::audit_events_lost, "audit log", fmt::format("{} audit events were not written", lost));
   told = lost;
   told_at = now;
 }

@@ -57,9 +57,7 @@ task<> provider_client::read_keys(const authentication::issuer& of) {
     known.keys = net::certificates::published_keys(key_set);
   else
     health::reporter(*env_.self())
-        .record(
-            {"OIDCKeysUnavailable", std::string(of.url()), "cannot read the issuer's signing keys",
-             "Check that this node can reach the issuer, and that it serves a valid discovery document and key set."});
+        .record(health::oidc_keys_unavailable, of.url(), "cannot read the issuer's signing keys");
   known.asked = env_.now();
   for (auto& each : std::exchange(known.waiting, {}))
     each();
@@ -84,8 +82,7 @@ task<error_or<user>> provider_client::identify(std::string_view token) {
     co_await await_keys(*from);
     is_signed = known.keys.have_signed(parts.value(), whom_->algorithms);
   }
-  const auto found =
-      is_signed ? from->user_of(claims, env_.now()) : failure("oidc: failed to verify signature");
+  const auto found = is_signed ? from->user_of(claims, env_.now()) : failure("oidc: failed to verify signature");
   // The client does not learn the reason. Any client can send tokens, so the log gets only a sample.
   if (!found && env_.now() - known.complained >= complaint_period) {
     known.complained = env_.now();
@@ -130,9 +127,8 @@ task<> provider_client::send_review(const authentication::review_webhook& webhoo
   if (auto ok = response.success(); !ok) spdlog::warn("apiserver: review_failed error=\"{}\"", ok.error());
   if (result.is_null())
     health::reporter(*env_.self())
-        .record({"AuthWebhookFailed", webhook.to.text(),
-                 "a request was denied because the webhook sent no valid response",
-                 "Check that the webhook runs and that this node can reach it."});
+        .record(health::auth_webhook_failed, webhook.to.text(),
+                "a request was denied because the webhook sent no valid response");
   if (!result.is_null()) {
     // Webhooks often repeat the request, whose selectors a client can make very long.
     api::json::object cached;

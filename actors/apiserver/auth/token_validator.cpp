@@ -37,8 +37,7 @@ void token_validator::record_use(const api::object& secret) {
   who.groups.emplace_back("system:masters");
   const auto report = [this, subject = "secrets/" + secret.key().text()](std::string_view error) {
     health::reporter(*env_.self())
-        .record({"TokenUseNotRecorded", subject, "cannot label the token as used: " + std::string(error),
-                 "Allow updates of this Secret. A token that appears unused is eventually invalidated."});
+        .record(health::token_use_not_recorded, subject, "cannot label the token as used: " + std::string(error));
   };
   client(env_.core(), env_.self(), env_.config().store_timeout, std::move(who))
       .secrets()

@@ -128,9 +128,7 @@ task<> update_handler::replace_across_versions(operation_ptr op, object_handle c
     // As in Kubernetes, field management never fails an update. The pipeline compares the fields by name instead.
     const auto message = "metadata.managedFields may be inaccurate: " + converted.error().message;
     op->notes.warnings.push_back(message);
-    health::reporter(*env_.self())
-        .record({"ManagedFieldsNotConverted", op->type->storage.text(), message, "Check the CRD's conversion webhook.",
-                 true});
+    health::reporter(*env_.self()).record(health::managed_fields_not_converted, op->type->storage.text(), message);
     co_return writes_.write_object(op, current, std::move(body));
   }
 }

@@ -5,7 +5,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/watch/body_client.hpp"
 #include "actors/proxy/interface/gateways.hpp"
@@ -18,9 +18,6 @@
 namespace troupe::actors::node_api {
 
 namespace {
-
-constexpr health::problem_kind ingress_secret_unavailable{
-    "InformerStale", "Check the store with 'troupe store members'.", std::chrono::seconds(60)};
 
 using source_tables = std::vector<api::object_table>;
 
@@ -152,8 +149,8 @@ task<> excerpts_state::remake_with_secrets(api::object_key key) {
     const watch_cache::body_client bodies(self->core(), secret_cache, timeout);
     const auto loaded = co_await bodies.load(partial, 0).or_error();
     if (!loaded) {
-      ingress_secret_unavailable.set(*self, subject,
-                                     "the Secrets of the Ingress cannot be read: " + text_of(loaded.error()));
+      health::reporter(*self).set(health::ingress_secret_unavailable, subject,
+                                  "the Secrets of the Ingress cannot be read: " + text_of(loaded.error()));
       co_await wait_for(self->core(), backoff);
     } else if (std::ranges::equal(partial, partial_secrets(key), {}, &object_handle::pointer,
                                   &object_handle::pointer)) {
@@ -164,7 +161,7 @@ task<> excerpts_state::remake_with_secrets(api::object_key key) {
       break;
     }
   }
-  ingress_secret_unavailable.set(*self, subject, "");
+  health::reporter(*self).set(health::ingress_secret_unavailable, subject, "");
   loading.erase(key);
   publish(std::move(changes));
 }

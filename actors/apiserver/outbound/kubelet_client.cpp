@@ -91,6 +91,8 @@ net::http::client_request kubelet_request_for(const streams::request& session) {
   return out;
 }
 
-void run_in(const weak_handle<io_task_actor>& actor, std::function<void()> action) { actor.notify(io_task{std::move(action)}); }
+void run_in(const weak_handle<io_task_actor>& actor, std::function<void()> action) {
+  actor.notify(io_task{std::move(action)});
+}
 
 } // namespace troupe::actors::outbound

@@ -20,8 +20,7 @@ error_or<std::string> answer::success() const {
   constexpr std::size_t shown_max = 512;
   if (status == 0) return tl::unexpected(body);
   if (status / 100 == 2) return body;
-  return failure(
-      fmt::format("the server responded with status {}: {}", status, text::first_bytes(body, shown_max)));
+  return failure(fmt::format("the server responded with status {}: {}", status, text::first_bytes(body, shown_max)));
 }
 
 task<answer> client::send_through(client via, call request) {

@@ -25,9 +25,10 @@ untyped_promise stock_kubelet_state::get(const kubelet_connection& to, std::stri
     const auto waiting = promises.extract(id);
     response ? then(waiting.mapped(), *response) : waiting.mapped().deliver(to.failure(response.error()));
   };
-  http->send({.target = std::move(target)}, [me = weak_handle<io_task_actor>(self), finish = std::move(finish)](auto response) {
-    run_in(me, [finish, response = std::move(response)] { finish(response); });
-  });
+  http->send({.target = std::move(target)},
+             [me = weak_handle<io_task_actor>(self), finish = std::move(finish)](auto response) {
+               run_in(me, [finish, response = std::move(response)] { finish(response); });
+             });
   return promise;
 }
 
@@ -44,7 +45,8 @@ stock_kubelet_actor::behavior_type stock_kubelet(stock_kubelet_state::self_point
         const auto promise = self->make_promise<caf::actor>();
         const auto stream = self->spawn(kubelet_stream, to, *wanted, peer);
         self->request(stream, std::chrono::seconds(30), open_atom::value)
-            .then([=] { promise.deliver(any_actor(stream).handle()); }, [=](caf::error& error) { promise.deliver(error); });
+            .then([=] { promise.deliver(any_actor(stream).handle()); },
+                  [=](caf::error& error) { promise.deliver(error); });
         return promise;
       },
       [=](read_atom, const std::string& target) -> caf::result<std::uint32_t, std::string, std::string> {

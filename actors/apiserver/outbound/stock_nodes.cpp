@@ -50,9 +50,9 @@ const stock_nodes_state::tls_contexts* stock_nodes_state::credentials() {
   if (tls) return &*tls;
   auto issued = issue_kubelet_client(config);
   if (!issued) {
-    health::reporter(*self).record({"KubeletClientCertificateFailed", "stock kubelets",
-                                    "cannot issue the certificate for logs, exec and metrics: " + issued.error().message(),
-                                    "Check this node's certificates with 'troupe doctor'."});
+    health::reporter(*self).record(health::kubelet_client_certificate_failed, "stock kubelets",
+                                   "cannot issue the certificate for logs, exec and metrics: " +
+                                       issued.error().message());
     return nullptr;
   }
   // Each adapter restarts with a new certificate when its exit is reported. Open sessions continue.

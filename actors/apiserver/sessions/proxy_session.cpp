@@ -82,7 +82,8 @@ void proxy_session_state::push() {
   if (tls) input.push(tls->output());
   while (auto bytes = input.next())
     self->send_untyped(peer, data_atom::value, streams::channel::in, std::move(*bytes));
-  if (input.empty() && std::exchange(client_ended, false)) self->send_untyped(peer, close_atom::value, streams::channel::in);
+  if (input.empty() && std::exchange(client_ended, false))
+    self->send_untyped(peer, close_atom::value, streams::channel::in);
   if (!client || paused == input.full()) return;
   paused = input.full();
   if (paused)

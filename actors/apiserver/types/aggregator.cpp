@@ -18,7 +18,6 @@ namespace controllers = policies::controllers;
 
 const apiserver::resource_path api_services{"apiregistration.k8s.io", "v1", "apiservices"};
 constexpr caf::timespan check_period = 15s, first_retry = 250ms, longest_retry = 4s;
-constexpr auto bad_discovery = "APIServiceDiscoveryInvalid", status_not_written = "APIServiceStatusNotWritten";
 
 std::string subject_of(std::string_view service) {
   return fmt::format("apiservices.apiregistration.k8s.io/{}", service);
@@ -46,15 +45,15 @@ void aggregator_state::changed(const informer::update& u) {
   const health::reporter problems(*self);
   if (u.replace) {
     all.clear();
-    problems.clear_all(bad_discovery);
-    problems.clear_all(status_not_written);
+    problems.clear_all(health::api_service_discovery_invalid);
+    problems.clear_all(health::api_service_status_not_written);
   }
   bool affects_routing = u.replace;
   for (auto& c : u.changes) {
     if ((c.before && !is_local(*c.before)) || (c.after && !is_local(*c.after))) affects_routing = true;
     if (c.before && (!c.after || !text::equal_json(c.before->spec(), c.after->spec())))
-      for (const auto* reason : {bad_discovery, status_not_written})
-        problems.clear(reason, subject_of(c.before->name()));
+      for (const auto& kind : {health::api_service_discovery_invalid, health::api_service_status_not_written})
+        problems.clear(kind, subject_of(c.before->name()));
     if (!c.after) {
       all.erase(std::string(c.before->name()));
       continue;
@@ -104,11 +103,10 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
   if (body) {
     auto listed = policies::schema::parse_document(policies::schema::body_format::json, *body);
     if (listed && listed->is_object())
-      health::reporter(*self).clear(bad_discovery, subject_of(service));
+      health::reporter(*self).clear(health::api_service_discovery_invalid, subject_of(service));
     else
-      health::reporter(*self).raise({bad_discovery, subject_of(service),
-                                     "its discovery document is not a JSON object, so its resources are unknown",
-                                     "Check the server that the APIService refers to, or delete the APIService."});
+      health::reporter(*self).raise(health::api_service_discovery_invalid, subject_of(service),
+                                    "its discovery document is not a JSON object, so its resources are unknown");
     resources = std::make_shared<const api::json::object>(listed && listed->is_object() ? listed->get_object()
                                                                                         : api::json::object());
     write_status(*e.known.service, {"Available", "True", "Passed", "all checks passed"});
@@ -119,7 +117,9 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
   }
   e.failures = body ? 0 : e.failures + 1;
   check_again(service, body ? check_period : policies::queueing::backoff_delay(first_retry, longest_retry, e.failures));
-  if (resources && e.known.resources ? text::equal_json(*resources, *e.known.resources) : resources == e.known.resources) return;
+  if (resources && e.known.resources ? text::equal_json(*resources, *e.known.resources)
+                                     : resources == e.known.resources)
+    return;
   e.known.resources = std::move(resources);
   publish();
 }
@@ -128,7 +128,7 @@ void aggregator_state::write_status(const api::object& service, const controller
   record_availability(all.at(std::string(service.name())), available);
   auto body = controllers::editable(service);
   if (!api || !controllers::set_condition(api::ensure_object(body, {"status"}), available, env->now()))
-    return health::reporter(*self).clear(status_not_written, subject_of(service.name()));
+    return health::reporter(*self).clear(health::api_service_status_not_written, subject_of(service.name()));
   start_task(send_status(std::string(service.name()),
                          apiserver::update(apiserver::admin(), api_services, std::move(body), "status")));
 }
@@ -138,16 +138,16 @@ task<> aggregator_state::send_status(std::string service, shared<apiserver::call
   std::string failure;
   try {
     const auto reply = co_await apiserver::client(self->core(), api, check_period).execute(update);
-    if (reply->ok()) co_return health::reporter(*self).clear(status_not_written, subject_of(service));
+    if (reply->ok())
+      co_return health::reporter(*self).clear(health::api_service_status_not_written, subject_of(service));
     failure = fmt::format("the API server responded with {}", reply->code);
   } catch (const request_error& error) {
     failure = text_of(error.cause());
   }
   const auto found = all.find(service);
   if (found == all.end()) co_return;
-  health::reporter(*self).raise({status_not_written, subject_of(service), "its status cannot be updated: " + failure,
-                                 "Check the store, and the admission webhooks that match APIServices."},
-                                60s);
+  health::reporter(*self).raise(health::api_service_status_not_written, subject_of(service),
+                                "its status cannot be updated: " + failure);
   if (is_local(*found->second.known.service)) check_again(service, check_period); // It has no periodic check.
 }
 

@@ -15,8 +15,6 @@
 namespace troupe::actors::watch_cache {
 
 namespace {
-constexpr auto store_unreachable = "CacheStale", object_unreadable = "ObjectUnreadable";
-constexpr auto check_failing = "CacheCheckFailing";
 constexpr std::size_t page_keys_max = 1000, page_bytes_max = 1 << 20;
 } // namespace
 
@@ -110,8 +108,7 @@ void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) 
 
 void watch_cache_state::report_store_error(const caf::error& e) const {
   constexpr std::chrono::seconds grace{60};
-  health.raise({store_unreachable, config.type.text(), "the watch cache cannot follow the store: " + text_of(e),
-                "Check the store with 'troupe store members'."},
+  health.raise(health::cache_stale, config.type.text(), "the watch cache cannot follow the store: " + text_of(e),
                grace);
 }
 
@@ -125,11 +122,10 @@ void watch_cache_state::report_contents() {
     if (reported_unreadable.size() == reported_max) break;
     const auto& subject = reported_unreadable.emplace_back(config.type.text() + "/" + key.text());
     if (std::erase(resolved, subject) > 0) continue;
-    health.raise({object_unreadable, subject, object.cause,
-                  "If an encryption key is missing, restore the current pki directory and restart the node. Otherwise, "
-                  "restore a backup, or delete the object as described in docs/guide/troubleshooting.md."});
+    health.raise(health::object_unreadable, subject, object.cause);
   }
-  for (const auto& subject : resolved) health.clear(object_unreadable, subject);
+  for (const auto& subject : resolved)
+    health.clear(health::object_unreadable, subject);
 }
 
 void watch_cache_state::report_memory() {
@@ -162,7 +158,7 @@ task<> watch_cache_state::begin_watch() {
   if (attempt != feed) co_return;
   if (!opened) co_return watch_refused(opened.error());
   loaded = true;
-  health.clear_all(store_unreachable);
+  health.clear_all(health::cache_stale);
   serve_ready();
   if (!waiting.empty()) member_client().grant(store_watch, 0);
   follow_type();
@@ -214,14 +210,12 @@ void watch_cache_state::schedule_check() {
 task<> watch_cache_state::check_consistency() {
   try {
     co_await compare_with_store();
-    health.clear_all(check_failing);
+    health.clear_all(health::cache_check_failing);
   } catch (const request_error& error) {
     // An election or a compaction can interrupt a check.
     constexpr std::chrono::minutes grace{20};
-    health.raise({check_failing, config.type.text(),
-                  "the watch cache cannot be compared with the store: " + text_of(error.cause()),
-                  "Check the store with 'troupe store members'."},
-                 grace);
+    health.raise(health::cache_check_failing, config.type.text(),
+                 "the watch cache cannot be compared with the store: " + text_of(error.cause()), grace);
   }
   schedule_check();
 }
@@ -256,8 +250,7 @@ task<> watch_cache_state::compare_with_store() {
 }
 
 void watch_cache_state::rebuild(const std::string& cause) {
-  health.record({"CacheInconsistent", config.type.text(), "the watch cache was rebuilt because " + cause,
-                 "Clients have listed the type again. Report this as a bug, with the node's log."});
+  health.record(health::cache_inconsistent, config.type.text(), "the watch cache was rebuilt because " + cause);
   lose_store();
 }
 

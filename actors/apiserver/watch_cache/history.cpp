@@ -34,8 +34,7 @@ history::history(api::group_resource type, std::size_t capacity, shards::cipher_
       budget_(budget ? std::move(budget) : std::make_shared<memory_budget>()), allows_partial_(allows_partial),
       usage_(std::make_unique<type_usage>(budget_, type_.text())) {}
 
-error_or<api::object_ptr> history::decode(const api::object_key& key, const mvcc::key_value& kv,
-                                                           bool is_new) {
+error_or<api::object_ptr> history::decode(const api::object_key& key, const mvcc::key_value& kv, bool is_new) {
   namespace residency = policies::residency;
   const auto is_crowded = [this] {
     return object_bytes_ > share_of_type(*budget_) || budget_->pressure() >= memory_budget::pressure_level::full;
@@ -75,7 +74,8 @@ void history::load_page(const std::vector<mvcc::key_value_ptr>& kvs, const histo
     auto key = api::parse_storage_key(type_, kv->key);
     auto object = decode(key, *kv, false);
     if (!object) {
-      if (!active(bug::unreadable_write)) unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error().message())};
+      if (!active(bug::unreadable_write))
+        unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error().message())};
       continue;
     }
     stored entry{previous.find(key), kv->value->size()};

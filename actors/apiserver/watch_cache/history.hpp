@@ -103,8 +103,7 @@ private:
 
   void apply_one(const storage::mvcc::event& e);
   /// Returns the object to cache. If that is partial and `is_new` is set, its body is added to the recent ones.
-  error_or<api::object_ptr> decode(const api::object_key& key, const storage::mvcc::key_value& kv,
-                                                    bool is_new);
+  error_or<api::object_ptr> decode(const api::object_key& key, const storage::mvcc::key_value& kv, bool is_new);
   void count(std::string_view ns, const stored& entry, bool added);
   /// Also adds the event to `event_bytes_`.
   kept_event make_event(event_type type, object_handle before, object_handle after, std::int64_t revision);

@@ -190,17 +190,15 @@ void watch_cache_state::schedule_probe() {
 /// Ends the watches of API clients while the host has no quorum, so that they can connect to another host. Informers
 /// keep their watches and their last state. Without a client's watch, no timer runs.
 void watch_cache_state::probe_quorum() {
-  constexpr auto reason = "WatchesUnavailable";
   if (quorum.confirmed()) {
-    health.clear_all(reason);
+    health.clear_all(health::watches_unavailable);
     if (!watches.has_clients()) return;
   }
   quorum.tick(self->core(), store);
   schedule_probe();
   if (!quorum.lost()) return;
-  health.raise({reason, config.type.text(),
-                "this host ends and rejects watches because it cannot reach a quorum of the store",
-                "Run 'troupe store members', and start or reconnect the members that are down."});
+  health.raise(health::watches_unavailable, config.type.text(),
+               "this host ends and rejects watches because it cannot reach a quorum of the store");
   watches.close_clients();
 }
 

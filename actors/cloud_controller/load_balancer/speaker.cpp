@@ -74,19 +74,18 @@ void speaker_state::changed(const informer::update& u) {
 
 void speaker_state::look() {
   wanted = policy::announcements_of({services, slices, nodes, config.cluster_id, config.node_name});
-  constexpr const char* reason = "AnnouncementFailed";
-  if (!network && wanted.empty()) return health::reporter(*self).clear(reason);
+  if (!network && wanted.empty()) return health::reporter(*self).clear(health::announcement_failed);
   if (!network) {
     auto opened = config.open([weak = weak_handle<speaker_actor>(self)](net::lan::advertisement said) {
       weak.notify(advertised_atom::value, std::move(said));
     });
     if (!opened) {
-      health::reporter(*self).raise({reason, "", "cannot announce load balancer addresses: " + opened.error().message(),
-                                     "Run the node as root, and check its network interfaces."});
+      health::reporter(*self).raise(health::announcement_failed, "",
+                                    "cannot announce load balancer addresses: " + opened.error().message());
       return look_timer.start(config.retry);
     }
     network = std::move(*opened);
-    health::reporter(*self).clear(reason);
+    health::reporter(*self).clear(health::announcement_failed);
   }
   std::map<any_ip, policy::candidacy> standings;
   for (auto& [address, what] : wanted)

@@ -10,8 +10,7 @@
 
 namespace troupe::actors::load_balancer {
 
-using presence_maker =
-    std::function<error_or<std::unique_ptr<net::lan::presence>>(net::lan::presence::listener)>;
+using presence_maker = std::function<error_or<std::unique_ptr<net::lan::presence>>(net::lan::presence::listener)>;
 
 struct speaker_config {
   std::string cluster_id, node_name;

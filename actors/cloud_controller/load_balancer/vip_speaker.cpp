@@ -5,7 +5,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/host_reporter.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/cloud_controller/load_balancer/api_vip.hpp"
 #include <spdlog/spdlog.h>
 
@@ -14,12 +14,6 @@ namespace troupe::actors::load_balancer {
 namespace policy = policies::load_balancer;
 
 namespace {
-
-constexpr health::problem_kind vip_probe_failed{
-    "VirtualIPProbeFailed", "Check that the node reaches a quorum. Until then, it cannot hold the virtual IP.",
-    std::chrono::seconds(30)};
-constexpr health::problem_kind vip_unavailable{"VirtualIPUnavailable",
-                                               "Set api-vip to an unused address in the subnet of the nodes."};
 
 using vip_speaker_actor = caf::typed_actor<
     /// The members of the cluster have changed.
@@ -58,8 +52,8 @@ void vip_state::open_network() {
   auto opened = config.open([weak = weak_handle<vip_speaker_actor>(self)](net::lan::advertisement message) {
     weak.notify(advertised_atom::value, std::move(message));
   });
-  vip_unavailable.set(*self, config.node_name, opened ? "" : opened.error().message());
-  if (!opened) return reporter.report({"AnnouncementFailed", opened.error().message()});
+  health::reporter(*self).set(health::virtual_ip_unavailable, config.node_name, opened ? "" : opened.error().message());
+  if (!opened) return reporter.report({health::announcement_failed.reason, opened.error().message()});
   network = std::move(*opened);
   reporter.report({});
 }
@@ -69,19 +63,20 @@ void vip_state::probe() {
   self->after("probe", policy::vip_probe_interval, [this] { probe(); });
   if (!network) open_network();
   turn();
-  if (!api) return vip_probe_failed.set(*self, config.node_name, "");
+  if (!api) return health::reporter(*self).set(health::virtual_ip_probe_failed, config.node_name, "");
   const auto call = apiserver::get(apiserver::admin(), {"", "v1", "namespaces"}, {"", "kube-system"});
   const auto until = self->clock().now() + policy::vip_health_timeout;
   apiserver::client(self->core(), api, policy::vip_health_timeout)
       .execute(call)
       .then(
           [this, until](const shared<apiserver::reply>& reply) {
-            vip_probe_failed.set(*self, config.node_name, reply->ok() ? "" : reply->message());
+            health::reporter(*self).set(health::virtual_ip_probe_failed, config.node_name,
+                                        reply->ok() ? "" : reply->message());
             if (reply->ok()) healthy_until = std::max(healthy_until, until);
             turn();
           },
           [this](caf::error& error) {
-            vip_probe_failed.set(*self, config.node_name, text_of(error));
+            health::reporter(*self).set(health::virtual_ip_probe_failed, config.node_name, text_of(error));
             turn();
           });
 }
@@ -114,7 +109,7 @@ vip_speaker_actor::behavior_type vip_speaker(vip_state::self_pointer self, const
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, s.api);
   needs.subscribe(roles::membership);
-  s.reporter.start(needs, env, {s.config.node_name, "vip_speaker", "VirtualIPUnavailable"});
+  s.reporter.start(needs, env, {s.config.node_name, "vip_speaker", health::virtual_ip_unavailable.reason});
   tell_state(self, [&s] {
     return api::json::object{{"address", policies::services::to_text(s.config.address)},
                              {"healthy", s.healthy()},

@@ -136,10 +136,10 @@ std::string subject_of(const apiserver::call& call) {
 bool is_settled(bootstrap_state& s, const apiserver::reply& reply, bool retries) {
   if (reply.ok()) return true;
   auto subject = subject_of(*s.calls.front());
-  if (retries) default_object_failed(*s.self, std::move(subject), reply.message());
+  if (retries)
+    default_object_failed(*s.self, subject, reply.message());
   else
-    health::reporter(*s.self).record({"DefaultObjectRejected", std::move(subject), std::string(reply.message()),
-                                      "Remove the cause, and then restart this node."});
+    health::reporter(*s.self).record(health::default_object_rejected, subject, reply.message());
   return !retries;
 }
 

@@ -53,14 +53,11 @@ task<> membership_state::load() {
   const auto found = co_await store_client().range(range).or_error();
   if (id != watch) co_return;
   if (!found) {
-    problems.raise({"NodeRecordsNotLoaded",
-                    {},
-                    "cannot read the nodes from the store: " + text_of(found.error()),
-                    "Run 'troupe store members', and start the members that are away."},
-                   std::chrono::minutes(1));
+    problems.raise(health::node_records_not_loaded, {},
+                   "cannot read the nodes from the store: " + text_of(found.error()));
     co_return retry();
   }
-  problems.clear("NodeRecordsNotLoaded");
+  problems.clear(health::node_records_not_loaded);
   loaded(**found);
 
   store::watch_request request;
@@ -69,11 +66,9 @@ task<> membership_state::load() {
   request.from = (*found)->header_revision + 1;
   watched = store;
   const auto started = co_await store_client().watch(std::move(request)).or_error();
-  if (started) co_return problems.clear("NodeRecordsNotLoaded", "watch");
+  if (started) co_return problems.clear(health::node_records_not_loaded, "watch");
   if (id != watch) co_return;
-  problems.raise(
-      {"NodeRecordsNotLoaded", "watch", text_of(started.error()), "Check the store with 'troupe store members'."},
-      std::chrono::minutes(1));
+  problems.raise(health::node_records_not_watched, "watch", text_of(started.error()));
   retry();
 }
 
@@ -93,13 +88,9 @@ void membership_state::loaded(const store::mvcc::range_response& found) {
     std::ranges::copy_if(*nodes, std::back_inserter(fresh), has_key);
   }
   if (unreadable.empty())
-    health::reporter(*self).clear("NodeRecordUnreadable");
+    health::reporter(*self).clear(health::node_record_unreadable);
   else
-    health::reporter(*self).raise(
-        {"NodeRecordUnreadable",
-         {},
-         unreadable,
-         "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
+    health::reporter(*self).raise(health::node_record_unreadable, {}, unreadable);
   announce(found);
   nodes = share(std::move(fresh));
   for (auto& s : subscribers)

@@ -53,10 +53,8 @@ void describe_runtime(const cluster_config& config, kubelet::kubelet_config& nod
   node.eviction.machine = usage_with_pods(config);
   if (const runtime::cgroups groups; groups.usable() && !groups.has_controller("memory"))
     node.host_problems.push_back(
-        {"MemoryCgroupMissing", "nodes/" + config.node_name,
-         "the memory cgroup is disabled, so the memory of pods can be neither limited nor measured",
-         "Add cgroup_enable=memory to the kernel command line and reboot. On Raspberry Pi OS, edit "
-         "/boot/firmware/cmdline.txt."});
+        {health::memory_cgroup_missing, "nodes/" + config.node_name,
+         "the memory cgroup is disabled, so the memory of pods can be neither limited nor measured"});
 }
 
 void configure_runtime(const cluster_config& config, runtime::embedded_config& node) {

@@ -151,7 +151,7 @@ local_placement_actor::behavior_type placement(placement_state::self_pointer sel
 } // namespace
 
 any_actor spawn_placement(caf::local_actor& parent, const directory::directory_actor& directory,
-                           const placement_config& config) {
+                          const placement_config& config) {
   return parent.spawn(placement, directory, config);
 }
 

@@ -16,7 +16,7 @@ struct placement_config {
 
 /// Spawns the `placement_actor` of this host. It follows the node records and keeps the components in step with them.
 [[nodiscard]] any_actor spawn_placement(caf::local_actor& parent, const directory::directory_actor& directory,
-                                         const placement_config& config);
+                                        const placement_config& config);
 
 } // namespace troupe::actors::cluster
 

@@ -48,11 +48,8 @@ task<> type_mirror_state::fetch() {
       publish(bytes);
     }
   } catch (const request_error& error) {
-    health::reporter(*self).raise({"ResourceTypesOutdated",
-                                   {},
-                                   "cannot get the resource types: " + text_of(error.cause()),
-                                   "Check the link to the API server hosts."},
-                                  std::chrono::seconds(60));
+    health::reporter(*self).raise(health::resource_types_outdated, {},
+                                  "cannot get the resource types: " + text_of(error.cause()));
     self->after("fetch", retry_delay, [this] { start_task(fetch()); });
   }
   fetching = false;
@@ -62,11 +59,9 @@ void type_mirror_state::publish(const std::string& bytes) {
   caf::binary_deserializer reader(self->system(), bytes.data(), bytes.size());
   types::type_set set;
   if (const auto error = inspect(static_cast<caf::deserializer&>(reader), set))
-    return health::reporter(*self).raise({"ResourceTypesOutdated",
-                                          {},
-                                          "cannot decode the resource types: " + text_of(error),
-                                          "Run the same version on all nodes."});
-  health::reporter(*self).clear("ResourceTypesOutdated");
+    return health::reporter(*self).raise(health::resource_types_unreadable, {},
+                                         "cannot decode the resource types: " + text_of(error));
+  health::reporter(*self).clear(health::resource_types_outdated);
   env->serve(set.types);
   for (const auto& subscriber : subscribers)
     actors::notify(subscriber, changed_atom::value, set);

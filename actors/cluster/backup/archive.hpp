@@ -31,9 +31,7 @@ class local_archive : public archive {
 public:
   [[nodiscard]] virtual error_or<std::unique_ptr<draft>> create(const std::string& name) = 0;
   [[nodiscard]] virtual error_or<storage::backup::reader::source> open(const std::string& name) = 0;
-  error_or<> stream(const std::string& name, const consumer& consume) override {
-    return open(name).and_then(consume);
-  }
+  error_or<> stream(const std::string& name, const consumer& consume) override { return open(name).and_then(consume); }
 };
 
 class remote_archive : public archive {

@@ -187,7 +187,7 @@ task<api::json::object> report_protection(volume_operation& operation, api::json
         location +
         " may be stored on the same disk as the data, or inside this cluster; check that it survives their loss");
   for (const auto& each : health::problems_of(operation.core->self().system()))
-    if (each.reason == "BackupDegraded" && each.ongoing)
+    if (each.reason == health::backup_degraded.reason && each.ongoing)
       report.warnings.emplace_back("the last attempt failed: " + each.cause);
   auto result = report.result();
   result["lineage"] = common.lineage.id;

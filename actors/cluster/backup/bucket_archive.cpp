@@ -44,7 +44,8 @@ public:
   std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
     auto content = bucket_.get_range(name, offset, length, object_bytes_max);
     // With invalid credentials, the listing fails too.
-    if (!content && bucket_.was_denied() && bucket_.list_objects(name)) throw unreadable_backup(content.error().message());
+    if (!content && bucket_.was_denied() && bucket_.list_objects(name))
+      throw unreadable_backup(content.error().message());
     return unwrap(std::move(content));
   }
   void write(const std::string& name, std::string_view content) override {
@@ -83,9 +84,9 @@ public:
     });
     if (stored && found == *original) return {};
     const auto removed = bucket_.remove(name); // Otherwise the next round would take the copy for a good one.
-    return failure(
-        fmt::format("verify the uploaded {}: {}{}", name, stored ? "it differs" : stored.error().message(),
-                    removed ? "" : "; delete it from the bucket, because Troupe could not: " + removed.error().message()));
+    return failure(fmt::format(
+        "verify the uploaded {}: {}{}", name, stored ? "it differs" : stored.error().message(),
+        removed ? "" : "; delete it from the bucket, because Troupe could not: " + removed.error().message()));
   }
 
 private:

@@ -145,7 +145,8 @@ task_actor::behavior_type backup_round(round_state::self_pointer self, environme
 
 caf::actor spawn_round(caf::local_actor& parent, const environment_ptr& env,
                        const directory::directory_actor& directory, schedule_config config, round_request request) {
-  return any_actor(spawn_blocking(parent, *env, backup_round, env, directory, std::move(config), std::move(request))).handle();
+  return any_actor(spawn_blocking(parent, *env, backup_round, env, directory, std::move(config), std::move(request)))
+      .handle();
 }
 
 } // namespace troupe::actors::backup

@@ -91,16 +91,11 @@ void schedule_state::check() {
       std::chrono::ceil<std::chrono::seconds>(2 * policies::cluster::backup_retry_delay(config.interval));
   const health::reporter problems(*self);
   if (problem.reason.empty())
-    problems.clear("BackupDegraded");
+    problems.clear(health::backup_degraded);
   else
-    problems.raise({"BackupDegraded",
-                    {},
-                    problem.message,
-                    problem == volumes.failure
-                        ? "See 'troupe backup status'. The backup is retried."
-                        : "Check the store, the backup directory and the S3 settings. The backup is retried."},
-                   last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round
-                                                                                 : std::chrono::seconds(0));
+    problems.raise(
+        problem == volumes.failure ? health::volume_backup_failed : health::backup_degraded, {}, problem.message,
+        last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round : std::chrono::seconds(0));
   auto remaining = next_round.value_or(now) - now;
   if (!waiting.empty()) {
     // Two backups of the same second would need a sequence number in their name.
@@ -128,7 +123,8 @@ schedule_actor::behavior_type backup_schedule(schedule_state::self_pointer self,
   s.env = std::move(env);
   s.directory = std::move(directory);
   s.config = std::move(config);
-  s.reporter.start(dependencies(self, s.directory), s.env, {s.config.node_name, "backup", "BackupDegraded"});
+  s.reporter.start(dependencies(self, s.directory), s.env,
+                   {s.config.node_name, "backup", health::backup_degraded.reason});
   auto& instruments = metrics::instruments::instance();
   s.failures = instruments.count(failures_metric, {});
   s.saved_at = instruments.count(last_success_metric, {{"target", "directory"}});

@@ -102,9 +102,8 @@ task<> session_state::take_view_or_omit(std::uint32_t shard) {
   } catch (const request_error& error) {
     if (!is_expendable) throw;
     health::reporter(*self).record(
-        {"BackupIncomplete", roles::store_shard(shard).name(),
-         fmt::format("a backup omits this shard, which is volatile or has only Events: {}", error.what()),
-         "Start the shard's hosts, or remove a lost one with 'troupe node remove'."});
+        health::backup_incomplete, roles::store_shard(shard).name(),
+        fmt::format("a backup omits this shard, which is volatile or has only Events: {}", error.what()));
     store::command_response empty;
     empty.header_revision = cluster::revision_ceiling(*map, *map->find(shard));
     sources.push_back({shard, {}, share(std::move(empty))});

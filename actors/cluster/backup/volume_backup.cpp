@@ -110,9 +110,8 @@ void volume_backup_round::report_damage(const volume_repository& repository) con
   const auto damaged = std::ranges::find_if(repository.backups(), &backup_entry::is_damaged);
   if (damaged == repository.backups().end()) return;
   health::reporter(operation_.core->self())
-      .record({"VolumeBackupDamaged", "persistentvolumeclaims/" + damaged->claim.text(),
-               fmt::format("backup {} is damaged: {}", damaged->id, damaged->problem),
-               "Check the destination's disk and lifecycle rules. 'troupe backup list' shows the usable backups."});
+      .record(health::volume_backup_damaged, "persistentvolumeclaims/" + damaged->claim.text(),
+              fmt::format("backup {} is damaged: {}", damaged->id, damaged->problem));
 }
 
 task<> volume_backup_round::save(node_session& session, const std::vector<local_claim>& group) {

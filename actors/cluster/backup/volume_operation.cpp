@@ -25,7 +25,8 @@ struct operation_state {
   bool has_ended = false;
 };
 
-task<> run_operation(stateful<operation_state, task_actor::base>* self, operation_body body, api::json::object request) {
+task<> run_operation(stateful<operation_state, task_actor::base>* self, operation_body body,
+                     api::json::object request) {
   auto& context = self->state.context;
   try {
     const directory::client providers(*context.core, context.host_directory, operation_request_timeout);

@@ -4,7 +4,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "policies/api/quantity.hpp"
@@ -20,13 +20,6 @@ namespace troupe::actors::cluster {
 namespace capacity = policies::capacity;
 
 namespace {
-
-constexpr health::problem_kind controllers_paused{
-    "ControllersPaused", "Scale the largest workloads down and delete their pods or other objects directly with "
-                         "kubectl, or give the node more memory. The controllers resume by themselves."};
-constexpr health::problem_kind capacity_unknown{
-    "CapacityUnknown", "Check that /proc is mounted, that the data directory is writable, and that all nodes run the "
-                       "same release. Until then, the node may not be protected from too much data."};
 
 settings::parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
   const auto set = [&bytes, least_mebibytes](const std::string& input) {
@@ -52,7 +45,8 @@ bool update_memory_limit(memory_budget& budget, const capacity_options& options,
   return limit.bytes > 0;
 }
 
-health::problem capacity_problem(const char* reason, const capacity::restriction& state, bool serves_api) {
+health::problem capacity_problem(const health::problem_kind& kind, const capacity::restriction& state,
+                                 bool serves_api) {
   const auto largest = std::span(state.namespaces).first(std::min<std::size_t>(state.namespaces.size(), 5));
   const bool is_full = state.level >= capacity::pressure::full;
   auto cause = usage_text(state);
@@ -60,13 +54,15 @@ health::problem capacity_problem(const char* reason, const capacity::restriction
   if (!largest.empty())
     cause += (is_full ? "; the largest namespaces are: " : ", so the largest namespaces cannot grow: ") +
              text::join(largest, ", ");
-  return {reason, "nodes/" + state.node, cause, capacity::remedy_text(state.kind), !is_full && largest.empty()};
+  health::problem found(kind, "nodes/" + state.node, cause);
+  found.warning = !is_full && largest.empty();
+  return found;
 }
 
 /// One limit of this host, with its metrics.
 struct tracked_limit {
-  tracked_limit(capacity::resource kind, const std::string& label, const char* health_reason)
-      : state{"", kind}, reason(health_reason) {
+  tracked_limit(capacity::resource kind, const std::string& label, const health::problem_kind& near_limit)
+      : state{"", kind}, problem(near_limit) {
     const auto gauge = [&label](std::string_view name, std::string_view help) {
       return metrics::instruments::instance().count({name, "gauge", help}, {{"resource", label}});
     };
@@ -78,7 +74,7 @@ struct tracked_limit {
   }
 
   capacity::restriction state;
-  const char* reason;
+  health::problem_kind problem;
   std::chrono::steady_clock::time_point held_until{};
   std::shared_ptr<metrics::cell> used, limit;
 };
@@ -112,8 +108,8 @@ struct capacity_monitor_state {
   capacity_config config;
   std::shared_ptr<memory_budget> budget;
   health::reporter problems;
-  tracked_limit memory{capacity::resource::memory, "memory", "NearMemoryBudget"};
-  tracked_limit stored{capacity::resource::storage, "storage", "NearStorageQuota"};
+  tracked_limit memory{capacity::resource::memory, "memory", health::near_memory_budget};
+  tracked_limit stored{capacity::resource::storage, "storage", health::near_storage_quota};
   capacity::controller_pause pause{0, {}};
   unsigned saved_pauses = 0;
   caf::actor placement;
@@ -142,7 +138,8 @@ void capacity_monitor_state::measure() {
     config.probe->release_memory();
     memory.state.used = config.probe->memory_used();
   }
-  capacity_unknown.set(problems, "memory", memory.state.used > 0 ? "" : "cannot read the process's memory usage");
+  problems.set(health::capacity_unknown, "memory",
+               memory.state.used > 0 ? "" : "cannot read the process's memory usage");
   const bool memory_changed = update(memory), storage_changed = update(stored);
   budget->set_used(memory.state.used, memory.state.level);
   if (const auto own = own_restrictions(); memory_changed || storage_changed || (refresh && !own.empty()))
@@ -155,7 +152,7 @@ void capacity_monitor_state::measure() {
 
 void capacity_monitor_state::read_limits() {
   const bool known = update_memory_limit(*budget, config.options, *config.probe);
-  capacity_unknown.set(problems, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
+  problems.set(health::capacity_unknown, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
   memory.state.limit = budget->limit();
 
   // A small store on a disk that other files have filled is left to the store's disk reserve.
@@ -163,7 +160,7 @@ void capacity_monitor_state::read_limits() {
   stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
   if (config.options.storage > 0 || !config.has_store) return;
   const auto available = config.probe->free_disk_bytes();
-  capacity_unknown.set(problems, "disk", available ? "" : available.error().message());
+  problems.set(health::capacity_unknown, "disk", available ? "" : available.error().message());
   // History, the journal and compactions need the other half.
   if (available) stored.state.limit = std::max(least_quota, stored.state.used + (*available / 2));
 }
@@ -183,10 +180,10 @@ bool capacity_monitor_state::update(tracked_limit& tracked) {
     state.level = capacity::pressure::high;
   if (state.level == capacity::pressure::none) {
     state.namespaces.clear();
-    problems.clear_all(tracked.reason);
+    problems.clear_all(tracked.problem);
   } else {
     state.namespaces = large_namespaces(state, budget->data_by_namespace());
-    problems.raise(capacity_problem(tracked.reason, state, config.serves_api));
+    problems.raise(capacity_problem(tracked.problem, state, config.serves_api));
   }
   return state != before;
 }
@@ -195,13 +192,13 @@ void capacity_monitor_state::update_pause() {
   pause.observe(memory.state.level, memory_weight(budget->data()), now());
   if (const auto count = pause.state_to_save(); count != saved_pauses) {
     const auto saved = config.probe->save_pauses(count);
-    capacity_unknown.set(problems, "state", saved ? "" : saved.error().message());
+    problems.set(health::capacity_unknown, "state", saved ? "" : saved.error().message());
     if (saved) saved_pauses = count;
   } else {
-    problems.clear(capacity_unknown.reason, "state");
+    problems.clear(health::capacity_unknown, "state");
   }
   constexpr auto cause = "the node ran out of memory or came close, so it runs no scheduler or controllers";
-  controllers_paused.set(problems, "nodes/" + config.node_name, pause.paused() ? cause : "");
+  problems.set(health::controllers_paused, "nodes/" + config.node_name, pause.paused() ? cause : "");
   if (pause.paused() == budget->controllers_paused()) return;
   budget->set_controllers_paused(pause.paused());
   notify(placement, pause_changed_atom::value);
@@ -253,7 +250,8 @@ void capacity_monitor_state::receive(std::uint64_t node, const std::string& enco
   const auto sender = peers.find(node);
   if (sender == peers.end()) return;
   auto decoded = capacity::decode_restrictions(encoded);
-  capacity_unknown.set(problems, fmt::format("node {}", node), decoded ? "" : "cannot decode that node's limits");
+  problems.set(health::capacity_unknown, fmt::format("node {}", node),
+               decoded ? "" : "cannot decode that node's limits");
   if (!decoded) return;
   sender->second.restrictions = std::move(*decoded);
   sender->second.expires = now() + std::chrono::seconds(30);
@@ -321,7 +319,8 @@ void initialize_budget(memory_budget& budget, const capacity_options& options, c
 }
 
 capacity_monitor_actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
-                                  const directory::directory_actor& directory, const capacity_config& config) {
+                                              const directory::directory_actor& directory,
+                                              const capacity_config& config) {
   return parent.spawn(capacity_monitor, env, directory, config);
 }
 

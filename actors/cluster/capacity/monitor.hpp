@@ -60,8 +60,8 @@ using capacity_monitor_actor = caf::typed_actor<
 
 /// Spawns the actor that measures this host, keeps its `memory_budget` current, and reports health problems.
 [[nodiscard]] capacity_monitor_actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
-                                                const directory::directory_actor& directory,
-                                                const capacity_config& config);
+                                                            const directory::directory_actor& directory,
+                                                            const capacity_config& config);
 
 /// Receives the ID and the encoded restrictions of another API server.
 using capacity_peer = caf::typed_actor<caf::reacts_to<changed_atom, std::uint64_t, std::string>>;

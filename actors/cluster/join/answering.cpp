@@ -57,8 +57,8 @@ void answerer::refused(discovery::fault why, const std::string& from, policies::
 answering::answering(discovery::keys keys, std::string ca, std::string cluster)
   : who_(std::move(keys), std::move(ca), std::move(cluster)), guard_(context_.get_executor()) {}
 
-error_or<std::unique_ptr<answering>>
-answering::start(discovery::keys keys, std::string ca, std::string cluster, const discovery::group& where) {
+error_or<std::unique_ptr<answering>> answering::start(discovery::keys keys, std::string ca, std::string cluster,
+                                                      const discovery::group& where) {
   std::unique_ptr<answering> out(new answering(std::move(keys), std::move(ca), std::move(cluster)));
   auto heard = discovery::listener::open(
     out->context_, where, [raw = out.get()](std::string_view datagram, const std::string& from, auto now) {

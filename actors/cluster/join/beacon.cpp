@@ -32,13 +32,11 @@ void beacon_state::go_on() {
   if (!token_there) return start_task(ensure_token());
   auto started = start();
   if (!started) {
-    health::reporter(*self).raise({"DiscoveryUnavailable",
-                                   {},
-                                   "cannot listen for discovery queries: " + started.error().message(),
-                                   "Free UDP port 6442, or join nodes with a token."});
+    health::reporter(*self).raise(health::discovery_unavailable, {},
+                                  "cannot listen for discovery queries: " + started.error().message());
     return retry();
   }
-  health::reporter(*self).clear("DiscoveryUnavailable");
+  health::reporter(*self).clear(health::discovery_unavailable);
   publish = std::move(*started);
   tell();
 }

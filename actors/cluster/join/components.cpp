@@ -134,9 +134,9 @@ task<answer> component_service::change(const question& request) const {
     co_await wait_for(context_.core, context_.config.removal_delay);
     const auto deleted = co_await delete_node_objects(context_, planned.name);
     if (!deleted)
-      reject(api::service_unavailable(fmt::format(
-          "kubelet was removed from {}, but its Node could not be deleted ({}); try again", planned.name,
-          deleted.error())));
+      reject(api::service_unavailable(
+          fmt::format("kubelet was removed from {}, but its Node could not be deleted ({}); try again", planned.name,
+                      deleted.error())));
   }
   const api::json::object body{{"node", planned.name},
                                {"components", joining::component_names(planned.components())},

@@ -41,14 +41,9 @@ void check_expiry(stateful<expiry_monitor_state, expiry_monitor_actor::base>* se
   const auto problem = policies::cluster::expiry_problem(s.expirations, env->now());
   s.reporter.report(problem);
   if (problem.reason.empty())
-    health::reporter(*self).clear("CertificateExpiring");
+    health::reporter(*self).clear(health::certificate_expiring);
   else
-    health::reporter(*self).raise(
-        {"CertificateExpiring",
-         {},
-         problem.message,
-         "For the CA, run 'troupe rotate ca'. For other certificates, check why their renewal fails.",
-         /*warning=*/true});
+    health::reporter(*self).raise(health::certificate_expiring, {}, problem.message);
   self->after("check", expiry_check_interval, [self, env] { check_expiry(self, env); });
 }
 
@@ -57,7 +52,7 @@ expiry_monitor_actor::behavior_type expiry_monitor(stateful<expiry_monitor_state
                                                    const directory::directory_actor& directory,
                                                    const std::string& node) {
   auto& s = self->state;
-  s.reporter.start(dependencies(self, directory), env, {node, "certificates", "CertificateExpiring"});
+  s.reporter.start(dependencies(self, directory), env, {node, "certificates", health::certificate_expiring.reason});
   tell_state(self, [&s] {
     api::json::object out;
     for (const auto& [certificate, expiration] : s.expirations)

@@ -77,9 +77,8 @@ task<bool> abandon_shards(const registrar_context& context, const registry_sessi
   if (!committed) co_return false;
   for (const auto shard : abandoned)
     health::reporter(context.core.self())
-        .record({"ShardAbandoned", roles::store_shard(shard).name(),
-                 "the shard's only host was removed while it was unreachable, so the shard is now empty and volatile",
-                 "To keep its types on disk, move them with 'troupe store move'."});
+        .record(health::shard_abandoned, roles::store_shard(shard).name(),
+                "the shard's only host was removed while it was unreachable, so the shard is now empty and volatile");
   co_await context.shards_client().current_map(); // The next attempt must see the change.
   co_return false;
 }

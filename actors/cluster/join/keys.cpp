@@ -95,14 +95,12 @@ bool switches_ca(const node_record& node) {
 void report_outdated_keys(const health::reporter& problems, const node_record& node) {
   const auto subject = "nodes/" + node.name;
   if (joining::is_revoked(node))
-    problems.raise({"NodeKeysOutdated", subject, "the CA was revoked while the node was offline, so it must join again",
-                    std::string(joining::rejoin_advice)});
+    problems.raise(health::node_must_rejoin, subject,
+                   "the CA was revoked while the node was offline, so it must join again");
   else if (joining::is_behind(node))
-    problems.raise({"NodeKeysOutdated", subject, "the node was offline during a key rotation",
-                    "Start the node, which then gets the new keys, or remove it with 'troupe node remove'.",
-                    /*warning=*/true});
+    problems.raise(health::node_keys_outdated, subject, "the node was offline during a key rotation");
   else
-    problems.clear("NodeKeysOutdated", subject);
+    problems.clear(health::node_keys_outdated, subject);
 }
 
 } // namespace

@@ -118,9 +118,8 @@ task<> readmit_node(const registrar_context& context, const registry_session& se
   const auto node = joining::readmit(identity, request, view);
   if (!node) {
     health::reporter(context.core.self())
-        .record({"NodeNotReadmitted", "nodes/" + identity.name,
-                 "it joined after the restored backup was taken, and " + node.error().message(),
-                 "Run 'troupe node reset' on that host, and join it again."});
+        .record(health::node_not_readmitted, "nodes/" + identity.name,
+                "it joined after the restored backup was taken, and " + node.error().message());
     reject(removed());
   }
   store::mvcc::txn_request txn;

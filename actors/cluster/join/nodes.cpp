@@ -201,9 +201,8 @@ task<> node_service::remove_deleted_node(std::string name) {
     if (failure.status.code == 404) co_return;
     spdlog::warn("registrar: deleted_node_stays name={} answer={}", name, error_response(failure.status).body);
     health::reporter(context_.core.self())
-        .record({"NodeNotRemoved", "nodes/" + name,
-                 "the Node was deleted, but the host may still be a member of the cluster",
-                 fmt::format("Run 'troupe node remove {}'.", name)});
+        .record(health::node_not_removed, "nodes/" + name,
+                "the Node was deleted, but the host may still be a member of the cluster");
   }
 }
 

@@ -75,7 +75,7 @@ void renewal_state::renew() {
 }
 
 void renewal_state::succeeded(const certificates::credential& fresh) {
-  health::reporter(*self).clear("CertificateNotRenewed", config.common_name);
+  health::reporter(*self).clear(health::certificate_not_renewed, config.common_name);
   config.current = fresh;
   auto facts = certificates::inspect(fresh.certificate_pem);
   spdlog::info("renewal: certificate_renewed serial={} until={}", facts->serial,
@@ -88,9 +88,7 @@ void renewal_state::succeeded(const certificates::credential& fresh) {
 void renewal_state::failed(const error& reason) {
   spdlog::warn("renewal: not_renewed error=\"{}\"", reason.message());
   if (reason.code() == error_code::unauthenticated) return config.removed();
-  health::reporter(*self).raise({"CertificateNotRenewed", config.common_name, reason.message(),
-                                 "Check that this node can reach an API server and write to its data directory."},
-                                std::chrono::seconds(30));
+  health::reporter(*self).raise(health::certificate_not_renewed, config.common_name, reason.message());
   wait(config.retry);
 }
 

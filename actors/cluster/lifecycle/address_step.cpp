@@ -12,22 +12,11 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-constexpr health::problem_kind host_network_unreadable{
-    "HostNetworkUnreadable", "Allow the node to use netlink sockets.", std::chrono::seconds(10)};
-constexpr health::problem_kind node_address_missing{
-    "NodeAddressMissing", "Check the host's network, or restart the node with another --node-ip or --node-interface.",
-    std::chrono::seconds(5)};
-constexpr health::problem_kind node_address_unreachable{
-    "NodeAddressUnreachable",
-    "Open that node's link port, or restart it with another --node-ip or --node-interface. A node behind NAT needs a "
-    "cluster with --network wireguard.",
-    std::chrono::seconds(5), true};
-
 constexpr std::chrono::seconds probe_interval{10};
 
 class address_follower final : public lifecycle_step {
 public:
-  address_follower() : lifecycle_step(host_network_unreadable) {}
+  address_follower() : lifecycle_step(health::host_network_unreadable) {}
 
   task<> run(running_node& node) override {
     auto& host = node.context.host;
@@ -42,10 +31,10 @@ public:
     peers_ = request.peers;
 
     problem_ = address_problem(network_, request);
-    auto missing = node_address_missing;
+    auto missing = health::node_address_missing;
     // WireGuard also works if --node-ip is the address of a NAT gateway.
     missing.warning = node.config.uses_wireguard() && !request.given.empty();
-    missing.set(node.problems, "nodes/" + node.config.node_name, problem_);
+    node.problems.set(missing, "nodes/" + node.config.node_name, problem_);
     const auto next = tracker_.update(network_, request, node.context.steady_now().time_since_epoch());
     if (!next.empty()) node.restart(fmt::format("the node's address changed from {} to {}", request.current, next));
   }
@@ -96,7 +85,7 @@ private:
       if (each.address != record->address) each = {record->address, view.remote, record->link_port};
     }
     for (const auto& gone : previous)
-      node_address_unreachable.set(node.problems, "nodes/" + gone.first, "");
+      node.problems.set(health::node_address_unreachable, "nodes/" + gone.first, "");
   }
 
   /// A probe blocks the other steps, so each pass ends at the first failure.
@@ -111,7 +100,7 @@ private:
         error = fmt::format("node {} connects from {}, but does not respond at its address {} ({}), so its pods may be "
                             "unreachable",
                             name, each.remote, each.address, error);
-      node_address_unreachable.set(node.problems, "nodes/" + name, error);
+      node.problems.set(health::node_address_unreachable, "nodes/" + name, error);
       if (each.responded) continue;
       ++each.failures;
       return;

@@ -90,9 +90,7 @@ void save_caught_up(const cluster_config& config, const joining::renew_reply& re
 
 class catch_up_follower final : public lifecycle_step {
 public:
-  catch_up_follower()
-      : lifecycle_step({"KeyCatchUpFailed", "Check 'troupe rotate status'. If the cause remains, join this node again.",
-                        std::chrono::seconds(10)}) {}
+  catch_up_follower() : lifecycle_step(health::key_catch_up_failed) {}
 
   task<> run(running_node& node) override {
     const auto now = node.context.steady_now();

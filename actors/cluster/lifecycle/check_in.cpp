@@ -42,8 +42,7 @@ auto credential_saver(const cluster_config& config, const std::string& name, nod
   };
 }
 
-task<error_or<renewed>> renew_certificate(node_context context, const cluster_config& c,
-                                                               std::string signing_request) {
+task<error_or<renewed>> renew_certificate(node_context context, const cluster_config& c, std::string signing_request) {
   auto request = renew_request_of(c, context.host);
   request.signing_request = std::move(signing_request);
   try {
@@ -57,8 +56,9 @@ task<error_or<renewed>> renew_certificate(node_context context, const cluster_co
   }
 }
 
-task<error_or<cluster_response>> post_renew(node_context context, const joining::address& server, const trust& credentials,
-                                const joining::renew_request& request, std::chrono::milliseconds timeout) {
+task<error_or<cluster_response>> post_renew(node_context context, const joining::address& server,
+                                            const trust& credentials, const joining::renew_request& request,
+                                            std::chrono::milliseconds timeout) {
   return context.send({server, credentials, "POST", "renew", joining::encode(request), timeout});
 }
 
@@ -140,7 +140,8 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     if (response && says_removed(*response)) throw node_removed(removed_text(c.data_dir, disk));
     throw_if_clone(response);
     if (!response || !response->ok()) {
-      error = fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error().message());
+      error =
+          fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error().message());
       continue;
     }
     auto reply = unwrap(joining::decode_renew_reply(response->body));
@@ -284,8 +285,7 @@ join::renewal_config local_renewal(const cluster_config& config, const pki& keys
   const bool is_admin = which == local_certificate::admin;
   const auto wanted = is_admin ? admin_request() : server_request(config);
   join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
-  out.ask = [authority = keys.authority, wanted,
-             &host](const std::string& text) -> error_or<renewed> {
+  out.ask = [authority = keys.authority, wanted, &host](const std::string& text) -> error_or<renewed> {
     auto holder = certificates::verify_signing_request(text);
     if (!holder) return failure(holder.error().message);
     auto made =

@@ -8,10 +8,6 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-constexpr health::problem_kind clock_implausible{
-    "ClockImplausible", "Synchronize the clock, for example with 'timedatectl set-ntp true'. If it is right, stop the "
-                        "node, delete the file 'clock' in its data directory, and start it again."};
-
 /// This must be shorter than the backdating of certificates, so that they are valid at the saved time.
 constexpr std::chrono::hours clock_save_interval{6};
 
@@ -43,13 +39,13 @@ std::optional<std::pair<api::time_point, api::time_point>> validity_period(const
 
 class clock_check final : public lifecycle_step {
 public:
-  clock_check() : lifecycle_step({"ClockNotSaved", "Check the disk of the data directory.", std::chrono::minutes(1)}) {}
+  clock_check() : lifecycle_step(health::clock_not_saved) {}
 
   task<> run(running_node& node) override {
     auto* guard = node.context.host.clock();
     if (guard == nullptr) co_return;
     const auto problem = guard->problem();
-    clock_implausible.set(node.problems, {}, problem);
+    node.problems.set(health::clock_implausible, {}, problem);
     if (problem.empty()) save(node, guard->now());
   }
 

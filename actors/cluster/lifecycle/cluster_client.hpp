@@ -40,6 +40,6 @@ struct cluster_info {
 };
 /// Parses the response to "GET ca". Fails unless the CA's key has `ca_hash`, so the CA is authentic whoever sent it.
 [[nodiscard]] error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& response,
-                                                                      const std::string& ca_hash);
+                                                     const std::string& ca_hash);
 
 } // namespace troupe::actors::cluster

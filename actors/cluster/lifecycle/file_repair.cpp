@@ -143,9 +143,7 @@ struct file_repairer {
 
 class running_repair final : public lifecycle_step {
 public:
-  running_repair()
-      : lifecycle_step({"FileNotRepaired", "Make the data directory writable, and free space on its disk. Do not stop "
-                                           "the node: it has the intact file in memory."}) {}
+  running_repair() : lifecycle_step(health::file_not_repaired) {}
 
   task<> run(running_node& node) override {
     constexpr std::uint64_t passes_between_scrubs = 30;
@@ -165,9 +163,10 @@ public:
       error = thrown.what();
       node.is_damaged = true;
     }
-    failure().set(node.problems, {}, error);
+    node.problems.set(failure(), {}, error);
     // A restart would close the only remaining copy of a lost replica.
-    if (node.context.actor && !store::replica_problem(node.context.actor->self().system(), "StateLost").empty())
+    if (node.context.actor &&
+        !store::replica_problem(node.context.actor->self().system(), health::state_lost.reason).empty())
       node.is_damaged = true;
     co_return;
   }
@@ -179,9 +178,7 @@ private:
 
 class recovery_copier final : public lifecycle_step {
 public:
-  recovery_copier()
-      : lifecycle_step({"RecoveryCopyNotSaved", "Free space on the disk of the data directory, or repair it.",
-                        std::chrono::seconds(10)}) {}
+  recovery_copier() : lifecycle_step(health::recovery_copy_not_saved) {}
 
   task<> run(running_node& node) override {
     auto& disk = node.context.host.guarded_files();
@@ -318,9 +315,8 @@ step_ptr file_repair_step() { return std::make_unique<running_repair>(); }
 step_ptr recovery_copy_step() { return std::make_unique<recovery_copier>(); }
 
 void report_repair(const health::reporter& problems, const file_damage& repaired) {
-  problems.record({"FileRepaired", repaired.name,
-                   fmt::format("the file {}, so the node has replaced it", repaired.cause),
-                   "Check the disk for errors, and for other processes that change the data directory."});
+  problems.record(health::file_repaired, repaired.name,
+                  fmt::format("the file {}, so the node has replaced it", repaired.cause));
 }
 
 } // namespace troupe::actors::cluster

@@ -188,8 +188,7 @@ error_or<> make_data_dir(cluster_config& c, node_host& host) try {
 
 } // namespace
 
-error_or<cluster_config> load_instance(const std::string& data_dir, node_disk& disk,
-                                                        const char* file) {
+error_or<cluster_config> load_instance(const std::string& data_dir, node_disk& disk, const char* file) {
   auto document = read_json(fs::path(data_dir) / file, disk);
   if (!document) return tl::make_unexpected(document.error());
   auto version = api::int_at(*document, {"version"});
@@ -243,8 +242,8 @@ error_or<cluster_config> complete(cluster_config c, node_host& host) {
     // The first node stops being the founder when its store moves away, but its command line stays the same.
     if (!there->founder && there->generation <= 1)
       return failure(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
-                                             "--data-dir {0}'",
-                                             c.data_dir));
+                                 "--data-dir {0}'",
+                                 c.data_dir));
     if (auto applied = apply_restart_flags(*there, c, host); !applied) return tl::make_unexpected(applied.error());
     c = std::move(*there);
   } else {
@@ -279,8 +278,7 @@ error_or<cluster_config> prepare_node(cluster_config c, node_host& host) {
   return c;
 }
 
-error_or<cluster_config> complete_joined(cluster_config known, const cluster_config& wanted,
-                                                          node_host& host) {
+error_or<cluster_config> complete_joined(cluster_config known, const cluster_config& wanted, node_host& host) {
   if (auto applied = apply_restart_flags(known, wanted, host); !applied) return tl::make_unexpected(applied.error());
   if (host.is_unavailable(known.data_dir)) return known;
   if (auto saved = save_instance(known, host); !saved) return tl::make_unexpected(saved.error());

@@ -14,8 +14,8 @@ namespace troupe::actors::cluster {
 [[nodiscard]] error_or<cluster_config> complete(cluster_config wanted, node_host& host);
 
 /// Applies the flags of this start to a node that has joined a cluster, and saves the result.
-[[nodiscard]] error_or<cluster_config> complete_joined(cluster_config known,
-                                                                        const cluster_config& wanted, node_host& host);
+[[nodiscard]] error_or<cluster_config> complete_joined(cluster_config known, const cluster_config& wanted,
+                                                       node_host& host);
 
 /// Creates the data directory, and chooses the instance and the name of a node that is about to join.
 [[nodiscard]] error_or<cluster_config> prepare_node(cluster_config wanted, node_host& host);
@@ -24,8 +24,8 @@ namespace troupe::actors::cluster {
 [[nodiscard]] error_or<> save_instance(const cluster_config& config, node_host& host);
 
 /// Reads cluster.json or a copy of it.
-[[nodiscard]] error_or<cluster_config>
-load_instance(const std::string& data_dir, node_disk& disk = local_disk(), const char* file = "cluster.json");
+[[nodiscard]] error_or<cluster_config> load_instance(const std::string& data_dir, node_disk& disk = local_disk(),
+                                                     const char* file = "cluster.json");
 
 [[nodiscard]] bool is_from_newer_release(const std::string& data_dir, node_disk& disk = local_disk());
 

@@ -18,7 +18,7 @@ void create_keys(const running_node& node, const policies::cluster::key_version&
 }
 
 struct key_follower final : lifecycle_step {
-  key_follower() : lifecycle_step({"KeysNotUpdated", check_server_and_disk, std::chrono::minutes(1)}) {}
+  key_follower() : lifecycle_step(health::keys_not_updated) {}
 
   task<> run(running_node& node) override {
     using policies::cluster::key_task;

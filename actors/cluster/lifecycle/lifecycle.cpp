@@ -72,7 +72,7 @@ task<> lifecycle_state::run_step(const named_step& each) {
     error = thrown.what();
   }
   if (error.empty() && failures.erase(each.name) == 0) co_return;
-  each.step->failure().set(node->problems, {}, error);
+  node->problems.set(each.step->failure(), {}, error);
   if (error.empty()) co_return;
   if (failures[each.name].error != error) spdlog::warn("troupe: {}_postponed why=\"{}\"", each.name, error);
   failures[each.name] = {error, self->clock().now() + step_backoff};

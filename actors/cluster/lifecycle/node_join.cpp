@@ -95,8 +95,8 @@ void check_join_reply(const joining::join_reply& reply, const joining::join_requ
 
 /// Returns an error if another attempt could succeed, and throws it otherwise.
 task<error_or<joining::join_reply>> try_join(node_context context, const joining::address& server,
-                                                              const std::string& ca_hash, joining::join_request request,
-                                                              std::chrono::milliseconds left) {
+                                             const std::string& ca_hash, joining::join_request request,
+                                             std::chrono::milliseconds left) {
   auto& host = context.host;
   const auto prefix = joining::to_text(server) + ": ";
   const cluster_request get_ca{server, {}, "GET", "ca", {}, std::min(left, connect_timeout)};

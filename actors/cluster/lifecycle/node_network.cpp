@@ -11,8 +11,7 @@ namespace troupe::actors::cluster {
 namespace {
 
 /// The new CIDRs come from this node's flags, so they must also fit its host.
-error_or<> check_second_family(const policies::joining::cluster_settings& wanted,
-                                                    node_host& host) {
+error_or<> check_second_family(const policies::joining::cluster_settings& wanted, node_host& host) {
   namespace services = policies::services;
   const auto family = services::families_in(wanted.cluster_cidr).back();
   return policies::network::choose_cidrs(services::item_for(family, wanted.cluster_cidr),
@@ -87,18 +86,17 @@ std::vector<std::string> address_warnings(const cluster_config& config, const cl
   return {fmt::format("cannot verify the node's address: {}", error.what())};
 }
 
-error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags,
-                                                      node_host& host) {
+error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags, node_host& host) {
   namespace services = policies::services;
   if (config.uses_ipv6() && !host.has_ipv6())
     return failure("the cluster uses IPv6, but this host has it disabled; set the sysctls "
-                                       "net.ipv6.conf.all.disable_ipv6 and net.ipv6.conf.default.disable_ipv6 to 0");
+                   "net.ipv6.conf.all.disable_ipv6 and net.ipv6.conf.default.disable_ipv6 to 0");
   const auto families = services::families_in(config.cluster_cidr);
   const auto given = flags.node_ips();
   // In a list, the address for a family that the cluster does not have yet is ignored.
   if (const auto only = services::families_in(given); only.size() == 1 && std::ranges::count(families, only[0]) == 0)
     return failure(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
-                                      text::name_of(only[0]), config.cluster_cidr));
+                               text::name_of(only[0]), config.cluster_cidr));
   auto choice = addresses_on(host, address_request_of(config, flags, saved_roster(config.data_dir, host.disk())));
   config.node_ip = std::move(choice.primary);
   config.secondary_node_ip = std::move(choice.secondary);
@@ -108,16 +106,15 @@ error_or<> choose_node_addresses(cluster_config& config, const cluster_config& f
   return {};
 }
 
-error_or<> adopt_network(cluster_config& config,
-                                              const policies::joining::cluster_settings& cluster,
-                                              const cluster_config& flags, node_host& host) {
+error_or<> adopt_network(cluster_config& config, const policies::joining::cluster_settings& cluster,
+                         const cluster_config& flags, node_host& host) {
   namespace joining = policies::joining;
   const auto requested = requested_settings(flags);
   const bool follows = joining::adds_family(settings_of(config), cluster);
   if (follows || joining::adds_family(settings_of(config), requested)) {
     if (!follows && !config.components().has(policies::cluster::component::apiserver))
       return failure("the cluster is not dual-stack yet; first restart all control-plane nodes "
-                                         "with these --cluster-cidr and --service-cidr flags");
+                     "with these --cluster-cidr and --service-cidr flags");
     const auto next = joining::with_second_family(settings_of(config), follows ? cluster : requested);
     if (!next) return tl::unexpected(next.error());
     if (auto fits = follows ? error_or<>() : check_second_family(*next, host); !fits) return fits;

@@ -23,14 +23,12 @@ address_request_of(const cluster_config& config, const cluster_config& flags, co
                                                         node_host& host);
 
 /// Sets the node's address in each family from --node-ip or from the host, and the addresses that it listens on.
-[[nodiscard]] error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags,
-                                                                    node_host& host);
+[[nodiscard]] error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags, node_host& host);
 
 /// Makes the node dual-stack if `cluster`, the settings from another API server, says so. A node with an API server
 /// also follows its own flags, which is how the change begins. Then chooses the addresses.
-[[nodiscard]] error_or<> adopt_network(cluster_config& config,
-                                                            const policies::joining::cluster_settings& cluster,
-                                                            const cluster_config& flags, node_host& host);
+[[nodiscard]] error_or<> adopt_network(cluster_config& config, const policies::joining::cluster_settings& cluster,
+                                       const cluster_config& flags, node_host& host);
 
 /// The address of a host without a network.
 inline constexpr const char* no_address = "127.0.0.1";

@@ -41,7 +41,7 @@ void remove_api_credentials(const cluster_config& config, node_host& host) {
 }
 
 struct placement_follower final : lifecycle_step {
-  placement_follower() : lifecycle_step({"PlacementNotApplied", check_server_and_disk, std::chrono::minutes(1)}) {}
+  placement_follower() : lifecycle_step(health::placement_not_applied) {}
 
   task<> run(running_node& node) override {
     using policies::cluster::placement_action;

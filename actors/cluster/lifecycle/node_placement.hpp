@@ -11,8 +11,7 @@ namespace troupe::actors::cluster {
 [[nodiscard]] node_list saved_roster(const std::string& data_dir, node_disk& disk = local_disk());
 
 /// Saves records that came from the cluster as roster.json, and keeps that file's address hints.
-[[nodiscard]] error_or<> update_roster(const std::string& data_dir, const node_list& received,
-                                                            node_disk& disk);
+[[nodiscard]] error_or<> update_roster(const std::string& data_dir, const node_list& received, node_disk& disk);
 
 /// Returns `config` with the placement in roster.json.
 [[nodiscard]] cluster_config assigned_placement(const cluster_config& config, node_disk& disk = local_disk());

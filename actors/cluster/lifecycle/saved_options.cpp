@@ -37,8 +37,8 @@ error_or<> update_options(cluster_config& saved, const cluster_config& given) {
   const auto& taints = given.options.get<kubelet::kubelet_options>().taints;
   if (taints && parse_node_taints(*taints) != parse_node_taints(registered))
     return failure(fmt::format("--node-taint applies only at a node's first start, when it was \"{}\"; "
-                                           "remove the flag and use 'kubectl taint node {}' instead",
-                                           registered, saved.node_name));
+                               "remove the flag and use 'kubectl taint node {}' instead",
+                               registered, saved.node_name));
   const auto kept = encode_options(saved);
   saved.options = given.options;
   decode_options(kept, saved);

@@ -52,8 +52,8 @@ void end_initialization(const std::string& data_dir, node_host& host) try {
   throw command_error(error.what());
 }
 
-error_or<> check_saved_state(const std::string& data_dir, bool joins_without_store,
-                                                  node_host& host, const backup_options& backups) try {
+error_or<> check_saved_state(const std::string& data_dir, bool joins_without_store, node_host& host,
+                             const backup_options& backups) try {
   const auto with_backups = [&](cluster_config node) {
     if (!backups.directory.empty()) node.options.edit<backup_options>() = backups;
     return node;

@@ -32,8 +32,8 @@ void end_initialization(const std::string& data_dir, node_host& host);
 
 /// Checks and repairs a data directory before a start. A join without the store may replace a lost cluster.json,
 /// because the cluster recognizes the node by its key.
-[[nodiscard]] error_or<> check_saved_state(const std::string& data_dir, bool joins_without_store,
-                                                                node_host& host, const backup_options& backups = {});
+[[nodiscard]] error_or<> check_saved_state(const std::string& data_dir, bool joins_without_store, node_host& host,
+                                           const backup_options& backups = {});
 
 /// Returns the error for a node that cannot start because of `problem`, with the ways to recover.
 [[nodiscard]] std::string lost_state_text(const cluster_config& config, const std::string& problem, node_host& host);

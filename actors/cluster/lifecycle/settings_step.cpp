@@ -7,13 +7,6 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-constexpr health::problem_kind settings_differ{
-    "SettingsDiffer", "Set the value with 'troupe config set', and remove the flag from all hosts.", {}, true};
-constexpr health::problem_kind settings_missing{
-    "SettingsMissing", "Start a majority of the control plane. If a value is the cause, use 'troupe config set'."};
-constexpr health::problem_kind settings_not_synced{"SettingsNotSynced", check_server_and_disk, std::chrono::minutes(1)};
-constexpr health::problem_kind settings_restored{"SettingsRestored", "Check this node's disk for errors.", {}, true};
-
 /// A host passes its trial when it has been healthy for the first duration. It fails if it has a new problem after the
 /// second, or has not reported after the third.
 constexpr std::chrono::milliseconds trial_healthy_for{1'500}, trial_problem_timeout{20'000}, trial_timeout{60'000};
@@ -27,7 +20,8 @@ stored_settings::value_map ongoing_problems(const running_node& node) {
   for (const auto& each : health::problems_of(node.context.actor->self().system()))
     if (each.ongoing && !each.warning && !each.reason.starts_with("Settings")) out[each.reason] = each.cause;
   // These do not depend on this host's settings, so they must not fail a trial.
-  for (const auto* reason : {"NodeUnreachable", "ComponentUnavailable", "ClockImplausible"})
+  for (const auto* reason :
+       {health::node_unreachable.reason, health::component_unavailable.reason, health::clock_implausible.reason})
     out.erase(reason);
   return out;
 }
@@ -53,7 +47,7 @@ std::chrono::milliseconds turn_confirmation_time(const running_node& node) {
 
 class settings_follower final : public lifecycle_step {
 public:
-  settings_follower() : lifecycle_step({"SettingsNotSaved", check_server_and_disk, std::chrono::seconds(10)}) {}
+  settings_follower() : lifecycle_step(health::settings_not_saved) {}
   task<> run(running_node& node) override;
 
 private:
@@ -103,14 +97,14 @@ bool settings_follower::passes_trial(running_node& node) {
 void settings_follower::check_files(const running_node& node) {
   const auto now = node.context.steady_now();
   if (state_->copy.serial == 0) return;
-  if (!state_->damage.empty()) node.problems.record(settings_restored.about("", std::exchange(state_->damage, {})));
+  if (!state_->damage.empty()) node.problems.record(health::settings_restored, "", std::exchange(state_->damage, {}));
   if (now - checked_at_ < settings_file_check_interval) return;
   auto& disk = node.context.host.disk();
   const auto file = settings_file(node.config), content = encode(state_->copy);
   const bool is_damaged = disk.load(file).value_or("") != content;
   if (is_damaged) unwrap(disk.save_private(file, content));
   if (write_settings_files(node.config, disk, state_->current().values) || is_damaged)
-    node.problems.record(settings_restored.about("", "a file of the settings had changed and was written again"));
+    node.problems.record(health::settings_restored, "", "a file of the settings had changed and was written again");
   checked_at_ = now;
 }
 
@@ -118,18 +112,18 @@ void settings_follower::report_missing(const running_node& node) const {
   const auto withheld = withheld_components(node.config);
   auto cause = state_->failure.cause;
   if (cause.empty()) cause = state_->damage.empty() ? sync_error_ : state_->damage;
-  if (withheld.empty() || cause.empty()) return settings_missing.set(node.problems, "", "");
-  settings_missing.set(node.problems, "",
-                       fmt::format("{} cannot serve without the cluster's settings: {}", to_text(withheld), cause));
+  if (withheld.empty() || cause.empty()) return node.problems.set(health::settings_missing, "", "");
+  node.problems.set(health::settings_missing, "",
+                    fmt::format("{} cannot serve without the cluster's settings: {}", to_text(withheld), cause));
 }
 
 void settings_follower::report_differences(const running_node& node, stored_settings::value_map differences) {
   for (const auto& [name, error] : state_->flag_errors)
     if (differences.contains(name)) differences[name] = error;
   for (const auto& each : stored_settings::without(differences_, differences))
-    settings_differ.set(node.problems, each.first, "");
+    node.problems.set(health::settings_differ, each.first, "");
   for (const auto& [name, cause] : differences)
-    settings_differ.set(node.problems, name, cause);
+    node.problems.set(health::settings_differ, name, cause);
   differences_ = std::move(differences);
 }
 
@@ -190,7 +184,7 @@ task<settings_follower::optional_response> settings_follower::send(running_node&
   } catch (const command_error& error) {
     sync_error_ = error.what();
   }
-  settings_not_synced.set(node.problems, "", sync_error_);
+  node.problems.set(health::settings_not_synced, "", sync_error_);
   co_return response;
 }
 

@@ -3,7 +3,7 @@
 #include "actors/cluster/lifecycle/process_control.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include <memory>
 
 namespace troupe::actors::cluster {
@@ -36,10 +36,7 @@ struct running_node {
 class lifecycle_step {
 public:
   /// If `run` keeps throwing a `std::runtime_error`, the actor reports it as `failure`.
-  explicit lifecycle_step(health::problem_kind failure = {"LifecycleStepFailed",
-                                                          "Resolve the error. Troupe keeps trying.",
-                                                          std::chrono::seconds(10)})
-      : failure_(failure) {}
+  explicit lifecycle_step(health::problem_kind failure = health::lifecycle_step_failed) : failure_(failure) {}
   virtual ~lifecycle_step() = default;
 
   /// Is called every second, and soon after the records have changed. It must be cheap if there is nothing to do.
@@ -50,9 +47,5 @@ private:
   health::problem_kind failure_;
 };
 using step_ptr = std::unique_ptr<lifecycle_step>;
-
-/// The fix for a step that needs the registrar and the disk.
-inline constexpr const char* check_server_and_disk =
-    "Check that this node can reach an API server and write to its data directory.";
 
 } // namespace troupe::actors::cluster

@@ -42,9 +42,8 @@ void gateway_state::told(const std::string& encoded_nodes) {
   if (!peer.control_plane) return;
   auto nodes = policies::cluster::decode_nodes(encoded_nodes);
   if (nodes) return told(share(std::move(*nodes)));
-  health::reporter(*self).record({"PeerMessageInvalid", "nodes/" + peer.name,
-                                  "cannot read its list of nodes: " + nodes.error().message(),
-                                  "Run the same version on all nodes."});
+  health::reporter(*self).record(health::peer_message_invalid, "nodes/" + peer.name,
+                                 "cannot read its list of nodes: " + nodes.error().message());
 }
 
 namespace {

@@ -81,9 +81,8 @@ void links_state::nodes_changed(const shared<node_list>& received) {
 
 void links_state::save_roster() {
   const auto saved = save_nodes(config.nodes_file, *nodes, *config.disk);
-  if (saved) return health::reporter(*self).clear("RosterNotSaved");
-  health::reporter(*self).raise(
-      {"RosterNotSaved", {}, saved.error().message(), "Free space on the disk of the data directory, or repair it."});
+  if (saved) return health::reporter(*self).clear(health::roster_not_saved);
+  health::reporter(*self).raise(health::roster_not_saved, {}, saved.error().message());
   save_timer.start(std::chrono::seconds(2));
 }
 
@@ -227,10 +226,10 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   apply_record(l);
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   if (l.peer.control_plane) tell_linked();
-  if (missing.erase({"NodeUnreachable", "nodes/" + l.peer.name}) == 0) return;
+  if (missing.erase({health::node_unreachable.reason, "nodes/" + l.peer.name}) == 0) return;
   // The next check raises the components that are still unavailable.
-  health::reporter(*self).clear("NodeUnreachable", "nodes/" + l.peer.name);
-  health::reporter(*self).clear_all("ComponentUnavailable");
+  health::reporter(*self).clear(health::node_unreachable, "nodes/" + l.peer.name);
+  health::reporter(*self).clear_all(health::component_unavailable);
 }
 
 std::set<std::uint64_t> links_state::linked_nodes() const {
@@ -256,11 +255,11 @@ void links_state::check_members() {
   const health::reporter problems(*self);
   const auto before = std::exchange(missing, {});
   for (auto& problem : policies::cluster::missing_members(config.self, *nodes, linked_nodes())) {
-    missing.emplace(problem.reason, problem.subject);
+    missing.emplace(std::pair(problem.reason, problem.subject), problem.kind);
     problems.raise(std::move(problem), restart_time);
   }
-  for (const auto& each : before)
-    if (!missing.contains(each)) problems.clear(each.first, each.second);
+  for (const auto& [key, kind] : before)
+    if (!missing.contains(key)) problems.clear(kind, key.second);
   if (!missing.empty()) schedule_member_check();
 }
 

@@ -6,6 +6,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include <caf/io/scribe.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -117,7 +118,8 @@ struct links_state {
   std::map<std::uint64_t, peer_link> links;   ///< by number
   std::map<std::uint64_t, dialing> dials;     ///< by node
   std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process
-  std::set<std::pair<std::string, std::string>> missing; ///< The reasons and subjects that `check_members` has raised
+  /// The problems that `check_members` has raised, by reason and subject
+  std::map<std::pair<std::string, std::string>, health::problem_kind> missing;
   actor_timer member_timer{self->core(), "check_members", [this] { check_members(); }};
   std::uint64_t last = 0;
   bool paces_nodes = false; ///< `pace_nodes` is running.

@@ -5,8 +5,8 @@
 
 namespace troupe::actors::link {
 
-error_or<std::shared_ptr<transport>>
-transport::open(net::link::endpoint_config config, std::function<void(net::link::connection_ptr)> visited) {
+error_or<std::shared_ptr<transport>> transport::open(net::link::endpoint_config config,
+                                                     std::function<void(net::link::connection_ptr)> visited) {
   auto out = std::make_shared<transport>();
   auto e = net::link::endpoint::start(std::move(config), [d = out.get(), visited](net::link::connection_ptr c) {
     if (c->speaks_http()) return visited ? visited(std::move(c)) : c->close();
@@ -55,8 +55,7 @@ error_or<node_list> load_nodes(const std::string& file, net::certificates::disk&
   return out;
 }
 
-error_or<> save_nodes(const std::string& file, const node_list& nodes,
-                                           net::certificates::disk& disk) {
+error_or<> save_nodes(const std::string& file, const node_list& nodes, net::certificates::disk& disk) {
   const auto document = policies::cluster::with_checksum(api::parse_or_null(policies::cluster::encode(nodes)));
   if (const auto saved = disk.save_private(file, api::json::serialize(document) + "\n"); !saved)
     return tl::make_unexpected(saved.error().message);

@@ -37,11 +37,10 @@ private:
 
 /// The nodes known at the last stop, for the first dials of the next start. Empty if there is no such file; a damaged
 /// one is an error.
-[[nodiscard]] error_or<node_list>
-load_nodes(const std::string& file, net::certificates::disk& disk = net::certificates::local_disk());
+[[nodiscard]] error_or<node_list> load_nodes(const std::string& file,
+                                             net::certificates::disk& disk = net::certificates::local_disk());
 /// Replaces the file as a whole. Small; called when the nodes change.
-[[nodiscard]] error_or<>
-save_nodes(const std::string& file, const node_list& nodes,
-           net::certificates::disk& disk = net::certificates::local_disk());
+[[nodiscard]] error_or<> save_nodes(const std::string& file, const node_list& nodes,
+                                    net::certificates::disk& disk = net::certificates::local_disk());
 
 } // namespace troupe::actors::link

@@ -20,8 +20,7 @@ namespace {
 
 constexpr std::chrono::seconds manifest_poll_interval{2}, manifest_resync_interval{60}, apply_timeout{30};
 
-error_or<apiserver::call_ptr> apply_call(const api::json::object& object,
-                                                          const policies::schema::registry& types) {
+error_or<apiserver::call_ptr> apply_call(const api::json::object& object, const policies::schema::registry& types) {
   const auto api_version = api::string_at(object, {"apiVersion"}), kind = api::string_at(object, {"kind"});
   const auto slash = api_version.find('/');
   const std::string group(slash == std::string_view::npos ? "" : api_version.substr(0, slash));
@@ -149,10 +148,9 @@ void applier_state::report_files() {
     cause.append(cause.empty() ? "" : "; ").append(error, end == std::string::npos ? 0 : end + 2);
   }
   for (const auto& [subject, cause] : before)
-    if (!reported.contains(subject)) problems.clear("ManifestsNotApplied", subject);
+    if (!reported.contains(subject)) problems.clear(health::manifests_not_applied, subject);
   for (const auto& [subject, cause] : reported)
-    problems.raise(
-        {"ManifestsNotApplied", subject, cause, "Correct or remove the file in this node's manifests directory."});
+    problems.raise(health::manifests_not_applied, subject, cause);
 }
 
 task_actor::behavior_type manifest_applier(applier_state::self_pointer self, const environment_ptr& env,
@@ -164,7 +162,7 @@ task_actor::behavior_type manifest_applier(applier_state::self_pointer self, con
   s.config = config;
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, s.api);
-  s.reporter.start(needs, env, {config.node_name, "manifests", "ManifestsNotApplied"});
+  s.reporter.start(needs, env, {config.node_name, "manifests", health::manifests_not_applied.reason});
   tell_state(self, [&s] { return s.describe(); });
   s.poll_timer.start(std::chrono::milliseconds(200));
   return no_messages();

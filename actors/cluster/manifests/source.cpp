@@ -33,7 +33,7 @@ std::optional<fs::path> untrusted_directory(fs::path directory, const fs::path& 
 error_or<std::string> read_trusted_manifest(const fs::path& root, const fs::path& relative_file) {
   if (const auto directory = untrusted_directory(root, relative_file))
     return failure(fmt::format("other users can change {}; change its owner to root and run 'chmod go-w' on it",
-                                      directory->string()));
+                               directory->string()));
   const auto path = root / relative_file;
   constexpr off_t bytes_max = 64 << 20;
   const auto failed = [](const char* reason) { return failure(reason); };

@@ -8,8 +8,8 @@ namespace {
 
 namespace authentication = policies::authentication;
 
-error_or<authentication::review_webhook>
-read_review_webhook(const apiserver::review_webhook_options& c, const webhook_reader& read_kubeconfig) {
+error_or<authentication::review_webhook> read_review_webhook(const apiserver::review_webhook_options& c,
+                                                             const webhook_reader& read_kubeconfig) {
   auto webhook = read_kubeconfig(c.file);
   if (!webhook) return webhook;
   const auto consent = settings::parse_duration(c.allowed_ttl),
@@ -32,8 +32,7 @@ error_or<std::vector<authentication::issuer>> issuers_of(const apiserver::access
         });
   }
   if (!by_flags) return {};
-  const auto authorities =
-      c.ca_file.empty() ? error_or<std::string>() : net::user_files::read_pem(c.ca_file);
+  const auto authorities = c.ca_file.empty() ? error_or<std::string>() : net::user_files::read_pem(c.ca_file);
   if (!authorities) return failure("--oidc-ca-file " + authorities.error().message());
   return authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix, c.groups_claim,
                                     c.groups_prefix, c.required_claims},

@@ -7,8 +7,7 @@
 namespace troupe::actors::cluster {
 
 /// Returns the server and the token of a kubeconfig file. The parser belongs to the command-line client.
-using webhook_reader =
-    std::function<error_or<policies::authentication::review_webhook>(const std::string& file)>;
+using webhook_reader = std::function<error_or<policies::authentication::review_webhook>(const std::string& file)>;
 
 /// Reads the files that the flags for OpenID Connect and webhooks name. Returns null if no flag is given.
 [[nodiscard]] error_or<std::shared_ptr<const policies::authentication::providers>>

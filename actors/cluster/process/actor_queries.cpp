@@ -104,7 +104,8 @@ node_readiness readiness_from_status(corev1::node_status status) {
 node_readiness check_node_readiness(caf::actor_system& system, const directory::directory_actor& directory,
                                     const cluster_config& config) {
   blocking_client client(system, directory, std::chrono::seconds(2));
-  if (auto damage = store::replica_problem(system, "ReplicaDamaged"); !damage.empty()) return {std::move(damage), true};
+  if (auto damage = store::replica_problem(system, health::replica_damaged.reason); !damage.empty())
+    return {std::move(damage), true};
   if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
   if (!config.worker) return {};
   if (auto problem = node_problem(config); !problem.empty()) return {std::move(problem)};
@@ -127,7 +128,7 @@ node_readiness check_node_readiness(caf::actor_system& system, const directory::
 
 std::string awaited_by(caf::actor_system& system, const directory::directory_actor& directory,
                        const link::links_actor& links, const cluster_config& config) {
-  if (const auto damage = store::replica_problem(system, "ReplicaDamaged"); !damage.empty())
+  if (const auto damage = store::replica_problem(system, health::replica_damaged.reason); !damage.empty())
     return "the repair of its store (" + damage + ")";
   using link_views = std::vector<link::link_view>;
   blocking_client client(system, directory, std::chrono::milliseconds(500));

@@ -27,14 +27,12 @@ void remove_admin(api::json::object& kubeconfig, const std::string& cluster_id, 
 
 /// Updates <data-dir>/kubeconfig and, unless it is empty, `extra_file`. Returns the context in the last of them. Each
 /// file is replaced atomically, keeps its owner, and gets mode 0600. An invalid `extra_file` is an error and is kept.
-[[nodiscard]] error_or<merged_context>
-write_kubeconfigs(const std::string& data_dir, const std::string& extra_file, const admin_access& admin);
+[[nodiscard]] error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
+                                                         const admin_access& admin);
 
 /// Removes the cluster from the last `extra_file`. Call it before deleting the data directory.
-[[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir,
-                                                                     const std::string& cluster_id);
+[[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id);
 /// The same for a directory without the CA. It uses only the ID, the CA and the preferred name.
-[[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir,
-                                                                     const admin_access& admin);
+[[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir, const admin_access& admin);
 
 } // namespace troupe::actors::cluster

@@ -84,8 +84,7 @@ any_actor announce_api_vip(caf::actor_system& system, const environment_ptr& env
     const auto interfaces = net::lan::ethernet_interfaces();
     // Without the subnet, the presence would fall back to the node's interface, where no client asks for the address.
     if (net::lan::interface_for(interfaces, vip, {}) == nullptr)
-      return failure(
-          fmt::format("no Ethernet interface is in the subnet of --api-vip {}", c.api_listener().vip));
+      return failure(fmt::format("no Ethernet interface is in the subnet of --api-vip {}", c.api_listener().vip));
     return net::lan::open_presence({}, std::move(heard), net::lan::ipv4_mode::assigned);
   };
   return load_balancer::spawn_vip_speaker(system, env, directory, {c.cluster_id, c.node_name, vip, open});

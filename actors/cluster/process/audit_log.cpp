@@ -33,8 +33,7 @@ error_or<audit_log> open_audit_log(const process_config& config, const environme
   const auto text = is_unset ? std::string(hardened_audit_policy) : net::user_files::read_bytes(c.policy_file);
   if (!text) return failure("cannot read the audit policy", text.error());
   auto rules = policies::audit::read_policy(*text);
-  if (!rules)
-    return failure(fmt::format("the audit policy {} is invalid:\n{}", c.policy_file, rules.error()));
+  if (!rules) return failure(fmt::format("the audit policy {} is invalid:\n{}", c.policy_file, rules.error()));
   audit_log out;
   out.file = std::make_shared<audit::log_file>(c.log_path, c.rotation);
   if (auto ok = out.file->open(); !ok) return failure("the audit log", ok.error());

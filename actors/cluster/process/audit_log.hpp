@@ -15,8 +15,7 @@ struct audit_log {
   std::shared_ptr<audit::log_file> file;
 };
 /// Reads the policy and opens the log. The error names the file and what is wrong in it.
-[[nodiscard]] error_or<audit_log> open_audit_log(const process_config& config,
-                                                                  const environment_ptr& env);
+[[nodiscard]] error_or<audit_log> open_audit_log(const process_config& config, const environment_ptr& env);
 /// Its part of `/metrics`.
 [[nodiscard]] std::string metrics_of(const audit_log& log);
 [[nodiscard]] supervisor::child_spec audit_writer(const audit_log& log, const environment_ptr& env);

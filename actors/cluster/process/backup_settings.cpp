@@ -12,7 +12,6 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-
 struct bucket_access {
   net::s3::bucket_config config;
   net::tls::context trust;

@@ -31,8 +31,7 @@ error_or<> delete_data_path(const fs::path& path) {
   return failure(fmt::format("cannot delete {}", path.string()), deleted.error());
 }
 
-error_or<> delete_data_entries(const fs::path& directory,
-                                                    const std::function<bool(const std::string&)>& selected) {
+error_or<> delete_data_entries(const fs::path& directory, const std::function<bool(const std::string&)>& selected) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(directory, error))
     if (selected(entry.path().filename().string()))

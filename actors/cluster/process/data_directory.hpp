@@ -19,8 +19,7 @@ namespace troupe::actors::cluster {
 
 /// Deletes Troupe's entries, and then the directory if it is empty. Returns the names of the entries that remain.
 /// After a failure, the call can be repeated.
-[[nodiscard]] error_or<std::set<std::string>> purge_data_dir(const std::string& data_dir,
-                                                                              bool keep_directory);
+[[nodiscard]] error_or<std::set<std::string>> purge_data_dir(const std::string& data_dir, bool keep_directory);
 
 /// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
 [[nodiscard]] error_or<> reset_data_dir(const cluster_config& config);

@@ -115,7 +115,8 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
     left.push_back("the process troupe-dns: " + ended.error().message());
   for (auto& more : actors::runtime::purge_runtime(config, purge))
     left.push_back(std::move(more));
-  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error().message());
+  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done)
+    left.push_back(done.error().message());
   // Secret volumes are mounted below "pods", and the volumes that CSI drivers have staged are below "plugins".
   for (std::string_view name : {"pods", "plugins"}) {
     auto place = fmt::format("{}/{}", config.data_dir, name);

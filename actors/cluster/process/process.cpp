@@ -1,5 +1,4 @@
 #include "actors/cluster/process/process.hpp"
-#include "actors/framework/base/process_number.hpp"
 #include "actors/apiserver/settings_files.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/backup/round.hpp"
@@ -33,6 +32,7 @@
 #include "actors/diagnostics/component.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/process_number.hpp"
 #include "actors/framework/base/scheduling.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/directory.hpp"
@@ -263,8 +263,7 @@ cluster_process::cluster_process(prepared_node node, process_options options)
   main_thread_ = std::make_unique<caf::scoped_actor>(*system_, /*hide=*/true);
   problems_ = health::reporter(**main_thread_);
   if (!r.listeners->kubelet_server && runtime::runs_containers(r.config))
-    problems_.raise({"KubeletPortClosed", "nodes/" + r.config.node_name, "cannot open the kubelet's HTTPS port",
-                     "Search this node's log for kubelet_port_closed, remove the cause, and restart the node."});
+    problems_.raise(health::kubelet_port_closed, "nodes/" + r.config.node_name, "cannot open the kubelet's HTTPS port");
   directory_ = system_->spawn(directory::directory);
   root_ = system_->spawn(supervisor::supervisor, root_supervisor_of(r, directory_));
   const auto& control = r.options.control;

@@ -7,9 +7,6 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-constexpr health::problem_kind disk_reserve_missing{
-    "DiskReserveMissing", "Make the store's directory writable. Without the reserve, a full disk stops the store."};
-
 class housekeeping final : public lifecycle_step {
 public:
   explicit housekeeping(storage::engine::disk_reserve& reserve) : reserve_(&reserve) {}
@@ -19,7 +16,7 @@ public:
     if (!node.serving) co_return;
     if (const auto level = reserve_->refresh(); level != std::exchange(level_, level))
       report_disk_level(node.problems, level);
-    disk_reserve_missing.set(node.problems, {}, reserve_->error());
+    node.problems.set(health::disk_reserve_missing, {}, reserve_->error());
     if (passes_ == passes_until_idle || passes_ % passes_between_releases == 1) release_free_memory();
     ++passes_;
   }
@@ -42,15 +39,13 @@ struct upgrade_restart final : lifecycle_step {
 void report_disk_level(const health::reporter& problems, storage::engine::disk_level level) {
   if (level == storage::engine::disk_level::ample) {
     spdlog::info("store: disk_has_room");
-    return problems.clear("StoreDiskFull");
+    return problems.clear(health::store_disk_full);
   }
   const std::string rejected =
       level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates";
   spdlog::warn("store: disk_full rejects=\"{}\"", rejected);
-  problems.raise({"StoreDiskFull",
-                  {},
-                  "the disk is full, so the store rejects " + rejected + " while this node leads",
-                  "Free space on the disk of the data directory."});
+  problems.raise(health::store_disk_full, {},
+                 "the disk is full, so the store rejects " + rejected + " while this node leads");
 }
 
 void add_process_steps(std::vector<named_step>& steps, storage::engine::disk_reserve& reserve) {

@@ -66,8 +66,7 @@ std::string url_of(const cluster_config& c, const std::string& host, std::uint16
 
 } // namespace
 
-error_or<net::tls::context> api_context(const net::certificates::credential& shown,
-                                                         const std::string& authority_pem) {
+error_or<net::tls::context> api_context(const net::certificates::credential& shown, const std::string& authority_pem) {
   net::tls::server_options tls;
   tls.certificate_pem = shown.certificate_pem;
   tls.key_pem = shown.key.private_pem();
@@ -75,9 +74,9 @@ error_or<net::tls::context> api_context(const net::certificates::credential& sho
   return net::tls::context::server(tls);
 }
 
-error_or<std::unique_ptr<net::http::server>>
-serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
-          const page_handler& pages, const memory_budget& budget) {
+error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& config, const pki& keys,
+                                                       const std::shared_ptr<apiserver::entrance>& entry,
+                                                       const page_handler& pages, const memory_budget& budget) {
   auto context = api_context(keys.with_chain(keys.server), keys.authority_pem);
   if (!context) return tl::make_unexpected(context.error());
   net::http::server_config c;
@@ -201,9 +200,9 @@ error_or<> check_etcd_flag(const cluster_config& config) {
   return failure("--etcd-listen: only control-plane nodes run the store; use the flag on one of them");
 }
 
-error_or<std::unique_ptr<net::etcd::server>>
-serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
-               const memory_budget& budget) {
+error_or<std::unique_ptr<net::etcd::server>> serve_etcd_api(cluster_config& config, const pki& keys,
+                                                            const std::shared_ptr<etcd::entrance>& entry,
+                                                            const memory_budget& budget) {
   auto where = etcd::parse_endpoint(config.options.get<store::etcd_options>().listen);
   if (!where) return failure("--etcd-listen", where.error());
   net::etcd::server_config c;

@@ -21,13 +21,14 @@ namespace troupe::actors::cluster {
 using page_handler = std::function<bool(net::http::request&, net::http::responder&)>;
 
 /// Opens the API's port, and passes requests to `entry`.
-[[nodiscard]] error_or<std::unique_ptr<net::http::server>>
-serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
-          const page_handler& pages, const memory_budget& budget);
+[[nodiscard]] error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& config, const pki& keys,
+                                                                     const std::shared_ptr<apiserver::entrance>& entry,
+                                                                     const page_handler& pages,
+                                                                     const memory_budget& budget);
 
 /// Returns a TLS context that presents `shown`, and verifies client certificates with `authority_pem`.
 [[nodiscard]] error_or<net::tls::context> api_context(const net::certificates::credential& shown,
-                                                                       const std::string& authority_pem);
+                                                      const std::string& authority_pem);
 
 /// The page of `/metrics`: the HTTP server and the actors of this process.
 [[nodiscard]] std::string metrics_text(const net::http::server& server);
@@ -49,9 +50,9 @@ void record_node_certificate(const net::certificates::credential& node);
 [[nodiscard]] error_or<> check_etcd_flag(const cluster_config& config);
 
 /// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
-[[nodiscard]] error_or<std::unique_ptr<net::etcd::server>>
-serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
-               const memory_budget& budget);
+[[nodiscard]] error_or<std::unique_ptr<net::etcd::server>> serve_etcd_api(cluster_config& config, const pki& keys,
+                                                                          const std::shared_ptr<etcd::entrance>& entry,
+                                                                          const memory_budget& budget);
 
 /// The actors that handle the calls of the etcd API.
 [[nodiscard]] supervisor::child_spec etcd_pool(const cluster_config& config, const environment_ptr& env,

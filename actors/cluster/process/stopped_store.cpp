@@ -55,8 +55,7 @@ error_or<> apply_rest(store::shard_files& files, std::uint64_t own) try {
 }
 
 /// The view keeps the files open.
-error_or<storage::backup::source> view_of(const std::shared_ptr<store::shard_files>& files,
-                                                           std::uint32_t id) {
+error_or<storage::backup::source> view_of(const std::shared_ptr<store::shard_files>& files, std::uint32_t id) {
   auto all = files->state->snapshot();
   if (!all) return failure(all.error().text());
   auto* looked_at = all->get();
@@ -84,8 +83,7 @@ error_or<policies::cluster::shard_map> map_in(mvcc::state& state) {
   return policies::cluster::decode_shard_map(*found->kvs.front()->value);
 }
 
-error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path,
-                                                                             std::uint64_t own) {
+error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path, std::uint64_t own) {
   store::store_config config;
   config.path = path;
   if (!std::filesystem::exists(path + "/FORMAT")) return failure(fmt::format("there is no store in {}", path));

@@ -20,8 +20,7 @@ struct stopped_store {
 };
 
 /// Opens one shard, and applies its committed entries.
-[[nodiscard]] error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path,
-                                                                                           std::uint64_t own);
+[[nodiscard]] error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path, std::uint64_t own);
 /// The map of shards as the state of shard 0 has it.
 [[nodiscard]] error_or<policies::cluster::shard_map> map_in(storage::mvcc::state& state);
 

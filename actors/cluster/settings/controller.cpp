@@ -2,7 +2,7 @@
 #include "actors/cluster/settings/objects.hpp"
 #include "actors/cluster/settings/records.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/settings/status.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -10,18 +10,6 @@
 namespace troupe::actors::cluster {
 
 namespace {
-
-constexpr health::problem_kind settings_reverted{
-    "SettingsReverted", "Correct or remove the value with 'troupe config set' or 'troupe config unset'."};
-constexpr health::problem_kind settings_invalid{
-    "SettingsInvalid",
-    "Correct the ConfigMap or Secret kube-system/troupe-settings. The previous settings still apply."};
-constexpr health::problem_kind settings_pending{
-    "SettingsPending", "Run 'troupe config get', and start, upgrade or remove the hosts that it names.",
-    std::chrono::seconds(5)};
-constexpr health::problem_kind settings_not_reconciled{
-    "SettingsNotReconciled", "Check the store with 'troupe store members'. Hosts keep their current settings.",
-    std::chrono::seconds(60)};
 
 constexpr int settings_attempts_max = 8;
 constexpr std::size_t settings_report_bytes_max = std::size_t{16} << 10;
@@ -113,7 +101,8 @@ task<join::answer> settings_controller_state::change(const join::question& reque
       co_return join::json_response(stored_settings::describe(next));
     auto version = next.state.stable;
     if (!is_undo) version = join::or_bad_request(next.edited(objects.data(next.state.desired.requested), set, unset));
-    if (const auto accepted = next.propose(version); !accepted) join::reject(api::bad_request(accepted.error().message()));
+    if (const auto accepted = next.propose(version); !accepted)
+      join::reject(api::bad_request(accepted.error().message()));
     next.state.invalid.clear();
     next.retry();
     next.advance(caf::timespan::zero());
@@ -180,7 +169,7 @@ task<> settings_controller_state::run() {
     } catch (const request_error& failure) {
       error = failure.what();
     }
-    settings_not_reconciled.set(*self, "", error);
+    health::reporter(*self).set(health::settings_not_reconciled, "", error);
     if (error.empty()) continue;
     is_unsettled = true;
     observed = 0; // Hosts could not report either, so this time does not count against them.
@@ -219,9 +208,10 @@ task<> settings_controller_state::reconcile() {
 void settings_controller_state::report(const stored_settings::rollout& current) {
   const auto& state = current.state;
   const auto stalled = stored_settings::stalled_hosts(current);
-  settings_reverted.set(*self, "", state.failure.empty() ? "" : "a change of settings was reverted: " + state.failure);
-  settings_invalid.set(*self, "", state.invalid);
-  settings_pending.set(*self, "", stalled);
+  health::reporter(*self).set(health::settings_reverted, "",
+                              state.failure.empty() ? "" : "a change of settings was reverted: " + state.failure);
+  health::reporter(*self).set(health::settings_invalid, "", state.invalid);
+  health::reporter(*self).set(health::settings_pending, "", stalled);
   is_unsettled = state.active || state.holder != 0 || !stalled.empty() || !state.invalid.empty();
 }
 

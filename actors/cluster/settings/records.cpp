@@ -13,7 +13,7 @@ std::string settings_report_key(std::uint64_t node) {
 }
 
 error_or<api::json::object> open_settings_record(const shards::cipher_ptr& cipher,
-                                                                  const store::mvcc::key_value& record) {
+                                                 const store::mvcc::key_value& record) {
   return shards::object_of(cipher, record).map([](const api::object_ptr& object) {
     return api::json::object(object->body(), api::json::storage_ptr());
   });

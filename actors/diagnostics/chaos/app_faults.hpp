@@ -21,8 +21,7 @@ public:
   };
 
   /// Replaces an active fault with the same ID and target.
-  [[nodiscard]] error_or<> begin(std::uint64_t number, entry fault, const means& how,
-                                     apiserver::injected_faults& api);
+  [[nodiscard]] error_or<> begin(std::uint64_t number, entry fault, const means& how, apiserver::injected_faults& api);
   void end(std::uint64_t number);
   /// Ends the faults whose orders have this ID. The result has their "hits", the UIDs of the pods whose helper
   /// processes were "lost", and a "failure" on a new pod. It is empty if the ID is unknown or was healed.

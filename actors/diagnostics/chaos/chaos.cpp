@@ -124,9 +124,9 @@ std::string chaos_state::begin_on_new_pod(const json::object& pod) {
 
 void chaos_state::reconcile() {
   if (const auto undone = config.how.undo_abandoned(); undone) {
-    problems.clear("FaultNotUndone");
+    problems.clear(health::fault_not_undone);
   } else {
-    problems.raise({"FaultNotUndone", {}, undone.error().message(), "Delete the pod that the file names."});
+    problems.raise(health::fault_not_undone, {}, undone.error().message());
     retry_undo.start(std::chrono::seconds(10));
   }
   std::map<std::string, std::string> active;
@@ -140,10 +140,9 @@ void chaos_state::reconcile() {
     if (f.order.selector.empty())
       add(f.order.pod.empty() ? f.order.target : fmt::format("pods/{}/{}", f.order.ns, f.order.pod), f.text(), f.user);
   for (const auto& [subject, cause] : reported)
-    if (!active.contains(subject)) problems.clear("FaultInjected", subject);
+    if (!active.contains(subject)) problems.clear(health::fault_injected, subject);
   for (const auto& [subject, cause] : active)
-    if (reported[subject] != cause)
-      problems.raise({"FaultInjected", subject, cause, "Wait for it to end, or run 'troupe chaos heal'.", true});
+    if (reported[subject] != cause) problems.raise(health::fault_injected, subject, cause);
   reported = std::move(active);
 }
 

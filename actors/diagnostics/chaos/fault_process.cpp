@@ -22,9 +22,8 @@ text::command_line helper_command(const std::vector<std::string>& command, const
 
 } // namespace
 
-error_or<means::end_function> start_fault_process(const std::string& instance,
-                                                                   const std::vector<std::string>& command,
-                                                                   const policies::chaos::app::order& fault) {
+error_or<means::end_function> start_fault_process(const std::string& instance, const std::vector<std::string>& command,
+                                                  const policies::chaos::app::order& fault) {
   auto path = fmt::format("/run/{}XXXXXX", record_prefix(instance));
   const auto lock = std::make_shared<net::process::fd>(::mkostemp(path.data(), O_CLOEXEC));
   if (!*lock || ::flock(lock->number(), LOCK_EX) != 0)
@@ -70,7 +69,7 @@ error_or<> undo_abandoned_faults(const std::string& instance, const std::vector<
       const auto done = net::process::run({.argv = helper_command(command, record), .limit = helper_timeout});
       if (!done.ok()) {
         result = failure(fmt::format("cannot undo the fault in {} (exit code {}): {}", path, done.code,
-                                            text::trim(done.out + done.err)));
+                                     text::trim(done.out + done.err)));
         continue;
       }
     }

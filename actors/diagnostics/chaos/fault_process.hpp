@@ -7,12 +7,11 @@
 /// unlocked record therefore belongs to a fault that may not have been undone. These functions block.
 namespace troupe::actors::chaos {
 
-[[nodiscard]] error_or<means::end_function>
-start_fault_process(const std::string& instance, const std::vector<std::string>& command,
-                    const policies::chaos::app::order& fault);
+[[nodiscard]] error_or<means::end_function> start_fault_process(const std::string& instance,
+                                                                const std::vector<std::string>& command,
+                                                                const policies::chaos::app::order& fault);
 
 /// Undoes the faults of all unlocked records. After an error, the record stays for the next call.
-[[nodiscard]] error_or<> undo_abandoned_faults(const std::string& instance,
-                                                   const std::vector<std::string>& command);
+[[nodiscard]] error_or<> undo_abandoned_faults(const std::string& instance, const std::vector<std::string>& command);
 
 } // namespace troupe::actors::chaos

@@ -31,8 +31,8 @@ struct means {
   std::function<error_or<>(std::chrono::milliseconds)> hold;
   /// By number; both ways or only what is sent; all packets or a share.
   std::function<error_or<>(std::uint64_t, const std::vector<std::string>&, bool both, std::chrono::milliseconds,
-                        std::uint32_t percent)>
-    cut;
+                           std::uint32_t percent)>
+      cut;
   /// Fine if there is nothing to mend; else the error says why rules can't be changed.
   std::function<error_or<>(std::uint64_t)> mend;
   /// One that chance picks.

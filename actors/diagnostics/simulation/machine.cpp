@@ -36,7 +36,7 @@ https_call_actor::behavior_type https_call(stateful<https_call_state, https_call
 }
 
 task<error_or<cluster::cluster_response>> result_of(actor_core& caller, https_call_actor call,
-                                           std::shared_ptr<error_or<cluster::cluster_response>> result) {
+                                                    std::shared_ptr<error_or<cluster::cluster_response>> result) {
   constexpr caf::timespan timeout = std::chrono::hours(1);
   co_await send_request(caller, call, timeout, call_atom::value);
   co_return *result;

@@ -93,9 +93,7 @@ caf::error on_exception(caf::scheduled_actor* self, std::exception_ptr& thrown) 
   } catch (...) {
   }
   spdlog::error("{}: handler_threw actor={} what=\"{}\"", self->name(), self->id(), what);
-  health::reporter(*self).record({is_violation ? "InvariantViolated" : "ActorCrashed", self->name(), what,
-                                  "Troupe restarts the actor. Unless the cause is a fault of the host, report this bug "
-                                  "with the file from 'troupe doctor --bundle support.tar.gz'."});
+  health::reporter(*self).record(is_violation ? health::invariant_violated : health::actor_crashed, self->name(), what);
   return make_error(errc::unhandled_exception, std::string(self->name()) + ": " + what);
 }
 

@@ -7,8 +7,7 @@
 namespace troupe::actors::runtime {
 
 /// Responds with success, or with the error of `done`.
-inline void fulfil(const response_promise<void>& promise, const error_or<>& done,
-                   errc code = errc::runtime_failed) {
+inline void fulfil(const response_promise<void>& promise, const error_or<>& done, errc code = errc::runtime_failed) {
   if (done)
     promise.deliver();
   else

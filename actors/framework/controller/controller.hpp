@@ -155,7 +155,7 @@ struct controller_state {
   self_pointer self;
   health::reporter problems{*self};
   controllers::loop_guard loops;
-  std::map<api::object_key, std::string> looping; ///< The reasons that were reported.
+  std::map<api::object_key, health::problem_kind> looping;    ///< The problems that were reported.
   std::unique_ptr<controllers::unconfirmed_pods> unconfirmed; ///< Null without `creates_pods_once`.
   binding what;
   members_handler on_members; ///< Null without `track_members`.

@@ -76,7 +76,7 @@ bool is_out_of_capacity(const apiserver::reply& r) {
   if (r.code != 403 || !r.object) return false;
   return std::ranges::any_of(api::list_at(r.object->body(), {"details", "causes"}), [](const auto& cause) {
     const auto reason = api::string_at(cause, {"reason"});
-    return reason == "NearMemoryBudget" || reason == "NearStorageQuota";
+    return reason == health::near_memory_budget.reason || reason == health::near_storage_quota.reason;
   });
 }
 

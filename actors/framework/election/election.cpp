@@ -15,8 +15,6 @@ namespace {
 
 using policies::election::election_step;
 
-constexpr auto stuck_reason = "ElectionStuck";
-
 } // namespace
 
 election_state::~election_state() {
@@ -26,10 +24,7 @@ election_state::~election_state() {
 }
 
 void election_state::report_stuck(const std::string& cause) const {
-  problems.raise({stuck_reason, "leases.coordination.k8s.io/kube-system/" + config.rules.lease, cause,
-                  "Check the store with 'troupe store members', and that no admission webhook or policy rejects "
-                  "Leases in kube-system."},
-                 std::chrono::seconds(30));
+  problems.raise(health::election_stuck, "leases.coordination.k8s.io/kube-system/" + config.rules.lease, cause);
 }
 
 void election_state::changed(const informer::update& u) {
@@ -45,7 +40,7 @@ void election_state::changed(const informer::update& u) {
   }
   if (!seen && !u.replace) return; // Most changes are those of the nodes' leases.
   if (!seen) elector->observed({}, u.revision, now);
-  if (elector->holder() != config.rules.identity) problems.clear_all(stuck_reason);
+  if (elector->holder() != config.rules.identity) problems.clear_all(health::election_stuck);
   turn();
 }
 
@@ -152,7 +147,7 @@ task<> election_state::write(election_step step) {
   const auto pending = is_new ? leases.create(std::move(step.document)) : leases.update(std::move(step.document));
   const auto response = co_await pending.or_error();
   if (const auto failure = apiserver::failure_text(response); failure.empty()) {
-    problems.clear_all(stuck_reason);
+    problems.clear_all(health::election_stuck);
     elector->written((*response)->object, self->clock().now());
   } else {
     if (response)

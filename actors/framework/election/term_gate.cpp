@@ -22,7 +22,6 @@ namespace terms = policies::election;
 constexpr std::string_view api_role = "apiserver", informer_roles = "informer/";
 constexpr caf::timespan fence_timeout = std::chrono::seconds(10);
 constexpr std::chrono::seconds blocked_grace{30};
-constexpr auto blocked_reason = "LeaderBlocked";
 
 bool is_fencing_disabled() { return active(policies::mutations::bug::unfenced_leader); }
 
@@ -98,7 +97,7 @@ void term_gate_state::unsubscribe(const std::string& role, const caf::actor& sub
   found->second.subscribers.erase(subscriber);
   if (!found->second.subscribers.empty() || role == api_role) return;
   roles.erase(found);
-  problems.clear(blocked_reason, role.substr(informer_roles.size()));
+  problems.clear(health::leader_blocked, role.substr(informer_roles.size()));
   dependencies(self, directory).forget(roles::informer_of(role.substr(informer_roles.size())));
 }
 
@@ -119,7 +118,7 @@ void term_gate_state::informer_changed(const std::string& role, const informer::
   entry.provider = provider;
   entry.attempt = 0;
   entry.failures = 0;
-  if (!provider) problems.clear(blocked_reason, role.substr(informer_roles.size()));
+  if (!provider) problems.clear(health::leader_blocked, role.substr(informer_roles.size()));
   reveal(role, is_fencing_disabled() ? caf::actor_cast<caf::strong_actor_ptr>(provider) : nullptr);
   start_task(catch_up(role));
 }
@@ -140,7 +139,7 @@ task<> term_gate_state::fence() {
     std::erase_if(unfenced, [&](const auto& type) { return std::ranges::count(response->warnings, type) == 0; });
     for (const auto& [role, entry] : roles)
       if (entry.attempt == 0) start_task(catch_up(role));
-    if (unfenced.empty()) co_return problems.clear(blocked_reason, subject);
+    if (unfenced.empty()) co_return problems.clear(health::leader_blocked, subject);
     failure = "the shard of " + unfenced.front() + " does not respond";
   }
   report(subject, "cannot fence the previous leader: " + failure);
@@ -161,7 +160,7 @@ task<> term_gate_state::catch_up(std::string role) {
   if (!is_current(role, attempt)) co_return;
   entry = &roles.at(role);
   if (reached) {
-    problems.clear(blocked_reason, type);
+    problems.clear(health::leader_blocked, type);
     co_return reveal(role, caf::actor_cast<caf::strong_actor_ptr>(entry->provider));
   }
   if (reached.error() == caf::sec::request_timeout) ++entry->timeouts;
@@ -172,9 +171,7 @@ task<> term_gate_state::catch_up(std::string role) {
 }
 
 void term_gate_state::report(const std::string& subject, const std::string& cause) const {
-  problems.raise({blocked_reason, subject, fmt::format("the leader of {} {}", lease.name, cause),
-                  "Check with 'troupe store shards' that every shard has a leader."},
-                 blocked_grace);
+  problems.raise(health::leader_blocked, subject, fmt::format("the leader of {} {}", lease.name, cause), blocked_grace);
 }
 
 void term_gate_state::forward(const shared<apiserver::call>& request) {

@@ -16,8 +16,6 @@ constexpr caf::timespan delay_min = std::chrono::milliseconds(100), delay_max = 
 /// The host does not watch its Lease, so it repeats the write in case the Lease was recreated.
 constexpr caf::timespan lease_refresh = std::chrono::seconds(10);
 
-constexpr const char* annotation_reason = "NodeUpdateFailing";
-
 struct annotator_state {
   static inline const char* name = "annotator";
   using self_pointer = stateful<annotator_state, annotator_actor::base>*;
@@ -49,7 +47,7 @@ void annotator_state::changed(const informer::update& u) {
 }
 
 void annotator_state::write() {
-  if (wanted == present) health::reporter(*self).clear(annotation_reason, annotation);
+  if (wanted == present) health::reporter(*self).clear(health::node_update_failing, annotation);
   if (waiting || !server || !wanted || wanted == present || (host.has_node && !present)) return;
   waiting = true;
   const auto value = *wanted;
@@ -71,10 +69,7 @@ void annotator_state::write() {
 
 /// The delay after a successful write gives the informer time to show it.
 void annotator_state::written(const std::string& value, bool ok, std::string_view error) {
-  if (!ok)
-    health::reporter(*self).raise(
-        {annotation_reason, annotation, std::string(error), "Check the API server and its webhooks."},
-        std::chrono::minutes(1));
+  if (!ok) health::reporter(*self).raise(health::node_update_failing, annotation, error);
   if (!host.has_node) {
     present = ok ? std::optional(value) : std::nullopt;
     if (ok && !value.empty()) refresh_timer.start(lease_refresh);

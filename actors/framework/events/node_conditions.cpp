@@ -40,16 +40,12 @@ void node_conditions_state::changed(const informer::update& u) {
 void node_conditions_state::write() {
   if (waiting || !server || !node) return;
   auto patch = policies::node::component_conditions_patch(*node, failures, now());
-  constexpr const char* reason = "NodeUpdateFailing";
-  if (!patch) return health::reporter(*self).clear(reason, "conditions");
+  if (!patch) return health::reporter(*self).clear(health::node_update_failing, "conditions");
   waiting = true;
   auto call =
       apiserver::strategic_patch(apiserver::node(node_name), {"", "v1", "nodes"}, node->key(), *patch, "status");
   auto resume = [=, this](bool ok, std::string_view error) {
-    if (!ok)
-      health::reporter(*self).raise(
-          {reason, "conditions", std::string(error), "Check the API server and its webhooks."},
-          std::chrono::minutes(1));
+    if (!ok) health::reporter(*self).raise(health::node_update_failing, "conditions", error);
     self->after("resume", std::chrono::seconds(ok ? 1 : 5), [this] {
       waiting = false;
       write();

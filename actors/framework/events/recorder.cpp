@@ -33,8 +33,7 @@ recorder_state::pending recorder_state::write_queue::take() {
 
 void recorder_state::drop(const std::string& cause) {
   ++dropped;
-  problems.record({"EventsDropped", "", "some Events were not stored: " + cause,
-                   "Workloads are not affected. If this continues, check the API server's load and webhooks.", true});
+  problems.record(health::events_dropped, "", "some Events were not stored: " + cause);
 }
 
 void recorder_state::record_audit(const report& r) {

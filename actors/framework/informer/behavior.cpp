@@ -20,8 +20,6 @@ namespace troupe::actors::informer {
 
 namespace {
 
-constexpr auto stale_reason = "InformerStale";
-
 /// A subscriber that names a node sees the pods that are bound to it, or the Node itself.
 std::string_view node_of(const object_handle& object) {
   if (!object) return {};
@@ -60,7 +58,7 @@ void informer_state::cache_changed(const watch_cache::watch_cache_actor& provide
   next_watch();
   cache = provider;
   failures = 0;
-  health.clear_all(stale_reason);
+  health.clear_all(health::informer_stale);
   fail_readers(make_error(errc::unavailable, "the watch cache of " + config.type.text()));
   if (cache) start_task(list_and_watch());
 }
@@ -95,7 +93,7 @@ task<> informer_state::list_and_watch() {
     report_failure(opened.error());
     co_return retry();
   }
-  health.clear_all(stale_reason);
+  health.clear_all(health::informer_stale);
   if (!readers.empty()) request_bookmark(); // Their request may have ended with the previous watch.
 }
 
@@ -115,14 +113,12 @@ void informer_state::schedule_bookmark() {
 
 void informer_state::report_failure(const caf::error& e) {
   constexpr std::chrono::seconds grace{60};
-  health.raise({stale_reason, config.type.text(), "this node does not receive changes of the type: " + text_of(e),
-                "Run 'troupe doctor' on a control-plane node."},
-               grace);
+  health.raise(health::informer_stale, config.type.text(),
+               "this node does not receive changes of the type: " + text_of(e), grace);
 }
 
 void informer_state::rebuild(const std::string& cause) {
-  health.record({"InformerInconsistent", config.type.text(), "the informer was rebuilt because " + cause,
-                 "Its subscribers receive the missed changes. Report this as a bug, with the node's log."});
+  health.record(health::informer_inconsistent, config.type.text(), "the informer was rebuilt because " + cause);
   relist();
 }
 

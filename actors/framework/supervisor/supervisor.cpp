@@ -33,7 +33,6 @@ bool is_obsolete(const supervisor_state& s, std::size_t index) {
   return s.config.on_demand && index >= s.config.children.size() && !s.config.on_demand(s.children[index].spec.name);
 }
 
-constexpr const char* failing_reason = "ActorKeepsFailing";
 constexpr int reported_failures = 5;
 /// A child that has failed repeatedly counts as recovered when it has run for this long.
 constexpr std::chrono::seconds recovery_time{10};
@@ -44,16 +43,15 @@ void await_recovery(const supervisor_state& s, const std::string& name, std::int
     const auto c = std::ranges::find_if(s.children, [&](const auto& each) { return each.spec.name == name; });
     const bool is_running = c != s.children.end() && c->now == supervisor_state::phase::running;
     if (c == s.children.end() || (is_running && s.self->clock().now() - c->history.started >= recovery_time))
-      return health::reporter(*s.self).clear(failing_reason, name);
+      return health::reporter(*s.self).clear(health::actor_keeps_failing, name);
     if (is_running || c->history.restarts == restarts) await_recovery(s, name, restarts);
   });
 }
 
 void report_failures(const supervisor_state& s, const supervisor_state::child& c, bool gives_up) {
   if (!gives_up && c.history.failures < reported_failures) return;
-  health::reporter(*s.self).raise(
-      {failing_reason, c.spec.name, "it has failed " + std::to_string(c.history.failures) + " times: " + c.last_error,
-       gives_up ? "Resolve the error, and restart the node." : "Resolve the error. Troupe keeps restarting it."});
+  health::reporter(*s.self).raise(gives_up ? health::actor_abandoned : health::actor_keeps_failing, c.spec.name,
+                                  "it has failed " + std::to_string(c.history.failures) + " times: " + c.last_error);
   await_recovery(s, c.spec.name, c.history.restarts);
 }
 
@@ -193,7 +191,8 @@ void supervisor_state::failed(std::size_t index, supervision::exit_kind how, std
   auto decision = supervision::decide(c.spec.restart, c.history, how, self->clock().now());
   c.history = decision.history;
   using verdict = supervision::restart_verdict;
-  if (decision.verdict == verdict::leave) return health::reporter(*self).clear(failing_reason, c.spec.name);
+  if (decision.verdict == verdict::leave)
+    return health::reporter(*self).clear(health::actor_keeps_failing, c.spec.name);
   report_failures(*this, c, decision.verdict != verdict::restart);
   spdlog::warn("supervisor: child_ended name={} error=\"{}\" decision=\"{}\"", c.spec.name, c.last_error,
                decision.reason);

@@ -1,15 +1,10 @@
 #include "actors/kubelet/agent/ingress_ports.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {
-
-namespace {
-constexpr health::problem_kind ingress_port_taken{
-    "IngressPortTaken", "Delete the pod, or give the Ingresses the class of the controller that should serve them."};
-} // namespace
 
 bool ingress_port_guard::update(corev1::node node) {
   const std::lock_guard guard(mutex_);
@@ -38,7 +33,7 @@ void ingress_port_guard::report(const health::reporter& problems, const std::str
     if (const auto port = port_taken_by(*pod); port != 0 && !corev1::pod(*pod).status().pod_ip().empty())
       cause = fmt::format("pod {} has hostPort {} and receives the requests for the node's Ingresses",
                           pod->key().text(), port);
-  ingress_port_taken.set(problems, subject, cause);
+  problems.set(health::ingress_port_taken, subject, cause);
 }
 
 } // namespace troupe::actors::kubelet

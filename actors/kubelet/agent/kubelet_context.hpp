@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/directory/interface.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/client.hpp"

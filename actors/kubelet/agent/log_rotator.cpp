@@ -3,10 +3,6 @@
 
 namespace troupe::actors::kubelet {
 
-namespace {
-constexpr health::problem_kind log_not_rotated{"LogNotRotated", "Check the node's disk for errors and free space."};
-} // namespace
-
 void log_rotator::add(const runtime::container_status& container) {
   logs_.emplace(container.id, container.config.log_path);
   if (!running_ && context_.config().disk && context_.config().log_bytes_max != 0) start_task(run());
@@ -23,7 +19,7 @@ task<> log_rotator::run() {
       for (const auto& id : large)
         start_task(rotate({id}));
     } catch (const request_error& error) {
-      log_not_rotated.record(*context_.self, context_.node_subject(), error.what());
+      health::reporter(*context_.self).record(health::log_not_rotated, context_.node_subject(), error.what());
     }
   }
   running_ = false;
@@ -33,7 +29,7 @@ task<> log_rotator::rotate(runtime::container_id id) {
   const auto done = co_await context_.cri().rotate_log(id, context_.config().log_files_max).or_error();
   // A container that has exited in the meantime keeps its log as it is.
   if (!done && logs_.contains(id.value))
-    log_not_rotated.record(*context_.self, logs_.at(id.value), text_of(done.error()));
+    health::reporter(*context_.self).record(health::log_not_rotated, logs_.at(id.value), text_of(done.error()));
 }
 
 } // namespace troupe::actors::kubelet

@@ -33,10 +33,8 @@ std::vector<rules::node_image> node_images_of(const std::vector<runtime::image_i
 } // namespace
 
 /// An empty `cause` reports success.
-void node_manager::report_node_call(const char* reason, const std::string& cause) {
-  const health::problem_kind kind{reason, "Check the connection to the control plane, and its admission webhooks.",
-                                  std::chrono::minutes(1)};
-  kind.set(context_.problems, context_.node_subject(), cause);
+void node_manager::report_node_call(const health::problem_kind& kind, const std::string& cause) {
+  context_.problems.set(kind, context_.node_subject(), cause);
 }
 
 /// Finds out whether the host has everything that the runtime needs to start containers.
@@ -67,15 +65,15 @@ apiserver::call_ptr node_manager::lease_call() {
 task<> node_manager::write_node_labels() {
   const auto labels = rules::node_label_changes(context_.config().facts, *node_);
   labels_written_ = labels.empty();
-  if (labels.empty()) co_return report_node_call("NodeLabelsNotWritten", "");
+  if (labels.empty()) co_return report_node_call(health::node_labels_not_written, "");
   const auto patch =
       apiserver::merge_patch(context_.node_user(), nodes, node_->key(), {{"metadata", {{"labels", labels}}}});
-  const auto reply = co_await try_call(patch, "NodeLabelsNotWritten");
+  const auto reply = co_await try_call(patch, health::node_labels_not_written);
   labels_written_ = reply && reply->ok();
   if (labels_written_ && reply->object) node_ = reply->object;
 }
 
-task<shared<apiserver::reply>> node_manager::try_call(apiserver::call_ptr call, const char* reason) {
+task<shared<apiserver::reply>> node_manager::try_call(apiserver::call_ptr call, const health::problem_kind& kind) {
   const apiserver::call_timer timer(call->what);
   shared<apiserver::reply> reply;
   std::string cause;
@@ -86,7 +84,7 @@ task<shared<apiserver::reply>> node_manager::try_call(apiserver::call_ptr call, 
     cause = error.what();
   }
   timer.finish(reply ? reply->code : 0);
-  report_node_call(reason, cause);
+  report_node_call(kind, cause);
   co_return reply;
 }
 
@@ -112,7 +110,7 @@ task<> node_manager::register_node() {
   }
   registering_ = false;
   spdlog::warn("kubelet: registration_failed node={} why=\"{}\"", config.facts.name, reason);
-  report_node_call("NodeRegistrationFailed", reason);
+  report_node_call(health::node_registration_failed, reason);
   context_.retry_later();
 }
 
@@ -122,7 +120,7 @@ void node_manager::registered(const object_handle& stored) {
   node_ = stored;
   reported_ = stored->status();
   reported_at_ = {}; // The stored status may be from an earlier process or another host.
-  report_node_call("NodeRegistrationFailed", "");
+  report_node_call(health::node_registration_failed, "");
   labels_written_ = false;
   start_task(renew_lease());
   sync_status();
@@ -167,7 +165,7 @@ task<> node_manager::update_node_status() {
   apiserver::call cached_read = *apiserver::get(context_.node_user(), nodes, key);
   cached_read.query["resourceVersion"] = "0";
   const auto get_node = share(std::move(cached_read));
-  const auto found = co_await try_call(get_node, "NodeUnreadable");
+  const auto found = co_await try_call(get_node, health::node_unreadable);
   const auto stored = found && found->ok() ? found->object : object_handle();
   if (stored) merge_conditions(stored->status());
   if (stored && stored->revision() > node_->revision()) node_ = stored;
@@ -197,14 +195,14 @@ task<> node_manager::update_node_status() {
     for (const auto& change : rules::extended_resource_changes(stored->status(), status))
       written["allocatable"].as_object().insert(change);
   const bool first_report = reported_at_ == api::time_point{};
-  status_busy_ =
-      context_.api_server && (!text::equal_json(written, status) || rules::node_status_due(reported_, status, reported_at_, now, every));
+  status_busy_ = context_.api_server && (!text::equal_json(written, status) ||
+                                         rules::node_status_due(reported_, status, reported_at_, now, every));
   if (!status_busy_ && found && found->code == 404) {
     // The write confirms that the Node is gone, as after a restore. A node that was removed loses its links first.
     status_busy_ = true;
     co_await wait_for(context_.self->core(), removal_time);
   }
-  if (!status_busy_) co_return report_node_call("NodeStatusNotWritten", "");
+  if (!status_busy_) co_return report_node_call(health::node_status_not_written, "");
 
   // An empty setting removes an old ExternalIP once, and then leaves the type to the cloud controller.
   const bool owns_external_ip = facts.external_ip && (!facts.external_ip->empty() || first_report);
@@ -214,7 +212,7 @@ task<> node_manager::update_node_status() {
   else
     written.erase("addresses");
   const auto patch = apiserver::strategic_patch(context_.node_user(), nodes, key, {{"status", written}}, "status");
-  const auto reply = co_await try_call(patch, "NodeStatusNotWritten");
+  const auto reply = co_await try_call(patch, health::node_status_not_written);
   status_busy_ = false;
   if (reply && reply->ok()) {
     reported_ = status;
@@ -234,7 +232,7 @@ task<> node_manager::renew_lease() {
   while (node_ && context_.api_server) {
     const bool renewing = has_lease_;
     const auto call = lease_call();
-    const auto reply = co_await try_call(call, "NodeLeaseNotRenewed");
+    const auto reply = co_await try_call(call, health::node_lease_not_renewed);
     if (!reply) break;
     if (!renewing) has_lease_ = reply->ok() || reply->code == 409;
     if (renewing && reply->code == 404) has_lease_ = false;
@@ -245,7 +243,7 @@ task<> node_manager::renew_lease() {
 
 task<bool> node_manager::refresh() {
   const auto call = apiserver::get(context_.node_user(), nodes, {"", context_.config().facts.name});
-  const auto reply = co_await try_call(call, "NodeUnreadable");
+  const auto reply = co_await try_call(call, health::node_unreadable);
   if (!reply || !reply->ok() || !node_) co_return false;
   node_ = reply->object;
   co_return true;

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/agent/kubelet_context.hpp"
 
 namespace troupe::actors::kubelet {
@@ -38,9 +39,9 @@ public:
   }
 
 private:
-  /// Returns null if the API server does not respond. A lasting failure raises the health problem `reason`.
-  task<shared<apiserver::reply>> try_call(apiserver::call_ptr call, const char* reason);
-  void report_node_call(const char* reason, const std::string& cause);
+  /// Returns null if the API server does not respond. A lasting failure raises the health problem `kind`.
+  task<shared<apiserver::reply>> try_call(apiserver::call_ptr call, const health::problem_kind& kind);
+  void report_node_call(const health::problem_kind& kind, const std::string& cause);
   task<policies::node::node_health> check_runtime();
   void registered(const object_handle& stored);
   task<> write_node_labels();

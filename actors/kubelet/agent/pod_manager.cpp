@@ -21,8 +21,6 @@ namespace troupe::actors::kubelet {
 namespace rules = policies::node;
 
 namespace {
-constexpr health::problem_kind containers_not_listed{
-    "ContainersNotListed", "Check the container runtime and the log of the node.", std::chrono::seconds(30)};
 constexpr auto restart_delay = std::chrono::seconds(1);
 
 /// Runs an informer for ClusterTrustBundles while a pod is subscribed to it.
@@ -187,7 +185,8 @@ std::string pod_manager::on_actor_down(const caf::down_msg& down) {
 
 task<shared<runtime::inventory>> pod_manager::read_inventory() {
   const auto listing = co_await context_.cri().list().or_error();
-  containers_not_listed.set(context_.problems, context_.node_subject(), listing ? "" : text_of(listing.error()));
+  context_.problems.set(health::containers_not_listed, context_.node_subject(),
+                        listing ? "" : text_of(listing.error()));
   co_return listing.value_or(shared<runtime::inventory>());
 }
 

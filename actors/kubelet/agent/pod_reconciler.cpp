@@ -9,12 +9,6 @@ namespace troupe::actors::kubelet {
 
 namespace offline = policies::offline;
 
-namespace {
-constexpr health::problem_kind orphan_cleanup_failed{
-    "OrphanCleanupFailed", "Check the node's disk, and that the CSI drivers of deleted pods run on it.",
-    std::chrono::minutes(5)};
-} // namespace
-
 void pod_reconciler::pods_changed(const informer::update& all) {
   if (all.type == policies::offline::checkpoints_type) return checkpoints_loaded(all);
   if (all.restored() && listed_) return;
@@ -170,7 +164,7 @@ task<> pod_reconciler::remove_orphan_files() {
     done = failure(error.what());
   }
   has_orphan_files_ = !done;
-  orphan_cleanup_failed.set(context_.problems, context_.node_subject(), done ? "" : done.error().message());
+  context_.problems.set(health::orphan_cleanup_failed, context_.node_subject(), done ? "" : done.error().message());
 }
 
 } // namespace troupe::actors::kubelet

@@ -2,7 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/devices/socket_server.hpp"
 #include "policies/api/schema/equality.hpp"
@@ -39,7 +39,6 @@ using net::devices::socket_server;
 using policies::node::local_pods;
 using pods_api_inside = pods_api_actor::extend<caf::reacts_to<call_atom, shared<pods_api_call>>>;
 
-constexpr health::problem_kind pods_api_unavailable{"PodsAPIUnavailable", "Correct the cause and restart the node."};
 constexpr std::size_t pods_api_calls_max = 32, pods_api_watches_max = 32, pods_api_request_max = 4096;
 
 void append_pod_field(std::string& message, std::uint32_t field, const api::object& pod) {
@@ -95,7 +94,7 @@ struct pods_api_state {
                                                            {"/v1alpha1.Pods/GetPod", unary(verb::get)},
                                                            {"/v1alpha1.Pods/WatchPods", {}, streaming}});
     });
-    if (!opened) return pods_api_unavailable.set(*self, home, opened.error().message());
+    if (!opened) return health::reporter(*self).set(health::pods_api_unavailable, home, opened.error().message());
     server = std::move(*opened);
   }
 

@@ -7,9 +7,6 @@ namespace troupe::actors::kubelet {
 namespace static_pods = policies::static_pods;
 
 namespace {
-constexpr health::problem_kind static_pod_duplicated{"StaticPodDuplicated", "Remove or rename the other manifests."};
-constexpr health::problem_kind mirror_pod_not_written{
-    "MirrorPodNotWritten", "Check that the pod's namespace exists and admits the pod.", std::chrono::seconds(30), true};
 const apiserver::resource_path pods_path{"", "v1", "pods"};
 /// `kubectl delete` waits for ever if another pod has the name before it looks.
 constexpr std::chrono::seconds mirror_rest{1};
@@ -18,14 +15,14 @@ constexpr std::chrono::seconds mirror_rest{1};
 std::vector<runtime::sandbox_status> static_pod_manager::set_manifests(const pod_list& all, bool complete) {
   manifests_read_ = true;
   manifests_complete_ = complete;
-  context_.problems.clear_all(static_pod_duplicated.reason);
+  context_.problems.clear_all(health::static_pod_duplicated);
   for (auto& [key, s] : entries_)
     s.wanted = {};
   for (auto& pod : all) {
     auto& s = entries_[pod->key()];
     if (s.wanted)
-      static_pod_duplicated.set(context_.problems, "pods/" + pod->key().text(),
-                                "several manifests define this pod; only the first is used");
+      context_.problems.set(health::static_pod_duplicated, "pods/" + pod->key().text(),
+                            "several manifests define this pod; only the first is used");
     else
       s.wanted = pod;
   }
@@ -146,7 +143,7 @@ apiserver::call_ptr static_pod_manager::next_mirror_write(const api::object_key&
   if (found == entries_.end() || !is_loaded()) return {};
   auto& s = found->second;
   if (!s.wanted && !s.running && !s.mirror && !s.starting && !s.writing) {
-    mirror_pod_not_written.set(context_.problems, "pods/" + key.text(), "");
+    context_.problems.set(health::mirror_pod_not_written, "pods/" + key.text(), "");
     entries_.erase(found);
     return {};
   }
@@ -166,7 +163,7 @@ apiserver::call_ptr static_pod_manager::next_mirror_write(const api::object_key&
   if (auto changes = static_pods::status_changes(*s.mirror, *running->pod); !changes.empty())
     return apiserver::merge_patch(user, pods_path, key,
                                   {{"metadata", {{"uid", s.mirror->uid()}}}, {"status", std::move(changes)}}, "status");
-  mirror_pod_not_written.set(context_.problems, "pods/" + key.text(), "");
+  context_.problems.set(health::mirror_pod_not_written, "pods/" + key.text(), "");
   return {};
 }
 
@@ -178,7 +175,7 @@ task<> static_pod_manager::sync_mirror(api::object_key key) {
     const auto response = co_await context_.api_client().execute(call).or_error();
     const auto reply = response.value_or(shared<apiserver::reply>());
     const bool succeeded = reply && reply->ok(), deleted = succeeded && call->what == apiserver::verb::remove;
-    if (reply) mirror_pod_not_written.set(context_.problems, subject, apiserver::failure_text(response));
+    if (reply) context_.problems.set(health::mirror_pod_not_written, subject, apiserver::failure_text(response));
     if (succeeded) entries_[key].mirror = reply->object;
     if (deleted || (reply && reply->code == 404)) entries_[key].mirror = {};
     if (deleted) co_await wait_for(context_.self->core(), mirror_rest);

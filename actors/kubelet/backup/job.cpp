@@ -40,8 +40,7 @@ task<> clean_up_backup_job(backup_job& job) {
     done = failure(error.what());
   }
   if (done) co_return;
-  job.problems().record({"VolumeCleanupFailed", "", text::valid_utf8(done.error().message()),
-                         "Check that the application works, and run a failed post hook yourself."});
+  job.problems().record(health::volume_cleanup_failed, "", text::valid_utf8(done.error().message()));
 }
 
 task<api::json::array> dispatch_backup_job(backup_job& job, std::string kind, api::json::array volumes) {
@@ -79,7 +78,7 @@ task<> run_backup_job(backup_job_self* self, api::json::object request) {
   } catch (const std::runtime_error& error) {
     if (dynamic_cast<const restic_failure*>(&error)) job.channel->report("cause", "repository");
     job.channel->report("error", text::valid_utf8(error.what()));
-    if (!is_loaded) job.problems().record({"VolumeCleanupFailed", "", error.what(), "Check the node's disk."});
+    if (!is_loaded) job.problems().record(health::volume_cleanup_unreadable, "", error.what());
   }
   if (is_loaded) co_await clean_up_backup_job(job);
   self->quit();

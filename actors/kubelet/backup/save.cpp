@@ -174,11 +174,10 @@ std::string repair_repository(const backup_job& job, const restic_runner& restic
   if (!restic.accepts(command)) command = {"rebuild-index"};
   if (!restic.run(command).contains("damaged")) return {};
   std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
-  job.problems().record({"VolumeBackupDamaged",
-                         fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
-                                     api::string_at(volume, {"name"})),
-                         warning,
-                         "Check the destination's disk and lifecycle rules. New backups upload the lost data again."});
+  job.problems().record(health::volume_backup_data_lost,
+                        fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
+                                    api::string_at(volume, {"name"})),
+                        warning);
   return warning;
 }
 

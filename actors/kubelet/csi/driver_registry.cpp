@@ -1,6 +1,6 @@
 #include "actors/kubelet/csi/driver_registry.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/csi/client.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
@@ -14,14 +14,6 @@ namespace fs = std::filesystem;
 namespace volumes = policies::volumes;
 
 namespace {
-
-constexpr health::problem_kind csi_sync_failed{"CSISyncFailed", "Check the API server and its admission webhooks.",
-                                               std::chrono::seconds(60)};
-constexpr health::problem_kind csi_node_outdated{
-    "CSINodeOutdated", "Remove the driver from the node's CSINode, or start the driver again."};
-constexpr health::problem_kind plugin_registration_failed{
-    "PluginRegistrationFailed", "Check the plugin's pod. If the plugin was uninstalled, remove the socket.",
-    std::chrono::seconds(120), true};
 
 /// The first check of a CSIDriver follows after the shortest period that the API accepts.
 constexpr std::chrono::seconds first_limit_check{10}, limit_check_interval{60};
@@ -45,7 +37,7 @@ std::map<std::string, std::string> sockets_in(const std::string& folder) {
 
 task<> run_periodic(caf::local_actor& self, task<> steps, std::string subject) {
   const auto done = co_await kubelet::try_steps(std::move(steps));
-  csi_sync_failed.set(self, subject, done ? "" : done.error().message());
+  health::reporter(self).set(health::csi_sync_failed, subject, done ? "" : done.error().message());
 }
 
 bool driver_registry::scan() {
@@ -53,7 +45,7 @@ bool driver_registry::scan() {
   std::vector<std::string> left;
   for (auto& [socket, each] : sockets_) {
     auto found = there.find(socket);
-    if (!each.busy && found == there.end()) plugin_registration_failed.set(self_, socket, "");
+    if (!each.busy && found == there.end()) health::reporter(self_).set(health::plugin_registration_failed, socket, "");
     if (!each.busy && (found == there.end() || found->second != each.identity)) left.push_back(socket);
   }
   for (auto& socket : left)
@@ -91,7 +83,7 @@ task<> driver_registry::register_plugin(std::string socket) {
     sockets_[socket].busy = false;
     sockets_[socket].registered = is_other_plugin;
     if (!is_other_plugin) co_return;
-    plugin_registration_failed.set(self_, socket, "");
+    health::reporter(self_).set(health::plugin_registration_failed, socket, "");
     if (config_.others) config_.others(socket, true);
     co_return;
   }
@@ -100,7 +92,7 @@ task<> driver_registry::register_plugin(std::string socket) {
   auto& each = sockets_[socket];
   each.busy = false;
   each.registered = done.has_value();
-  plugin_registration_failed.set(self_, socket, done ? "" : done.error().message());
+  health::reporter(self_).set(health::plugin_registration_failed, socket, done ? "" : done.error().message());
   if (each.registered) co_return;
   spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config_.node, socket,
                done.error().message());
@@ -174,12 +166,12 @@ task<> driver_registry::unregister(std::string socket) {
     }
   drivers_.erase(removed);
   limits_.erase(removed);
-  csi_sync_failed.set(self_, removed, "");
-  csi_sync_failed.set(self_, "csidrivers/" + removed, "");
+  health::reporter(self_).set(health::csi_sync_failed, removed, "");
+  health::reporter(self_).set(health::csi_sync_failed, "csidrivers/" + removed, "");
   spdlog::info("drivers: left node={} driver={}", config_.node, removed);
   auto removal = kubelet::try_steps(remove_from_csi_node(removed));
   const auto done = co_await removal;
-  if (!done) csi_node_outdated.record(self_, removed, done.error().message());
+  if (!done) health::reporter(self_).record(health::csi_node_outdated, removed, done.error().message());
 }
 
 task<> driver_registry::remove_from_csi_node(std::string driver_name) {

@@ -1,7 +1,7 @@
 #include "actors/kubelet/csi/drivers.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/events/recorder.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/node/loaded_keys.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "net/owned/directory.hpp"
@@ -22,9 +22,6 @@ namespace troupe::actors::csi {
 namespace volumes = policies::volumes;
 
 namespace {
-
-constexpr health::problem_kind volume_record_unreadable{
-    "VolumeRecordUnreadable", "Check whether the volume is still staged or attached on the node."};
 
 constexpr std::int64_t grpc_resource_exhausted = 8;
 constexpr std::chrono::milliseconds first_look{100}, longest_look{1000};
@@ -208,8 +205,9 @@ task<> drivers_state::release_volumes(const std::string& pod_directory) {
   std::vector<task<>> steps;
   for (const auto& volume : held_by(pod_directory))
     if (volume.driver.empty())
-      volume_record_unreadable.record(
-          *self, volume.directory, "vol_data.json cannot be read, so the driver is not asked to unpublish the volume");
+      health::reporter(*self).record(
+          health::volume_record_unreadable, volume.directory,
+          "vol_data.json cannot be read, so the driver is not asked to unpublish the volume");
     else
       steps.push_back(release_once(volume));
   drop_wishes(pod_directory);

@@ -1,7 +1,7 @@
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/csi/client.hpp"
 #include "net/devices/dra_client.hpp"
@@ -17,9 +17,6 @@
 namespace troupe::actors::devices {
 
 namespace {
-
-constexpr health::problem_kind claim_record_unreadable{
-    "ClaimRecordUnreadable", "Release the devices with their DRA driver, and remove the file."};
 
 using kubelet::step_error;
 using policies::dra::held_claim;
@@ -97,11 +94,6 @@ api::json::object describe_claims(const claims_state& s) {
           {"claims", listed(s.held, [](auto& each) { return each.second.document(); })}};
 }
 
-constexpr health::problem_kind claim_cleanup_failed{"ClaimCleanupFailed", "Check that the DRA driver runs on the node.",
-                                                    std::chrono::seconds(300)};
-constexpr health::problem_kind resource_slices_not_removed{"ResourceSlicesNotRemoved",
-                                                           "Check the API server and its admission webhooks."};
-
 /// It becomes the name of a file and part of a field selector.
 bool is_driver_name(std::string_view name) {
   auto plain = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
@@ -149,7 +141,7 @@ void claims_state::load() {
     if (file == claim.uid + ".json")
       held[claim.uid] = claim;
     else if (file.ends_with(".json"))
-      claim_record_unreadable.record(*self, file, "its devices will not be unprepared");
+      health::reporter(*self).record(health::claim_record_unreadable, file, "its devices will not be unprepared");
   }
   for (auto& driver_name : runtime::files::names(config.home + "/drivers"))
     drivers[driver_name].away_since = env->now();
@@ -287,7 +279,7 @@ task<> claims_state::greet(std::string socket) {
 task<> claims_state::release_orphan(std::string pod) {
   auto released = kubelet::try_steps(release(pod));
   const auto done = co_await released;
-  claim_cleanup_failed.set(*self, pod, done ? "" : done.error().message());
+  health::reporter(*self).set(health::claim_cleanup_failed, pod, done ? "" : done.error().message());
   if (!done) orphans.insert(pod);
   arm();
 }
@@ -327,7 +319,7 @@ task<> claims_state::wipe(std::string driver_name) {
   try {
     co_await api.execute_checked(removal);
   } catch (const kubelet::step_error& error) {
-    co_return resource_slices_not_removed.record(*self, driver_name, error.what());
+    co_return health::reporter(*self).record(health::resource_slices_not_removed, driver_name, error.what());
   }
   auto found = drivers.find(driver_name);
   if (found == drivers.end() || !found->second.away_since) co_return;

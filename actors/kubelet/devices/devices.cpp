@@ -2,7 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/asio/guard.hpp"
@@ -26,15 +26,6 @@ namespace node = policies::node;
 namespace rules = policies::devices;
 
 namespace {
-
-constexpr health::problem_kind device_allocations_lost{"DeviceAllocationsLost",
-                                                       "Recreate the node's pods that use devices."};
-constexpr health::problem_kind device_plugins_unavailable{"DevicePluginsUnavailable",
-                                                          "Correct the cause and restart the node."};
-constexpr health::problem_kind device_allocations_not_saved{"DeviceAllocationsNotSaved",
-                                                            "Check the node's disk for errors and free space."};
-constexpr health::problem_kind device_plugin_not_ready{"DevicePluginNotReady", "Check the plugin's log.",
-                                                       std::chrono::seconds(20)};
 
 /// The kubelet does not wait longer.
 constexpr std::chrono::minutes allocation_timeout{2};
@@ -76,7 +67,7 @@ error_or<> check_records(const manager_state& s, const rules::asker& who, const 
   for (const auto& other : running) {
     if (other->uid() == who.pod || s.ledger.accounts_for(*other, resource)) continue;
     auto cause = fmt::format("no record of which {} devices pod {} uses", resource, other->key().text());
-    device_allocations_lost.record(*s.self, "pods/" + other->key().text(), cause);
+    health::reporter(*s.self).record(health::device_allocations_lost, "pods/" + other->key().text(), cause);
     return tl::unexpected(std::move(cause));
   }
   return {};
@@ -101,7 +92,8 @@ void manager_state::prepare() {
   const auto file = config.home + "/allocations.json";
   const auto kept = api::parse_stored(files::read(file).value_or(""));
   if (!(kept.is_object() && ledger.restore(kept.get_object())) && files::exists(file))
-    device_allocations_lost.record(*self, file, "the file is damaged, so containers may start without their devices");
+    health::reporter(*self).record(health::device_allocations_lost, file,
+                                   "the file is damaged, so containers may start without their devices");
   remove_sockets(config.home);
   const weak_handle<manager_actor> me(self);
   const auto on_register = [me, home = config.home](const std::string& request, const auto& respond) {
@@ -115,7 +107,7 @@ void manager_state::prepare() {
   if (opened)
     server = std::move(*opened);
   else
-    device_plugins_unavailable.set(*self, config.home, opened.error().message());
+    health::reporter(*self).set(health::device_plugins_unavailable, config.home, opened.error().message());
 }
 
 void manager_state::discover(const std::string& socket) {
@@ -124,7 +116,7 @@ void manager_state::discover(const std::string& socket) {
     return [=, this]() -> std::function<void()> {
       return [=, this, found = register_from_registry(socket)] {
         if (!undiscovered.contains(socket)) return;
-        device_plugin_not_ready.set(*self, socket, found ? "" : found.error().message());
+        health::reporter(*self).set(health::device_plugin_not_ready, socket, found ? "" : found.error().message());
         if (!found) return;
         undiscovered.erase(socket);
         if (*found) open(**found);
@@ -137,7 +129,8 @@ void manager_state::check_plugins() {
   for (const auto& socket : undiscovered)
     discover(socket);
   for (const auto& [resource, p] : plugins)
-    device_plugin_not_ready.set(*self, resource, p.has_listed ? "" : "it has registered, but has listed no devices");
+    health::reporter(*self).set(health::device_plugin_not_ready, resource,
+                                p.has_listed ? "" : "it has registered, but has listed no devices");
   ledger.expire(env->now());
   tell();
 }
@@ -172,7 +165,7 @@ void manager_state::changed(std::uint64_t number, const device_list& list) {
     p.options.MergeFrom(list.options);
     ledger.list(resource, list.healthy, list.broken, list.topology);
     p.has_listed = true;
-    device_plugin_not_ready.set(*self, resource, "");
+    health::reporter(*self).set(health::device_plugin_not_ready, resource, "");
   }
   save(); // So that the next process knows whose resources these are.
   tell();
@@ -182,7 +175,7 @@ void manager_state::closed(std::uint64_t number) {
   for (auto p = plugins.begin(); p != plugins.end(); ++p) {
     if (p->second.number != number) continue;
     spdlog::info("devices: left resource={}", p->first);
-    device_plugin_not_ready.set(*self, p->first, "");
+    health::reporter(*self).set(health::device_plugin_not_ready, p->first, "");
     ledger.leave(p->first, env->now());
     end(p->second);
     plugins.erase(p);
@@ -213,7 +206,7 @@ void manager_state::tell() {
 
 void manager_state::save() const {
   auto done = files::write_durably(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
-  if (!done) device_allocations_not_saved.record(*self, config.home, done.error().message());
+  if (!done) health::reporter(*self).record(health::device_allocations_not_saved, config.home, done.error().message());
 }
 
 /// Each resource has a lane, so that two pods cannot get one device, and a plugin that hangs delays only its own pods.
@@ -336,7 +329,7 @@ manager_actor::behavior_type devices(manager_state::self_pointer self, environme
         self->state.pool.value().done(worker, lane, next);
       },
       [self](offer_atom, const std::string& socket, bool exists) {
-        device_plugin_not_ready.set(*self, socket, "");
+        health::reporter(*self).set(health::device_plugin_not_ready, socket, "");
         self->state.undiscovered.erase(socket);
         if (!exists) return;
         self->state.undiscovered.insert(socket);

@@ -7,9 +7,6 @@ namespace {
 
 using policies::devices::claim_health;
 
-constexpr health::problem_kind device_health_unavailable{"DeviceHealthUnavailable", "Check the log of the DRA driver.",
-                                                         std::chrono::seconds(60)};
-
 std::vector<claim_health::report> health_reports_of(const net::devices::dra::HealthResponse& response) {
   std::vector<claim_health::report> out;
   for (const auto& each : response.devices()) {
@@ -32,7 +29,7 @@ void health_monitor::connect(const std::string& driver, const std::string& socke
 void health_monitor::disconnect(const std::string& driver) {
   streams_.erase(driver);
   health_.forget(driver);
-  device_health_unavailable.set(problems_, driver, "");
+  problems_.set(health::device_health_unavailable, driver, "");
 }
 
 void health_monitor::subscribe(const object_handle& pod, const caf::actor& receiver) {
@@ -45,7 +42,7 @@ void health_monitor::read_streams(api::time_point now) {
     if (!stream) continue;
     const auto update = stream->take();
     if (!update.report && update.error.empty()) continue;
-    device_health_unavailable.set(problems_, driver, update.is_unsupported ? "" : update.error);
+    problems_.set(health::device_health_unavailable, driver, update.is_unsupported ? "" : update.error);
     if (update.report) {
       health_.update(driver, health_reports_of(*update.report), now);
       continue;

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/device_plugins.hpp"
 #include "policies/kubelet/devices/claim_health.hpp"
 

@@ -80,8 +80,8 @@ error_or<plugin_registration> parse_registration(const std::string& request, con
   if (const auto valid = check_registration(parsed.version(), parsed.resource_name()); !valid)
     return failure(valid.error());
   if (parsed.endpoint().empty() || parsed.endpoint().find('/') != std::string::npos)
-    return failure(fmt::format(
-        "the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory", parsed.endpoint()));
+    return failure(fmt::format("the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory",
+                               parsed.endpoint()));
   return plugin_registration{parsed.resource_name(), directory + "/" + parsed.endpoint(), parsed.options()};
 }
 
@@ -114,8 +114,7 @@ error_or<rules::allocation> allocate_at(net::devices::client& plugin, const ::v1
   request.add_container_requests()->mutable_devices_ids()->Add(out.devices.begin(), out.devices.end());
   const auto response = plugin.call(request);
   if (!response) return tl::unexpected(response.error());
-  if (response->container_responses().empty())
-    return failure("no containers return in allocation response");
+  if (response->container_responses().empty()) return failure("no containers return in allocation response");
   out.answer = document_of(response->container_responses(0));
   out.answer["preStart"] = options.pre_start_required();
   return out;
@@ -128,7 +127,7 @@ error_or<> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
   request.mutable_devices_ids()->Add(ids.begin(), ids.end());
   if (const auto done = plugin.call(request); !done)
     return failure(std::string(policies::causes::device_plugin.text) +
-                          " PreStartContainer rpc failed with err: " + done.error().message());
+                   " PreStartContainer rpc failed with err: " + done.error().message());
   return {};
 }
 

@@ -15,16 +15,15 @@ struct plugin_registration {
 
 /// Validates a request to the kubelet's socket in `directory`.
 [[nodiscard]] error_or<plugin_registration> parse_registration(const std::string& request,
-                                                                           const std::string& directory);
+                                                               const std::string& directory);
 
 /// Registers the plugin behind a socket in plugins_registry. Returns nothing for another kind of plugin.
-[[nodiscard]] error_or<std::optional<plugin_registration>>
-register_from_registry(const std::string& socket);
+[[nodiscard]] error_or<std::optional<plugin_registration>> register_from_registry(const std::string& socket);
 
 /// Returns the devices and the plugin's response. The caller fills in the other fields.
-[[nodiscard]] error_or<policies::devices::allocation>
-allocate_at(net::devices::client& plugin, const ::v1beta1::DevicePluginOptions& options,
-            const policies::devices::choice& candidates);
+[[nodiscard]] error_or<policies::devices::allocation> allocate_at(net::devices::client& plugin,
+                                                                  const ::v1beta1::DevicePluginOptions& options,
+                                                                  const policies::devices::choice& candidates);
 
 /// Whether the plugin required PreStartContainer when it allocated the devices.
 [[nodiscard]] bool needs_pre_start(const policies::devices::allocation& allocated);

@@ -1,7 +1,7 @@
 #include "actors/kubelet/devices/pod_resources.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/devices/pod_resources_report.hpp"
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -30,8 +30,6 @@ using pod_resources_actor = caf::typed_actor<
     /// From the socket's thread. The response goes to the call's responder.
     caf::reacts_to<call_atom, shared<pod_resources_call>>>;
 
-constexpr health::problem_kind pod_resources_unavailable{"PodResourcesUnavailable",
-                                                         "Correct the cause and restart the node."};
 constexpr std::chrono::seconds snapshot_timeout{10};
 constexpr std::size_t pod_resources_calls_max = 32, pod_resources_request_max = 4096;
 
@@ -61,7 +59,8 @@ struct pod_resources_state {
                                   {"/v1.PodResourcesLister/GetAllocatableResources", forward(verb::allocatable)},
                                   {"/v1alpha1.PodResourcesLister/List", forward(verb::list)}});
     });
-    if (!opened) return pod_resources_unavailable.set(*self, config.home, opened.error().message());
+    if (!opened)
+      return health::reporter(*self).set(health::pod_resources_unavailable, config.home, opened.error().message());
     server = std::move(*opened);
   }
 

@@ -1,7 +1,7 @@
 #include "actors/kubelet/images/provider_runner.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/credential_providers.hpp"
 #include "policies/api/image_reference.hpp"
 #include <cstring>
@@ -11,17 +11,12 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-constexpr health::problem_kind credential_provider_failed{"CredentialProviderFailed",
-                                                          "Check the provider's binary and configuration."};
-constexpr health::problem_kind credential_provider_missing{
-    "CredentialProviderMissing", "Install the provider's binary. The next pull of a matching image checks it again."};
-
 struct provider_runner_state {
   static inline const char* name = "provider_runner";
 
   void check_binary() const {
     const std::string error = ::access(binary.c_str(), X_OK) == 0 ? "" : std::strerror(errno);
-    credential_provider_missing.set(problems, binary, error);
+    problems.set(health::credential_provider_missing, binary, error);
   }
 
   caf::result<shared<found_logins>> logins(const pull_order& order) {
@@ -31,7 +26,7 @@ struct provider_runner_state {
       provider.add_logins(ref->name(), env->now(), provided, order.account);
     if (provided.errors.empty()) return share(matching_logins(std::move(provided.logins), order));
     const auto& [provider_name, error] = *provided.errors.begin();
-    problems.record(credential_provider_failed.about(provider_name, error));
+    problems.record(health::credential_provider_failed, provider_name, error);
     return make_error(errc::runtime_failed, error);
   }
 

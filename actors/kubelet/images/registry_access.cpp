@@ -1,7 +1,7 @@
 #include "actors/kubelet/images/registry_access.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
@@ -12,17 +12,6 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-constexpr health::problem_kind credential_providers_invalid{"CredentialProvidersInvalid",
-                                                            "Correct the file and restart the node."};
-constexpr health::problem_kind registry_credentials_invalid{
-    "RegistryCredentialsInvalid", "Correct the file. The next pull reads it again.", {}, true};
-constexpr health::problem_kind registry_settings_not_saved{"RegistrySettingsNotSaved",
-                                                           "Check the node's disk, and restart the node."};
-constexpr health::problem_kind image_access_lost{
-    "ImageAccessLost", "Remove the node's private images, stop the node, delete the file, and start the node."};
-constexpr health::problem_kind image_access_not_saved{
-    "ImageAccessNotSaved", "Check the node's disk for errors and free space. The next pull writes the file again."};
-
 namespace oci = policies::oci;
 namespace files = runtime::files;
 
@@ -32,7 +21,7 @@ namespace files = runtime::files;
 found_logins registry_access_state::logins(const pull_order& order) {
   auto [all, errors] = runtime::registry_settings(config.data_dir).read_logins(config.auth_file);
   for (const auto& [file, error] : errors)
-    problems.record(registry_credentials_invalid.about(file, error));
+    problems.record(health::registry_credentials_invalid, file, error);
   return matching_logins(std::move(all), order);
 }
 
@@ -57,13 +46,13 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
   if (auto loaded = runtime::credential_providers::load(s.config.providers_file, s.config.providers_dir))
     s.providers = loaded->all();
   else
-    credential_providers_invalid.set(s.problems, s.config.providers_file, loaded.error().message());
+    s.problems.set(health::credential_providers_invalid, s.config.providers_file, loaded.error().message());
   using runtime::registry_settings;
   for (const auto& [setting, path] : {std::pair{registry_settings::auth_file, s.config.auth_file},
                                       std::pair{registry_settings::providers_dir, s.config.providers_dir},
                                       std::pair{registry_settings::providers_file, s.config.providers_file}})
     if (const auto saved = registry_settings(s.config.data_dir).record(setting, path); !saved)
-      registry_settings_not_saved.set(s.problems, setting, saved.error().message());
+      s.problems.set(health::registry_settings_not_saved, setting, saved.error().message());
   auto record = s.config.data_dir + "/image-access.json";
   tell_state(self, [self] { return api::json::object{{"providers", self->state.providers.size()}}; });
   return {
@@ -75,14 +64,15 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
         out.image_access = is_new ? image_access().text() : files::read(record).value_or("");
         out.providers = self->state.providers;
         if (image_access::parse(out.image_access).incomplete())
-          image_access_lost.set(*self, record,
-                                "the file was damaged, so pods must pull images again and cannot use imported ones");
+          health::reporter(*self).set(
+              health::image_access_lost, record,
+              "the file was damaged, so pods must pull images again and cannot use imported ones");
         return share(std::move(out));
       },
       [self, record](write_atom, const std::string& text) -> caf::result<void> {
         // This syncs the file. Otherwise a power failure could empty it, which would block all imported images.
         const auto done = net::certificates::save_private(record, text);
-        image_access_not_saved.set(*self, record, done ? "" : done.error().message);
+        health::reporter(*self).set(health::image_access_not_saved, record, done ? "" : done.error().message);
         if (!done) return make_error(errc::runtime_failed, done.error().message);
         return caf::unit;
       },

@@ -1,5 +1,5 @@
 #include "actors/kubelet/mounts/iscsi.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
@@ -14,9 +14,6 @@ namespace fs = std::filesystem;
 namespace volumes = policies::volumes;
 
 namespace {
-
-constexpr health::problem_kind iscsi_logout_failed{"ISCSILogoutFailed",
-                                                   "Log out of the target with iscsiadm if no pod uses it."};
 
 constexpr std::chrono::seconds login_limit{30}, disk_limit{10};
 constexpr std::chrono::milliseconds disk_poll_interval{50};
@@ -125,7 +122,9 @@ task<> iscsi_sessions::release(std::string pod_directory) {
     auto released = kubelet::try_steps(serialize(disk.target, release_disk(usage_file, disk)));
     const auto done = co_await released;
     // Another pass would find the same file.
-    if (!done) co_return iscsi_logout_failed.record(self_.self(), usage_file.string(), done.error().message());
+    if (!done)
+      co_return health::reporter(self_.self())
+          .record(health::iscsi_logout_failed, usage_file.string(), done.error().message());
   }
 }
 
@@ -134,14 +133,15 @@ task<> iscsi_sessions::release_disk(fs::path usage_file, volumes::iscsi_disk dis
   std::error_code problem;
   fs::remove(usage_file, problem);
   if (problem) throw step_error(problem.message());
-  if (disk.target.empty()) iscsi_logout_failed.record(self_.self(), place.string(), "disk.json cannot be read");
+  if (disk.target.empty())
+    health::reporter(self_.self()).record(health::iscsi_logout_failed, place.string(), "disk.json cannot be read");
   if (!fs::is_empty(place / "pods", problem)) co_return;
   (void)net::owned::directory(disks_below(config_.home)).remove(place.filename().string());
   if (has_others(config_.home, disk.target)) co_return;
   // An unresponsive target must not block the pod's deletion. Its session ends with the host.
   const auto commands = volumes::logout_commands(disk);
   const auto done = co_await run_all("", commands);
-  if (!done) iscsi_logout_failed.record(self_.self(), disk.target, done.error().message());
+  if (!done) health::reporter(self_.self()).record(health::iscsi_logout_failed, disk.target, done.error().message());
 }
 
 } // namespace troupe::actors::mounts

@@ -3,7 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/pod.hpp"
@@ -21,14 +21,6 @@ namespace troupe::actors::kubelet {
 namespace offline = policies::offline;
 
 namespace {
-
-constexpr health::problem_kind offline_state_not_removed{
-    "OfflineStateNotRemoved", "Delete the file from the data directory. It can contain Secrets."};
-constexpr health::problem_kind offline_state_not_saved{"OfflineStateNotSaved",
-                                                       "Check the node's disk for errors and free space."};
-
-constexpr health::problem_kind offline_state_repaired{
-    "FileRepaired", "Check the disk for errors, and for other processes that change the data directory."};
 
 constexpr caf::timespan damage_check_interval = std::chrono::seconds(20);
 /// Collects the checkpoints of pods that start together.
@@ -81,8 +73,7 @@ state_log::tables state_log::load(const std::vector<api::group_resource>& types,
   if (bytes && bytes->empty()) return {};
   auto file = bytes.and_then([&](const std::string& content) { return offline::decode_file(owner_, content); });
   if (!file) {
-    problems.record({"OfflineStateIgnored", std::string(offline_state_file), file.error().message(),
-                     "Connect the node to the control plane. It then replaces the file."});
+    problems.record(health::offline_state_ignored, offline_state_file, file.error().message());
     return {};
   }
   if (file->torn) spdlog::warn("offline: incomplete_write_skipped file={}", offline_state_file);
@@ -110,7 +101,8 @@ error_or<> state_log::save(tables state) {
     written_ = std::move(state);
   } else if (!offline::may_keep_saved(written_, std::move(state))) {
     if (const auto removed = disk_->remove(); !removed)
-      return tl::unexpected(done.error().message() + "; the outdated file cannot be removed: " + removed.error().message());
+      return tl::unexpected(done.error().message() +
+                            "; the outdated file cannot be removed: " + removed.error().message());
     written_.clear();
     bytes_ = 0;
     obsolete_secret_ = false;
@@ -240,15 +232,15 @@ void offline_state_state::schedule_write() {
 void offline_state_state::write() {
   if (!std::exchange(dirty, false)) return;
   if (log.is_damaged()) {
-    offline_state_repaired.record(*self, offline_state_file,
-                                  "the file was changed or deleted, so the node rewrites it");
+    health::reporter(*self).record(health::file_repaired, offline_state_file,
+                                   "the file was changed or deleted, so the node rewrites it");
     log.request_rewrite();
   }
   auto state = offline::objects_to_save(known);
   known[offline::checkpoints_type] = state[offline::checkpoints_type];
   const auto done = log.save(std::move(state));
   write_error = done ? std::string() : done.error().message();
-  offline_state_not_saved.set(*self, offline_state_file, write_error);
+  health::reporter(*self).set(health::offline_state_not_saved, offline_state_file, write_error);
   done ? schedule_erase() : schedule_write();
 }
 
@@ -324,7 +316,7 @@ struct discard_state {
 task_actor::behavior_type discard(stateful<discard_state, task_actor::base>* self,
                                   const std::shared_ptr<state_disk>& disk) {
   if (const auto removed = disk->remove(); !removed)
-    offline_state_not_removed.record(*self, offline_state_file, removed.error().message());
+    health::reporter(*self).record(health::offline_state_not_removed, offline_state_file, removed.error().message());
   self->quit();
   return task_actor::behavior_type::make_empty_behavior();
 }

@@ -1,6 +1,6 @@
 #include "actors/kubelet/pod/pod_certificates.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/api/pod.hpp"
@@ -19,10 +19,6 @@ constexpr api::duration first_signer_poll = std::chrono::milliseconds(50), signe
 constexpr api::duration certificate_check_interval = std::chrono::seconds(30);
 /// `troupe inspect why` needs a recent Event.
 constexpr api::duration certificate_warning_interval = std::chrono::minutes(10);
-
-constexpr health::problem_kind certificate_not_refreshed{
-    "PodCertificateNotRefreshed", "Check the signer. If it has rejected the request, recreate the pod.",
-    std::chrono::seconds(0), true};
 
 apiserver::resource_path pod_requests_path() { return {"certificates.k8s.io", "v1", "podcertificaterequests"}; }
 
@@ -71,7 +67,7 @@ task<> pod_certificates::run() {
     }
   } catch (const task_cancelled&) {
     gauges_.clear();
-    certificate_not_refreshed.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::pod_certificate_not_refreshed, context_.subject(), "");
   }
 }
 
@@ -152,7 +148,7 @@ void pod_certificates::report() {
   if (!context_.record.sandbox_ready) return;
   const auto warning = node::refresh_warning(states_, now, steady - context_.seen_since);
   if (warning.reason.empty() && warning_reason_.empty()) return;
-  certificate_not_refreshed.set(*context_.self, context_.subject(), warning.message);
+  health::reporter(*context_.self).set(health::pod_certificate_not_refreshed, context_.subject(), warning.message);
   if (warning.reason == warning_reason_ && steady - warned_at_ < certificate_warning_interval) return;
   warning_reason_ = warning.reason;
   warned_at_ = steady;

@@ -1,5 +1,5 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
@@ -16,9 +16,6 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-constexpr health::problem_kind volume_not_adopted{
-    "VolumeNotAdopted", "Check the volume's driver or server. The pod's containers cannot restart.",
-    std::chrono::seconds(120), true};
 constexpr std::chrono::seconds plugin_backoff{10};
 /// The volumes of pods that have just stopped may still be detaching, which makes room on the node.
 constexpr std::chrono::minutes attach_limit_grace{2};
@@ -98,7 +95,7 @@ void pod_claims::reject_at_attach_limit() const {
 
 void pod_claims::adopt(const shared<found_objects>& found) {
   if (all_published() && next_adoption_ != api::time_point{})
-    volume_not_adopted.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::volume_not_adopted, context_.subject(), "");
   if (all_published() || next_adoption_ > context_.steady_now()) return;
   next_adoption_ = context_.steady_now() + plugin_backoff;
   start_task(run_adoption(found));
@@ -107,9 +104,9 @@ void pod_claims::adopt(const shared<found_objects>& found) {
 task<> pod_claims::run_adoption(shared<found_objects> found) {
   try {
     co_await publish(found, true);
-    volume_not_adopted.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::volume_not_adopted, context_.subject(), "");
   } catch (const volume_error& error) {
-    volume_not_adopted.set(*context_.self, context_.subject(), error.what());
+    health::reporter(*context_.self).set(health::volume_not_adopted, context_.subject(), error.what());
     next_adoption_ = context_.steady_now() + plugin_backoff;
     context_.self->after("retry_volume_plugin", plugin_backoff, retry_);
   }

@@ -2,7 +2,7 @@
 #include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/framework/controller/change_fingerprint.hpp"
@@ -19,13 +19,6 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-
-constexpr health::problem_kind pod_status_rejected{
-    "PodStatusRejected", "Check the API server and its admission webhooks.", std::chrono::seconds(30)};
-
-constexpr health::problem_kind pod_status_conflict{policies::controllers::write_conflict_reason,
-                                                   "Stop the other writer. Look in the pod's managedFields.",
-                                                   std::chrono::seconds(0), true};
 
 /// Merge patch between two statuses: changed members as they are, missing ones as null.
 api::json::object difference(const api::json::object& before, const api::json::object& after) {
@@ -86,8 +79,9 @@ bool pod_status_manager::wait_for_other_writer(bool is_repeat) {
   const auto now = context_.self->clock().now();
   const bool is_looping = repeats_.is_looping(now);
   if (std::exchange(has_conflict_, is_looping) != is_looping)
-    pod_status_conflict.set(*context_.self, context_.subject(),
-                            is_looping ? "another client or admission keeps changing the status; backing off" : "");
+    health::reporter(*context_.self)
+        .set(health::pod_status_conflict, context_.subject(),
+             is_looping ? "another client or admission keeps changing the status; backing off" : "");
   if (!is_looping) return false;
   const bool waits = is_repeat && now < repeats_.due();
   context_.wake_in(std::chrono::ceil<api::duration>((waits ? repeats_.due() : repeats_.expiry()) - now));
@@ -148,7 +142,8 @@ task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t con
 
 /// An empty `cause` clears the problem. The kubelet reports an unreachable API server once for all pods.
 void pod_status_manager::report_rejection(std::string_view cause) const {
-  if (backoff_.failures() > 0) pod_status_rejected.set(*context_.self, context_.subject(), cause);
+  if (backoff_.failures() > 0)
+    health::reporter(*context_.self).set(health::pod_status_rejected, context_.subject(), cause);
 }
 
 void pod_status_manager::back_off() {

@@ -1,6 +1,6 @@
 #include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/termination.hpp"
@@ -12,9 +12,6 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-constexpr health::problem_kind pod_cleanup_failed{
-    "PodCleanupFailed", "Check the pod's Events, its volume drivers and the admission webhooks.",
-    std::chrono::seconds(60)};
 /// The containers of a force-deleted pod get this many seconds.
 constexpr std::int64_t force_delete_grace = 2;
 constexpr api::duration delete_backoff = std::chrono::seconds(2);
@@ -101,7 +98,7 @@ void pod_termination::delete_object() {
 
 /// The next sync repeats the cleanup.
 void pod_termination::retry(std::string_view cause) {
-  pod_cleanup_failed.set(*context_.self, context_.subject(), cause);
+  health::reporter(*context_.self).set(health::pod_cleanup_failed, context_.subject(), cause);
   finishing_ = false;
   context_.wake_in(delete_backoff);
 }

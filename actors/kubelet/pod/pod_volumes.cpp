@@ -1,6 +1,6 @@
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/standard_directory.hpp"
@@ -57,15 +57,13 @@ volume_error token_failed(corev1::pod pod, std::string_view reason) {
 
 /// A plugin would otherwise wait in that directory without any error.
 void pod_volumes::check_kubelet_directory() const {
-  constexpr health::problem_kind unavailable{"KubeletDirectoryUnavailable", "Remove the cause, and restart the node.",
-                                             std::chrono::seconds(0), true};
   const auto& notice = context_.config().private_directory_notice;
   const auto needs_it = [](corev1::volume volume) {
     return fmt::format("{}/", volume.host_path().path()).starts_with(fmt::format("{}/", standard_directory_path));
   };
   if (notice.empty() || std::ranges::none_of(context_.view().spec().volumes(), needs_it)) return;
-  context_.event(true, unavailable.reason, notice);
-  unavailable.set(*context_.self, context_.subject(), notice);
+  context_.event(true, health::kubelet_directory_unavailable.reason, notice);
+  health::reporter(*context_.self).set(health::kubelet_directory_unavailable, context_.subject(), notice);
 }
 
 task<> pod_volumes::mount() {
@@ -103,15 +101,14 @@ void pod_volumes::release() {
 }
 
 task<> pod_volumes::run_release() {
-  static constexpr health::problem_kind not_released{"PodCleanupFailed", "Check the pod's volume drivers.",
-                                                     std::chrono::seconds(60)};
   const std::string directory = context_.directory(), no_logs;
   try {
     co_await claims_.unpublish();
     co_await context_.files().remove_pod(directory, no_logs);
-    not_released.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::pod_volumes_not_released, context_.subject(), "");
   } catch (const request_error& error) {
-    not_released.set(*context_.self, context_.subject(), user_text(error.cause()));
+    health::reporter(*context_.self)
+        .set(health::pod_volumes_not_released, context_.subject(), user_text(error.cause()));
     const auto delay = next_backoff();
     next_release_ = context_.steady_now() + delay;
     context_.self->after("retry_release", delay, context_.reload);

@@ -85,7 +85,7 @@ error_or<answer> get_http1(connection& wire, const std::string& path, const head
 }
 
 error_or<answer> get_h2c(connection& wire, const std::string& path, const header_list& headers,
-                                          steady::time_point deadline) {
+                         steady::time_point deadline) {
   constexpr std::string_view forbidden[] = {"connection", "keep-alive", "proxy-connection", "transfer-encoding",
                                             "upgrade"};
   header_list head{{":authority", ""}, {":method", "GET"}, {":scheme", "http"}, {":path", path}};

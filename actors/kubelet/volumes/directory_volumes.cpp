@@ -122,7 +122,8 @@ void prepare_volume_home(const std::string& home, std::string_view handle) {
     throw std::runtime_error(directory.string() + " must not be a symbolic link");
   throw_if_failed(storage::files::create_directories(directory, 0755, storage::files::durability::power_failure));
   // Containers see the mount, not the path to it.
-  if (const auto done = net::owned::directory(directory).set_mode(0700); !done) throw std::runtime_error(done.error().message());
+  if (const auto done = net::owned::directory(directory).set_mode(0700); !done)
+    throw std::runtime_error(done.error().message());
 }
 
 bool is_volume_mounted(std::string_view name) {

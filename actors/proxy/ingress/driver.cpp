@@ -21,7 +21,8 @@ driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* s
   return {[self, env = std::move(env), how](write_atom, const proxy_job& job) -> proxy_report {
             if (job.table) return {self->state.proxy->serve(*job.table, env->now())};
             auto stopped = net::haproxy::stop(how.directory);
-            return stopped ? proxy_report{} : proxy_report{{.reason = "ProxyFailed", .error = stopped.error().message()}};
+            return stopped ? proxy_report{}
+                           : proxy_report{{.reason = "ProxyFailed", .error = stopped.error().message()}};
           },
           [self](status_atom) { return self->state.proxy->is_serving(); }};
 }
@@ -36,7 +37,8 @@ driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net
 }
 
 std::vector<std::string> purge(const std::string& run_dir) {
-  if (auto stopped = net::haproxy::stop(directory_in(run_dir)); !stopped) return {"Ingress proxy: " + stopped.error().message()};
+  if (auto stopped = net::haproxy::stop(directory_in(run_dir)); !stopped)
+    return {"Ingress proxy: " + stopped.error().message()};
   return {};
 }
 

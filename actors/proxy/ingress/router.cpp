@@ -7,7 +7,7 @@
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/sync_loop.hpp"
 #include "policies/api/view.hpp"
@@ -23,9 +23,6 @@
 namespace troupe::actors::ingress {
 
 namespace {
-
-constexpr health::problem_kind ingress_proxy_failed{
-    "IngressProxyFailed", "Check that HAProxy is installed, and that its ports are free.", std::chrono::seconds(30)};
 
 namespace model = policies::ingress;
 
@@ -132,7 +129,7 @@ void router_state::write() {
 void router_state::written(net::haproxy::outcome result) {
   known = result.reason.empty();
   unavailable.set(result.reason, result.error);
-  ingress_proxy_failed.set(*self, config.node_name, known ? "" : result.error);
+  health::reporter(*self).set(health::ingress_proxy_failed, config.node_name, known ? "" : result.error);
   if (!known && (!outcome || outcome->error != result.error))
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
   known ? loop.end_job() : loop.end_job_with_backoff();

@@ -82,7 +82,8 @@ void gateway_copies::changed(const informer::update& u) {
   informer::apply(tables_[u.type], u);
   auto matters = [&](const informer::change& c) {
     const bool same_spec = c.before && c.after && c.before->uid() == c.after->uid() &&
-                           u.type.group == policies::gateway::group && text::equal_json(c.before->spec(), c.after->spec());
+                           u.type.group == policies::gateway::group &&
+                           text::equal_json(c.before->spec(), c.after->spec());
     return !same_spec && resolver_->depends_on(u.type, *(c.after ? c.after : c.before));
   };
   stale_ = stale_ || u.replace || std::ranges::any_of(u.changes, matters);

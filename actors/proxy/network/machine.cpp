@@ -134,8 +134,7 @@ error_or<> carry_out(const policy::step& step, const std::string& instance) {
     step);
 }
 
-error_or<kernel_report> reconcile(const policy::cluster_view& cluster,
-                                                   net::nftables::firewall_memory& filters) {
+error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::nftables::firewall_memory& filters) {
   auto state = read_machine(cluster.instance);
   if (!state) return tl::unexpected(state.error());
   auto plan = policy::plan_layout(cluster, state->machine);
@@ -192,7 +191,8 @@ std::vector<std::string> purge(const std::string& instance) {
   // wireguard-go exits when its device is removed.
   if (auto done = netlink::remove_link(policy::wireguard_name(instance)); !done) left.push_back(done.error().message());
   for (auto& step : policies::network::steps_between(state->present, {}))
-    if (auto done = carry_out(step, instance); !done) left.push_back("route to another node: " + done.error().message());
+    if (auto done = carry_out(step, instance); !done)
+      left.push_back("route to another node: " + done.error().message());
   net::nftables::firewall_memory nothing;
   if (auto done = net::nftables::open_firewall(instance, {}, nothing); !done)
     left.push_back("firewall rules that accept pod traffic: " + done.error().message());

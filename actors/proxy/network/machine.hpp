@@ -17,13 +17,12 @@ struct machine_state {
 [[nodiscard]] error_or<machine_state> read_machine(const std::string& instance);
 
 /// Does one step; `instance` as above.
-[[nodiscard]] error_or<> carry_out(const policies::network::step& step,
-                                                        const std::string& instance);
+[[nodiscard]] error_or<> carry_out(const policies::network::step& step, const std::string& instance);
 
 /// Reads, plans, and carries out what differs. Also switches forwarding on, and has
 /// packets of pods pass the packet filters.
 [[nodiscard]] error_or<kernel_report> reconcile(const policies::network::cluster_view& cluster,
-                                                                 net::nftables::firewall_memory& filters);
+                                                net::nftables::firewall_memory& filters);
 
 /// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not
 /// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit,

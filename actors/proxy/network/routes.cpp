@@ -4,7 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/annotator.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
@@ -17,9 +17,6 @@ namespace troupe::actors::network {
 namespace policy = policies::network;
 
 namespace {
-
-constexpr health::problem_kind routes_not_written{
-    "RoutesNotWritten", "Check the node's interfaces, routes and firewall.", std::chrono::seconds(30)};
 
 /// What of the configuration the plans need; an error names what is wrong.
 error_or<policy::cluster_view> view_of(const routes_config& c) {
@@ -116,18 +113,18 @@ void routes_state::done(const kernel_report& r) {
   auto all = node_problems;
   all.insert(all.end(), r.problems.begin(), r.problems.end());
   tell(std::move(all));
-  routes_not_written.set(*self, config.node_name, r.errors.empty() ? "" : r.errors.front());
+  health::reporter(*self).set(health::routes_not_written, config.node_name, r.errors.empty() ? "" : r.errors.front());
   auto host = r.host;
   // A single failed step is usually a race with another program, and the retry repairs it.
-  if (!r.errors.empty() && loop.is_retrying()) host.push_back({"RoutesNotWritten", r.errors.front()});
+  if (!r.errors.empty() && loop.is_retrying()) host.push_back({health::routes_not_written.reason, r.errors.front()});
   if (!r.problems.empty()) host.push_back({"PodsUnreachable", r.problems.front()});
   set_host_problems(std::move(host));
 }
 
 void routes_state::failed(const caf::error& e) {
-  routes_not_written.set(*self, config.node_name, text_of(e));
+  health::reporter(*self).set(health::routes_not_written, config.node_name, text_of(e));
   known = false;
-  if (loop.is_retrying()) set_host_problems({{"RoutesNotWritten", text_of(e)}});
+  if (loop.is_retrying()) set_host_problems({{health::routes_not_written.reason, text_of(e)}});
   loop.end_job_with_backoff();
   spdlog::error("routes: kernel_failed error=\"{}\" retry_ms={}", text_of(e), loop.retry_delay_ms());
   loop.reschedule(loop.retry_delay());

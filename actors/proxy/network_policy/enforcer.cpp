@@ -7,7 +7,7 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/events/reminder.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/sync_loop.hpp"
 #include "policies/proxy/interface/peer.hpp"
@@ -20,9 +20,6 @@
 namespace troupe::actors::network_policy {
 
 namespace {
-
-constexpr health::problem_kind network_policies_not_enforced{
-    "NetworkPoliciesNotEnforced", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
 
 namespace model = policies::network_policy;
 
@@ -61,8 +58,8 @@ struct enforcer_state {
   std::set<model::input> synced;
   std::set<api::object_key> limited; ///< as last reported
   events::reminder reminder;
-  bool known = false;    ///< the kernel holds what was taken from the plan
-  bool dirty = false;    ///< the plan may have something new
+  bool known = false; ///< the kernel holds what was taken from the plan
+  bool dirty = false; ///< the plan may have something new
   sync_loop loop{self->core(), [this] { write(); }};
   actor_timer check_timer{self->core(), "check", [this] { check(); }};
 };
@@ -148,7 +145,7 @@ void enforcer_state::answered(bool was_write, bool there) {
   known = was_write || there;
   if (!known) spdlog::warn("network_policy: table_lost");
   if (was_write) unavailable.clear();
-  if (was_write) network_policies_not_enforced.set(*self, config.node_name, "");
+  if (was_write) health::reporter(*self).set(health::network_policies_not_enforced, config.node_name, "");
   if (was_write && !there) {
     self->unlink_from(kernel);
     caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
@@ -170,7 +167,7 @@ void enforcer_state::failed(const caf::error& e) {
   }
   known ? loop.end_job() : loop.end_job_with_backoff();
   spdlog::error("network_policy: table_failed error=\"{}\"", text_of(e));
-  network_policies_not_enforced.set(*self, config.node_name, text_of(e));
+  health::reporter(*self).set(health::network_policies_not_enforced, config.node_name, text_of(e));
   known = false;
   settle();
 }

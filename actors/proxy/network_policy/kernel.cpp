@@ -2,7 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/netlink/packet_log.hpp"
 #include "net/nftables/client.hpp"
@@ -15,9 +15,6 @@
 namespace troupe::actors::network_policy {
 
 namespace {
-
-constexpr health::problem_kind network_policies_not_checked{
-    "NetworkPoliciesNotChecked", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
 
 struct kernel_state {
   static inline const char* name = "network_policy_kernel";
@@ -69,7 +66,8 @@ struct kernel_state {
     auto now = net::nftables::generation();
     if (!written || (now != 0 && now == generation)) return true;
     auto listing = client->list_rules();
-    network_policies_not_checked.set(self, config.instance, listing ? "" : listing.error().message());
+    health::reporter(self).set(health::network_policies_not_checked, config.instance,
+                               listing ? "" : listing.error().message());
     if (!listing) return true;
     bool complete = net::policy_table::is_complete(config, *written, *listing);
     generation = complete ? now : 0;

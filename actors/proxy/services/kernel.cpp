@@ -1,7 +1,7 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/services/masquerade.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/forwarding.hpp"
@@ -21,11 +21,6 @@
 namespace troupe::actors::proxy {
 
 namespace {
-
-constexpr health::problem_kind service_rules_not_checked{
-    "ServiceRulesNotChecked", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
-constexpr health::problem_kind stale_connections{"StaleConnections",
-                                                 "Restart the clients that still send to a removed endpoint."};
 
 constexpr std::string_view route_localnet = "ipv4/conf/all/route_localnet";
 
@@ -64,7 +59,7 @@ void kernel_state::forget_clients(const net::nftables::change& c) {
       const auto commands = commands_for(listing);
       return commands.empty() ? error_or<std::string>() : client->run(commands);
     });
-    if (!done) stale_connections.record(*self, "session affinity", done.error().message());
+    if (!done) health::reporter(*self).record(health::stale_connections, "session affinity", done.error().message());
   };
   const auto lost = net::nftables::lost_endpoints(c);
   for (const bool udp : {false, true})
@@ -95,7 +90,7 @@ void kernel_state::fade() {
     (seconds_left-- > 0 ? young : old).insert(flow);
   std::erase_if(fading, [](const auto& each) { return each.second < 0; });
   for (const auto& done : {net::nftables::expire(young, std::chrono::seconds(1)), net::nftables::forget(old)})
-    if (!done) stale_connections.record(*self, "DNS", done.error().message());
+    if (!done) health::reporter(*self).record(health::stale_connections, "DNS", done.error().message());
   if (!fading.empty()) self->after("fade", std::chrono::seconds(1), [this] { fade(); });
 }
 
@@ -108,7 +103,8 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     const auto part = net::nftables::part_of(*job.what, family);
     for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
       if (script.empty()) continue;
-      if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error().message());
+      if (auto done = client->run(script); !done)
+        return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
   }
   if (job.replace) raise_conntrack_limits();
@@ -117,7 +113,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
                                    net::nftables::first_targets(*job.what));
   if (!cut) {
     // Rules are in place; such flows end by themselves when their clients fall silent.
-    stale_connections.record(*self, "UDP", cut.error().message());
+    health::reporter(*self).record(health::stale_connections, "UDP", cut.error().message());
     return std::uint64_t{0};
   }
   return static_cast<std::uint64_t>(*cut);
@@ -128,7 +124,7 @@ bool kernel_state::check() {
   auto now = nft::generation();
   if (!client || (now != 0 && now == generation)) return true;
   auto listing = client->list_rules();
-  service_rules_not_checked.set(*self, table, listing ? "" : listing.error().message());
+  health::reporter(*self).set(health::service_rules_not_checked, table, listing ? "" : listing.error().message());
   if (!listing) return true;
   const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, *client, *listing, config);
   const bool there = std::ranges::all_of(

@@ -1,7 +1,7 @@
 #include "actors/proxy/services/masquerade.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/cni/config.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/nftables/masquerade.hpp"
@@ -13,9 +13,6 @@
 namespace troupe::actors::proxy {
 
 namespace {
-
-constexpr health::problem_kind masquerading_failed{
-    "MasqueradingFailed", "Check that nft is installed and works on the node.", std::chrono::seconds(10)};
 
 namespace nft = net::nftables;
 
@@ -30,7 +27,7 @@ void check_masquerade(stateful<masquerade_state, task_actor::base>* self, const 
   if (now != 0 && now == self->state.generation) return;
   nft::client client;
   const auto listing = client.list_rules();
-  if (!listing) masquerading_failed.set(*self, config.pod_cidr, listing.error().message());
+  if (!listing) health::reporter(*self).set(health::masquerading_failed, config.pod_cidr, listing.error().message());
   self->state.generation = listing && keep_masquerade(*self, client, *listing, config) ? now : 0;
 }
 
@@ -48,13 +45,13 @@ bool keep_masquerade(caf::local_actor& self, nft::client& client, std::string_vi
                      const proxy_config& config) {
   const auto has_table = [&](text::ip_family family) { return nft::has_masquerade(listing, config.instance, family); };
   if (std::ranges::all_of(policies::services::families_in(config.pod_cidr), has_table)) {
-    masquerading_failed.set(self, config.pod_cidr, "");
+    health::reporter(self).set(health::masquerading_failed, config.pod_cidr, "");
     return true;
   }
   const auto done = client.run(nft::masquerade(config.instance, net::cni::bridge_name(config.instance), config.pod_cidr,
                                                {config.cluster_cidr, config.service_cidr}));
   if (done) spdlog::info("proxy: masquerading_written pods={}", config.pod_cidr);
-  masquerading_failed.set(self, config.pod_cidr, done ? "" : done.error().message());
+  health::reporter(self).set(health::masquerading_failed, config.pod_cidr, done ? "" : done.error().message());
   return false;
 }
 

@@ -4,7 +4,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/recorder.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "policies/api/services/serving_hosts.hpp"
@@ -29,11 +29,6 @@ api::json::object describe(const proxy_state& s) {
           {"writing", s.loop.is_busy()},
           {"retryAfterMs", s.loop.retry_delay_ms()}};
 }
-
-constexpr health::problem_kind health_check_port_closed{
-    "HealthCheckPortClosed", "Stop the process that uses the healthCheckNodePort.", std::chrono::seconds(30)};
-constexpr health::problem_kind service_rules_not_written{
-    "ServiceRulesNotWritten", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
 
 namespace services_policy = policies::services;
 namespace nft = net::nftables;
@@ -291,7 +286,7 @@ void proxy_state::write(bool replace) {
             loop.end_job();
             known = true;
             unavailable.clear();
-            if (replace) service_rules_not_written.set(*self, config.node_name, "");
+            if (replace) health::reporter(*self).set(health::service_rules_not_written, config.node_name, "");
             status->sync_finished();
             if (!dirty.empty() || reserved_stale || routes.changed()) settle();
           },
@@ -303,7 +298,8 @@ void proxy_state::check() {
   check_timer.start(config.check);
   if (std::exchange(config.awaits_dns, false)) settle();
   const auto opened = health.open_missing();
-  health_check_port_closed.set(*self, config.node_name, opened ? "" : opened.error().message());
+  health::reporter(*self).set(health::health_check_port_closed, config.node_name,
+                              opened ? "" : opened.error().message());
   status->open_ports();
   if (reminder.is_due_after(config.check))
     for (const auto& entry : problems)
@@ -325,7 +321,7 @@ void proxy_state::check() {
 void proxy_state::failed(const caf::error& e) {
   loop.end_job_with_backoff();
   spdlog::error("proxy: table_failed error=\"{}\" retry_ms={}", text_of(e), loop.retry_delay_ms());
-  service_rules_not_written.set(*self, config.node_name, text_of(e));
+  health::reporter(*self).set(health::service_rules_not_written, config.node_name, text_of(e));
   // An incremental change also fails when the table was just flushed, and the next write repairs that.
   if (!known) unavailable.set("RulesNotWritten", "Services and the cluster DNS may be unreachable: " + text_of(e));
   known = false;

@@ -98,8 +98,7 @@ error_or<> host_device::create() const {
   if (!in_kernel) return tl::unexpected(in_kernel.error());
   if (*in_kernel) return {};
   const auto program = net::process::find_program("wireguard-go");
-  if (program.empty())
-    return failure("the kernel does not support WireGuard; run 'apt-get install wireguard-go'");
+  if (program.empty()) return failure("the kernel does not support WireGuard; run 'apt-get install wireguard-go'");
   // In its own session, the daemon does not receive the signals that stop Troupe's process group.
   return execute({"setsid", program, interface});
 }

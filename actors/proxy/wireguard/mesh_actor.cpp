@@ -6,7 +6,7 @@
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
@@ -17,9 +17,6 @@
 namespace troupe::actors::wireguard {
 
 namespace {
-
-constexpr health::problem_kind wire_guard_failed{
-    "WireGuardFailed", "Check that wg is installed, and that its UDP port is free.", std::chrono::seconds(30)};
 
 namespace rules = policies::wireguard;
 
@@ -77,7 +74,7 @@ void mesh_state::finish_round(const std::string& reason, const std::string& mess
   if (std::exchange(problem, message) != message && !message.empty())
     spdlog::warn("wireguard: unavailable reason={} message=\"{}\"", reason, message);
   unavailable.set(reason, message);
-  wire_guard_failed.set(*self, "", reason == "DeviceFailed" ? message : "");
+  health::reporter(*self).set(health::wireguard_failed, "", reason == "DeviceFailed" ? message : "");
   round_timer.start(rules::probe_interval);
 }
 

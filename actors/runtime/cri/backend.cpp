@@ -263,7 +263,7 @@ bool cri_backend::sandbox_lives(const sandbox_record& s) {
 }
 
 error_or<> cri_backend::resize(const sandbox_record& s, const oci::resources& before,
-                                              const std::vector<container_record>& containers) {
+                               const std::vector<container_record>& containers) {
   if (auto fits = runtime::check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   // The pod gets room first, and becomes narrower last.

@@ -56,7 +56,7 @@ public:
   error_or<> remove_sandbox(const sandbox_record& s) override;
   bool sandbox_lives(const sandbox_record& s) override;
   error_or<> resize(const sandbox_record& s, const policies::oci::resources& before,
-                 const std::vector<container_record>& containers) override;
+                    const std::vector<container_record>& containers) override;
   error_or<container_record> make_container(const sandbox_record& s, container_record wanted) override;
   error_or<container_record> start_container(const container_record& c) override;
   error_or<> signal(const container_record& c, int number) override;

@@ -91,12 +91,12 @@ error_or<> check_endpoint(const std::string& endpoint) {
   if (version) return {};
   if (!version.error().is(net::cri::code::unimplemented))
     return failure(error_code::unavailable,
-        fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message));
+                   fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message));
   // Packages of Docker bring containerd so.
   return failure(error_code::unsupported,
-      fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
-                     "disabled_plugins, and its section must be valid",
-                     endpoint));
+                 fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
+                             "disabled_plugins, and its section must be valid",
+                             endpoint));
 }
 
 std::string external_network_problem(const std::string& endpoint) {

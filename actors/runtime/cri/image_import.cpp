@@ -41,7 +41,7 @@ error_or<std::vector<std::string>> import_image(const std::string& endpoint, con
   auto socket = endpoint.starts_with(scheme) ? endpoint.substr(scheme.size()) : endpoint;
   if (process::find_program("ctr").empty())
     return failure("loading images from files requires containerd's ctr command, which is not "
-                                       "installed; push the image to a registry instead");
+                   "installed; push the image to a registry instead");
   std::error_code error;
   const bool packed = fs::is_directory(path, error);
   auto file = packed ? archive_of(path) : path;

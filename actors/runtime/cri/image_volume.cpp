@@ -18,8 +18,7 @@ int minor_of(std::string_view version) {
 
 } // namespace
 
-error_or<> check_image_volumes(const runtime::container_config& c, std::string_view runtime,
-                                   std::string_view version) {
+error_or<> check_image_volumes(const runtime::container_config& c, std::string_view runtime, std::string_view version) {
   if (std::none_of(c.mounts.begin(), c.mounts.end(), [](auto& m) { return !m.image.empty(); })) return {};
   auto least = runtime == "containerd" ? "2.1" : runtime == "cri-o" ? "1.31" : "0";
   if (minor_of(version) >= minor_of(least)) return {};

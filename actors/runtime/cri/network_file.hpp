@@ -15,8 +15,7 @@ namespace troupe::actors::cri {
 
 /// Makes the node's network the one that the runtime attaches pods to. A network that somebody else has put there is
 /// left in place, and ours is not made.
-[[nodiscard]] error_or<> write_network_file(const std::string& directory,
-                                                                 runtime::pod_network& network);
+[[nodiscard]] error_or<> write_network_file(const std::string& directory, runtime::pod_network& network);
 void remove_network_file(const std::string& directory, const runtime::pod_network& network);
 
 } // namespace troupe::actors::cri

@@ -41,7 +41,7 @@ std::string with_cgroup_driver_hint(std::string error) {
 }
 
 error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
-                                           const policies::oci::resources& limits) {
+                            const policies::oci::resources& limits) {
   if (policies::oci::is_slice(path)) {
     const auto properties = policies::oci::slice_properties(groups.version(), groups.supported(limits));
     if (auto started = net::systemd::start_slice(unit_of(path), properties); !started) return started;
@@ -52,7 +52,8 @@ error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& p
 
 std::vector<std::string> remove_pod_cgroup(const runtime::cgroups& groups, const runtime::owned_cgroup& group) {
   if (policies::oci::is_slice(group.path()) && groups.exists(group))
-    if (const auto stopped = net::systemd::stop_slice(unit_of(group.path())); !stopped) return {stopped.error().message()};
+    if (const auto stopped = net::systemd::stop_slice(unit_of(group.path())); !stopped)
+      return {stopped.error().message()};
   return groups.remove(group);
 }
 

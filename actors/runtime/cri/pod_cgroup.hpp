@@ -18,7 +18,7 @@ namespace troupe::actors::cri {
 
 /// Creates the cgroup if it is missing, and sets its limits.
 [[nodiscard]] error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
-                                                         const policies::oci::resources& limits);
+                                          const policies::oci::resources& limits);
 
 /// Removes the cgroup and those below it. Returns a description of everything that remains.
 [[nodiscard]] std::vector<std::string> remove_pod_cgroup(const runtime::cgroups& groups,

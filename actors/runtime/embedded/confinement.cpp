@@ -62,8 +62,8 @@ error_or<std::string> app_armor_for(const oci::security& secure) {
   if (*name == oci::default_app_armor) return load_default_app_armor();
   if (is_loaded(*name)) return name;
   return failure(fmt::format("failed to get container spec opts: failed to generate apparmor spec opts: "
-                                    "apparmor profile not found {}",
-                                    *name));
+                             "apparmor profile not found {}",
+                             *name));
 }
 
 std::vector<std::string> thermal_throttle_paths() {
@@ -79,8 +79,7 @@ error_or<> check_se_linux(const oci::security& secure) {
   return failure(error_code::unsupported, "SELinux options are not supported by the runtime of this node");
 }
 
-error_or<> check_propagation(const std::vector<oci::mount_point>& mounts,
-                                                  const std::string& data_dir) {
+error_or<> check_propagation(const std::vector<oci::mount_point>& mounts, const std::string& data_dir) {
   for (const auto& each : mounts) {
     if (each.spread == oci::propagation::none || !each.image.empty()) continue;
     std::error_code unresolved;
@@ -99,8 +98,8 @@ error_or<> settle_read_only(std::vector<oci::mount_point>& mounts) {
     if (known || m.below == oci::read_only_below::no) continue;
     if (m.below == oci::read_only_below::yes)
       return failure(fmt::format("volume mounted at \"{}\" requested recursive read-only mode, but it is not "
-                                        "supported by the runtime",
-                                        m.container_path));
+                                 "supported by the runtime",
+                                 m.container_path));
     m.below = oci::read_only_below::no;
   }
   return {};

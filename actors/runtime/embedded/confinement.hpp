@@ -20,7 +20,7 @@ namespace troupe::actors::runtime {
 
 /// Fails for a mount whose propagation the host's mounts do not allow.
 [[nodiscard]] error_or<> check_propagation(const std::vector<policies::oci::mount_point>& mounts,
-                                                                const std::string& data_dir);
+                                           const std::string& data_dir);
 
 /// The throttling counters of this machine's CPUs. They are a side channel, so containers do not see them.
 [[nodiscard]] std::vector<std::string> thermal_throttle_paths();

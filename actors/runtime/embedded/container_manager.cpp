@@ -143,8 +143,8 @@ error_or<> fill_declared_volume(const std::string& source, const std::string& vo
 
 /// Creates a writable directory with a copy of the image's files for each path, and returns the mounts for them.
 /// Skips paths at or below one of `pod_mounts`: data that the pod keeps in a volume must not go elsewhere.
-error_or<std::vector<oci::mount_point>>
-create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::mount_point>& pod_mounts) {
+error_or<std::vector<oci::mount_point>> create_declared_volumes(const declared_volumes& volumes,
+                                                                const std::vector<oci::mount_point>& pod_mounts) {
   std::vector<oci::mount_point> out;
   if (volumes.paths.empty()) return out;
   std::error_code error;
@@ -223,12 +223,12 @@ error_or<std::string> container_manager::installed_program(const std::string& ha
   const auto program = oci::program_of_handler(handler, config_.handlers);
   if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
     return failure(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
-                                      program.empty() ? "known" : "installed"));
+                               program.empty() ? "known" : "installed"));
   return std::string(program);
 }
 
 error_or<> container_manager::mount_root(const sandbox_record& s, const container_record& c,
-                                               const stored_image& image) {
+                                         const stored_image& image) {
   auto layer = where_.layer(c.status.id);
   auto root = where_.container(c.status.id) + "/rootfs";
   for (auto& path : {layer + "/upper", layer + "/work", root})
@@ -301,7 +301,7 @@ std::string container_manager::pid_namespace(const sandbox_record& s, const cont
 }
 
 error_or<oci::spec_input> container_manager::spec_input(const sandbox_record& s, const container_record& c,
-                                                               const stored_image& image) const {
+                                                        const stored_image& image) const {
   auto& pod = s.status.config;
   auto root = where_.container(c.status.id) + "/rootfs";
   auto who = oci::resolve_identity(image.user, c.status.config.secure,
@@ -397,8 +397,8 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     c.status.groups.assign(in->who.groups.begin(), in->who.groups.end());
     auto spec = oci::container_spec(*in);
     if (!spec)
-      return failure(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
-                                        c.status.id, spec.error()));
+      return failure(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}", c.status.id,
+                                 spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
       return failure("the container would violate its security context: " + error);

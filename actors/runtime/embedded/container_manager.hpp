@@ -36,7 +36,7 @@ private:
   error_or<> mount_image_volumes(container_record& c);
   std::string pid_namespace(const sandbox_record& s, const container_record& c) const;
   error_or<policies::oci::spec_input> spec_input(const sandbox_record& s, const container_record& c,
-                                                        const stored_image& image) const;
+                                                 const stored_image& image) const;
   [[nodiscard]] owned_cgroup own(const std::string& cgroup) const { return {config_.instance, cgroup}; }
   [[nodiscard]] std::int64_t now_us() const { return env_.now().time_since_epoch().count(); }
 

@@ -256,7 +256,7 @@ std::shared_ptr<pump> open_attach(const layout& where, io_thread& io, const sess
 } // namespace
 
 error_or<std::string> process_file(const layout& where, const std::string& container,
-                                          const std::vector<std::string>& command, bool tty) {
+                                   const std::vector<std::string>& command, bool tty) {
   static std::atomic<unsigned> counter{0};
   auto directory = where.container(container);
   const auto spec = api::parse_stored(files::read(directory + "/config.json").value_or(""));

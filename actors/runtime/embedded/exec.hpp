@@ -10,7 +10,7 @@ namespace troupe::actors::runtime {
 
 /// Writes the OCI process description of a command, and returns its path.
 [[nodiscard]] error_or<std::string> process_file(const layout& where, const std::string& container,
-                                                        const std::vector<std::string>& command, bool tty);
+                                                 const std::vector<std::string>& command, bool tty);
 /// Returns the command line that runs this process in the container.
 [[nodiscard]] text::command_line exec_arguments(const layout& where, const std::string& container,
                                                 const std::string& process, bool tty);

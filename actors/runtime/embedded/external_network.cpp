@@ -47,14 +47,14 @@ std::string external_network::problem() const {
 }
 
 error_or<std::vector<std::string>> external_network::attach(const sandbox_record& sandbox,
-                                                                   const std::string& netns) const {
+                                                            const std::string& netns) const {
   auto chain = load();
   if (!chain) return failure("network is not ready", chain.error());
   return attach(sandbox, netns, std::move(*chain)).map([](const cni::result& added) { return added.ips; });
 }
 
 error_or<cni::result> external_network::attach(const sandbox_record& sandbox, const std::string& netns,
-                                                      cni::plugin_chain chain) const {
+                                               cni::plugin_chain chain) const {
   const auto& pod = sandbox.status.config;
   const auto capabilities = cni::capability_args(pod, sandbox.cgroup);
   if (!capabilities) return tl::make_unexpected(capabilities.error());
@@ -82,8 +82,7 @@ error_or<> external_network::detach(const std::string& id, const std::string& ne
   const cni::plugins binaries{std::string(api::string_at(request, {"path"}))};
   const cni::attachment to{.id = id, .netns = netns, .args = std::string(api::string_at(request, {"args"}))};
   const auto done = cni::delete_chain(binaries, chain, to, read_saved(directory + "/result.json"), cni_delete_timeout);
-  if (!done)
-    return failure(fmt::format("failed to destroy network for sandbox \"{}\": {}", id, done.error()));
+  if (!done) return failure(fmt::format("failed to destroy network for sandbox \"{}\": {}", id, done.error()));
   return forget(id);
 }
 

@@ -19,10 +19,10 @@ public:
   [[nodiscard]] std::string problem() const;
   /// Returns the pod's addresses. Call `detach` after a failure too.
   [[nodiscard]] error_or<std::vector<std::string>> attach(const sandbox_record& sandbox,
-                                                                 const std::string& netns) const;
+                                                          const std::string& netns) const;
   /// As above, with the given plugins.
   [[nodiscard]] error_or<net::cni::result> attach(const sandbox_record& sandbox, const std::string& netns,
-                                                         net::cni::plugin_chain chain) const;
+                                                  net::cni::plugin_chain chain) const;
   /// Deletes the record of an attachment without DEL.
   [[nodiscard]] error_or<> forget(const std::string& id) const;
   /// Succeeds if the sandbox is not attached. `netns` is empty if the namespace is gone.

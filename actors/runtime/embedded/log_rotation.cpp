@@ -50,7 +50,7 @@ error_or<> compress_file(const std::string& path) {
 }
 
 error_or<> rotate_log_file(const std::string& path, const std::string& time, std::uint32_t keep,
-                               const std::function<error_or<>()>& reopen) {
+                           const std::function<error_or<>()>& reopen) {
   // The container would otherwise write into a deleted file until the disk is full.
   if (!files::exists(path)) return reopen();
   auto slash = path.rfind('/');

@@ -68,7 +68,7 @@ error_or<> machine::update_qos(const policies::oci::limits_by_cgroup& pods) {
 
 /// The kernel refuses a container more than its pod has: the pod gets room first, and becomes narrower last.
 error_or<> machine::resize(const sandbox_record& s, const policies::oci::resources& before,
-                                 const std::vector<container_record>& containers) {
+                           const std::vector<container_record>& containers) {
   if (auto fits = check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   if (auto done = cgroups_.make(s.cgroup, policies::oci::wider(before, wanted)); !done) return done;

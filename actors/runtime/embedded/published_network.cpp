@@ -1,5 +1,5 @@
 #include "actors/runtime/embedded/published_network.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include "net/cni/plugin_copies.hpp"
@@ -18,14 +18,6 @@ namespace cni = net::cni;
 namespace {
 
 constexpr std::size_t network_file_max = 1 << 20;
-
-constexpr health::problem_kind cni_ignored{
-    .reason = "CNIConfigurationIgnored",
-    .fix = "To use that network, start the cluster with --disable network. Otherwise remove the file.",
-    .warning = true};
-constexpr health::problem_kind cni_not_published{.reason = "CNIConfigurationNotPublished",
-                                                 .fix = "Check the directory's permissions and free space.",
-                                                 .warning = true};
 
 /// Returns the entry of the bridge plugin that keeps its addresses in `ipam`, or null.
 api::json::value* own_bridge(api::json::value& list, std::string_view ipam) {
@@ -70,12 +62,12 @@ std::string published_network::find_wrapper(const cni::bridge_network& network,
     else if (ignored.empty())
       ignored = name + " does not refer to the built-in network, so pods do not use it";
   }
-  cni_ignored.set(problems, config_.cni_conf_dir, ignored);
+  problems.set(health::cni_configuration_ignored, config_.cni_conf_dir, ignored);
   return wrapper;
 }
 
 error_or<published_network::extension> published_network::sync(const cni::bridge_network& network,
-                                                                                const health::reporter& problems) {
+                                                               const health::reporter& problems) {
   if (!config_.publishes_network || config_.external_network) return {};
   const std::lock_guard guard(mutex_);
   const bool is_first = !has_tried_;
@@ -96,7 +88,7 @@ error_or<published_network::extension> published_network::sync(const cni::bridge
   const auto written = list == found ? error_or<>() : files::make_directories(config_.cni_conf_dir).and_then([&] {
     return files::write(path(), api::json::serialize(list), 0644);
   });
-  cni_not_published.set(problems, path(), written ? "" : written.error().message());
+  problems.set(health::cni_configuration_not_published, path(), written ? "" : written.error().message());
 
   auto file = find_wrapper(network, problems);
   if (file.empty() && list == plain) return {};
@@ -104,14 +96,13 @@ error_or<published_network::extension> published_network::sync(const cni::bridge
     file = path();
   } else {
     const auto copied = cni::copy_plugins(config_.cni_path, config_.cni_bin_dir);
-    cni_not_published.set(problems, "plugins", copied ? "" : copied.error().message());
+    problems.set(health::cni_configuration_not_published, "plugins", copied ? "" : copied.error().message());
   }
   auto chain = cni::load_network_file(file);
   if (!chain) return failure(fmt::format("{}", file), chain.error());
   for (const auto& plugin : *chain)
     if (const auto type = api::string_at(plugin, {"type"}); cni::find_plugin(config_.cni_bin_dir, type).empty())
-      return failure(
-          fmt::format("{} needs the plugin \"{}\", which is not in {}", file, type, config_.cni_bin_dir));
+      return failure(fmt::format("{} needs the plugin \"{}\", which is not in {}", file, type, config_.cni_bin_dir));
   return extension{std::move(file), std::move(*chain)};
 }
 

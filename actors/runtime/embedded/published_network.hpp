@@ -21,8 +21,7 @@ public:
 
   /// Updates the file, and returns the configuration for new pods. A damaged configuration is an error, because a pod
   /// that starts without its mesh plugin would bypass the mesh.
-  [[nodiscard]] error_or<extension> sync(const net::cni::bridge_network& network,
-                                                          const health::reporter& problems);
+  [[nodiscard]] error_or<extension> sync(const net::cni::bridge_network& network, const health::reporter& problems);
   /// Removes the file and the copies of plugins, if they belong to this node.
   [[nodiscard]] error_or<> withdraw(bool even_if_extended) const;
 

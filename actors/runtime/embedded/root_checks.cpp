@@ -93,7 +93,7 @@ error_or<> release_nested_volumes(const std::string& bundle) {
 }
 
 error_or<> check_device_mounts(const std::string& program, std::uint32_t pid,
-                                   const policies::oci::container_config& container) {
+                               const policies::oci::container_config& container) {
   constexpr std::size_t bytes_max = std::size_t{16} << 20;
   const auto is_host_device = [](const auto& mount) { return policies::oci::is_at_or_above("/dev", mount.host_path); };
   if (!mounts_on_host(program) || container.secure.privileged || std::ranges::any_of(container.mounts, is_host_device))

@@ -1,5 +1,5 @@
 #include "actors/runtime/embedded/sandbox_network.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/netlink/namespace.hpp"
 #include "net/nftables/generation.hpp"
@@ -36,9 +36,9 @@ void sandbox_network::start_monitor() {
 }
 
 error_or<published_network::extension> sandbox_network::publish() {
-  constexpr health::problem_kind invalid{"CNIConfigurationInvalid", "Correct or remove the file."};
   auto extension = published_.sync(bridge_.description(bridge_.cidr()), owner_.problems);
-  invalid.set(owner_.problems, config_.cni_conf_dir, extension ? "" : extension.error().message());
+  owner_.problems.set(health::cni_configuration_invalid, config_.cni_conf_dir,
+                      extension ? "" : extension.error().message());
   return extension;
 }
 

@@ -58,13 +58,12 @@ std::vector<container_usage> usage_of(const cgroups& groups, const environment& 
 }
 
 error_or<> check_memory_limits(const cgroups& groups, const sandbox_record& pod,
-                                     const std::vector<container_record>& containers) {
+                               const std::vector<container_record>& containers) {
   const auto check = [&](const std::string& owner, const std::string& cgroup, std::int64_t limit) -> error_or<> {
     if (limit <= 0) return {};
     const auto used = groups.read(cgroup, detail::resources).working_set_bytes;
     if (std::cmp_less_equal(used, limit)) return {};
-    return failure(
-        fmt::format("attempting to set {} memory limit ({}) below current usage ({})", owner, limit, used));
+    return failure(fmt::format("attempting to set {} memory limit ({}) below current usage ({})", owner, limit, used));
   };
   if (auto fits = check("pod", pod.cgroup, pod.status.config.limits.memory_limit_bytes); !fits) return fits;
   for (const auto& each : containers) {

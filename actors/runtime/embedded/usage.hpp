@@ -13,6 +13,6 @@ namespace troupe::actors::runtime {
 
 /// Fails if the pod or one of these containers uses more memory than its new limit, which would cause an OOM kill.
 [[nodiscard]] error_or<> check_memory_limits(const cgroups& groups, const sandbox_record& pod,
-                                                   const std::vector<container_record>& containers);
+                                             const std::vector<container_record>& containers);
 
 } // namespace troupe::actors::runtime

@@ -19,8 +19,7 @@ namespace {
 
 /// A copy of what is mounted there, with other users; nothing sees it yet. Who makes a mount read-only as another user
 /// may not take other limits from it, and runc does, so a copy for that has none.
-error_or<fd> mapped_copy(const std::string& path, const std::string& users, bool alone,
-                                          bool read_only = false) {
+error_or<fd> mapped_copy(const std::string& path, const std::string& users, bool alone, bool read_only = false) {
   fd tree(::open_tree(AT_FDCWD, path.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
   if (!tree) return files::failure("copy the mount of " + path);
   const fd whose(::open(users.c_str(), O_RDONLY | O_CLOEXEC));
@@ -36,7 +35,7 @@ error_or<fd> mapped_copy(const std::string& path, const std::string& users, bool
 }
 
 error_or<> mount_mapped(const std::string& from, const std::string& to, const std::string& users, bool alone = true,
-                     bool read_only = false) {
+                        bool read_only = false) {
   auto tree = mapped_copy(from, users, alone, read_only);
   if (!tree) return tl::unexpected(tree.error());
   if (::move_mount(tree->number(), "", AT_FDCWD, to.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0)
@@ -59,7 +58,7 @@ bool can_map_users(const std::string& directory, const std::string& scratch) {
 }
 
 error_or<> let_through(const std::string& run, const std::string& containers, const std::string& container,
-                    std::int64_t first_user) {
+                       std::int64_t first_user) {
   const net::owned::directory all(containers);
   for (auto& name : files::names(containers)) // Earlier versions left them open, as the way there was closed.
     if (auto found = all.open(name))

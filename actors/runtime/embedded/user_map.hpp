@@ -16,7 +16,7 @@ namespace troupe::actors::runtime {
 /// Lets root of a pod walk to the directory of its container, which OCI runtimes do as that user. Of all others nobody
 /// but root of the node sees anything.
 [[nodiscard]] error_or<> let_through(const std::string& run, const std::string& containers,
-                                                          const std::string& container, std::int64_t first_user);
+                                     const std::string& container, std::int64_t first_user);
 
 struct mapped_root {
   std::vector<std::string> layers; ///< of the image, the uppermost first
@@ -29,7 +29,7 @@ struct mapped_root {
 [[nodiscard]] error_or<> mount_mapped_root(const mapped_root& r);
 
 /// Mounts what the container is to see below `directory`, and names it in the list instead.
-[[nodiscard]] error_or<> map_mounts(std::vector<policies::oci::mount_point>& mounts,
-                                                         const std::string& directory, const std::string& users);
+[[nodiscard]] error_or<> map_mounts(std::vector<policies::oci::mount_point>& mounts, const std::string& directory,
+                                    const std::string& users);
 
 } // namespace troupe::actors::runtime

@@ -60,8 +60,7 @@ block_source unzipped(block_source packed) {
       if (auto r = isal_inflate(&z); r < 0) return failure(fmt::format("gzip: invalid data ({})", r));
       if (auto n = block_pipe::block_size - z.avail_out; n > 0)
         return std::string_view(reinterpret_cast<char*>(s->out.get()), n);
-      if (s->ended && z.avail_in == 0 && z.block_state != ISAL_BLOCK_FINISH)
-        return failure("gzip: unexpected EOF");
+      if (s->ended && z.avail_in == 0 && z.block_state != ISAL_BLOCK_FINISH) return failure("gzip: unexpected EOF");
     }
   };
 }

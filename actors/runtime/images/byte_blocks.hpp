@@ -16,8 +16,7 @@ namespace troupe::actors::runtime {
 using block_source = std::function<error_or<std::string_view>()>;
 
 /// A file whose digest is found wrong at its end; an empty digest is not checked.
-[[nodiscard]] error_or<block_source> blocks_of_file(const std::string& path,
-                                                                     const std::string& digest);
+[[nodiscard]] error_or<block_source> blocks_of_file(const std::string& path, const std::string& digest);
 
 /// The plain bytes of a gzip file, also one of several parts.
 [[nodiscard]] block_source unzipped(block_source packed);

@@ -27,7 +27,7 @@ error_or<std::set<std::string>> files_named_in(const std::string& toml, const st
 
 /// Copies the files that a hosts.toml names outside of its directory, and makes it refer to the copies.
 error_or<> embed_named_files(std::map<std::string, std::string>& files, const std::filesystem::path& root,
-                              const std::string& registry) {
+                             const std::string& registry) {
   const auto toml = files.find(registry + "/hosts.toml");
   if (toml == files.end()) return {};
   const auto named = files_named_in(toml->second, registry);

@@ -25,7 +25,7 @@ constexpr std::size_t layers_at_once = 3;
 
 /// Fills the pipe from the registry, and checks the digest on the way. A failed transfer is `unavailable`.
 error_or<> download(registry::repository& from, const oci::descriptor& layer, block_pipe& to,
-              std::atomic<std::uint64_t>& done) {
+                    std::atomic<std::uint64_t>& done) {
   constexpr std::size_t enough = 64UL * 1024; // Small pieces cost more to hand over than to wait for.
   registry::blob_reader blob(from, layer.digest, layer.size);
   registry::digester sum;
@@ -123,7 +123,6 @@ public:
   [[nodiscard]] bool introduced() const { return from_.introduced(); }
 
 private:
-
   static bool is_index(const registry::document& d) {
     if (oci::is_index(d.media_type)) return true;
     // Some servers call every document by one name.
@@ -201,7 +200,8 @@ error_or<stored_image> image_store::pull(const pull_request& request) {
   const registry_settings registries(own.parent_path());
   const auto configured =
       hosts_directory_.empty() ? registries.path_of(registry_settings::hosts_dir) : hosts_directory_;
-  if (!configured) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, configured.error().message()));
+  if (!configured)
+    return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, configured.error().message()));
   auto hosts =
       registry::hosts_of(ref->domain, {own.string(), *configured, "/etc/containerd/certs.d", "/etc/docker/certs.d"});
   if (!hosts) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, hosts.error().message()));

@@ -117,8 +117,8 @@ error_or<stored_image> image_store::add(const source& from) {
   auto config = oci::parse_config(from.config);
   if (!config) return tl::unexpected(config.error());
   if (config->diff_ids.size() != from.layer_files.size())
-    return failure(fmt::format("the image has {} layers, but its configuration lists {}",
-                                      from.layer_files.size(), config->diff_ids.size()));
+    return failure(fmt::format("the image has {} layers, but its configuration lists {}", from.layer_files.size(),
+                               config->diff_ids.size()));
   layer_store::hold held(layers_);
   auto size = from.config.size();
   for (std::size_t i = 0; i < from.layer_files.size(); ++i) {
@@ -133,7 +133,7 @@ error_or<stored_image> image_store::add(const source& from) {
 }
 
 error_or<stored_image> image_store::record(const std::string& text, std::uint64_t size, names tags,
-                                                            const names& digests) {
+                                           const names& digests) {
   auto config = oci::parse_config(text);
   if (!config) return tl::unexpected(config.error());
   lock held(directory_);

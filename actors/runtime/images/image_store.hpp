@@ -96,8 +96,7 @@ private:
   error_or<source> read_layout(const std::string& directory, const policies::oci::descriptor& at);
   error_or<> write_index(const std::vector<stored_image>& all);
   /// Puts an image whose layers are here into the list.
-  error_or<stored_image> record(const std::string& config, std::uint64_t size, names tags,
-                                                 const names& digests);
+  error_or<stored_image> record(const std::string& config, std::uint64_t size, names tags, const names& digests);
 
   std::string directory_, hosts_directory_;
   layer_store layers_;
@@ -111,8 +110,7 @@ using net::registry::digest_of;
 /// Unpacks a layer archive, in any compression, into an empty directory as an overlay's lower directory. Nothing is
 /// written outside of it, whatever the archive says. An empty digest is not checked.
 [[nodiscard]] error_or<> unpack_layer(const block_source& from, const std::string& diff_id,
-                                                           const std::string& directory,
-                                                           implied_directories* implied = nullptr);
+                                      const std::string& directory, implied_directories* implied = nullptr);
 /// Unpacks the regular files of a tar archive that holds an image, in any compression.
 [[nodiscard]] error_or<> unpack_archive(const std::string& file, const std::string& directory);
 

@@ -42,8 +42,7 @@ oci::platform machine_platform() {
   return oci::platform_of_machine(u.machine);
 }
 
-error_or<image_store::source> image_store::read_layout(const std::string& directory,
-                                                                        const oci::descriptor& at) {
+error_or<image_store::source> image_store::read_layout(const std::string& directory, const oci::descriptor& at) {
   auto text = read_blob(blob_path(directory, at.digest), at.digest);
   if (!text) return tl::unexpected(text.error());
   constexpr int nested_indexes_max = 8;

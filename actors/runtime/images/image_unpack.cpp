@@ -172,7 +172,7 @@ error_or<> in_own_root(const std::string& directory, const std::function<error_o
 } // namespace
 
 error_or<> unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
-                     implied_directories* implied) {
+                        implied_directories* implied) {
   auto source = std::make_unique<plain_source>();
   source->pads = !diff_id.empty(); // Only the digest tells such a layer from one that was cut off.
   if (auto opened = source->open(from); !opened) return opened;

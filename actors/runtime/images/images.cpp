@@ -19,39 +19,41 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
   self->state.pool.emplace(self, std::move(env), pulls + images_state::spare_workers);
   tell_state(self, [self] { return self->state.pool->describe(); });
   return {
-    [=](load_atom, const std::string& path) {
-      return in_lane<std::vector<std::string>>(self->state, "load", [=](image_store& s) { return s.load(path); });
-    },
-    [=](list_atom) {
-      using list = std::vector<image_info>;
-      return in_lane<shared<list>>(self->state, "read", [](image_store& s) -> error_or<shared<list>> {
-        list out;
-        for (auto& i : s.list()) out.push_back(i.info());
-        return share(std::move(out));
-      });
-    },
-    [=](pull_atom, const shared<pull_request>& request) {
-      const auto ref = policies::oci::parse_reference(request->image);
-      return in_lane<shared<image_info>>(self->state, ref ? ref->text() : request->image, [=](image_store& s) {
-        return s.pull(*request).map([](const stored_image& image) { return share(image.info()); });
-      });
-    },
-    [=](stats_atom, const std::string& image) { return self->state.store->progress(image); },
-    [=](status_atom, const std::string& text) {
-      return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> error_or<shared<image_info>> {
-        auto found = s.find(text);
-        return found ? share(found->info()) : shared<image_info>{};
-      });
-    },
-    [=](remove_atom, const std::string& text) {
-      return in_lane<void>(self->state, "remove", [=](image_store& s) { return s.remove(text); });
-    },
-    [=](stats_atom) {
-      return in_lane<disk_usage>(self->state, "usage", [](image_store& s) -> error_or<disk_usage> { return s.usage(); });
-    },
-    [=](done_atom, std::uint32_t worker, const std::string& lane, const continuation& next) {
-      self->state.pool->done(worker, lane, next);
-    },
+      [=](load_atom, const std::string& path) {
+        return in_lane<std::vector<std::string>>(self->state, "load", [=](image_store& s) { return s.load(path); });
+      },
+      [=](list_atom) {
+        using list = std::vector<image_info>;
+        return in_lane<shared<list>>(self->state, "read", [](image_store& s) -> error_or<shared<list>> {
+          list out;
+          for (auto& i : s.list())
+            out.push_back(i.info());
+          return share(std::move(out));
+        });
+      },
+      [=](pull_atom, const shared<pull_request>& request) {
+        const auto ref = policies::oci::parse_reference(request->image);
+        return in_lane<shared<image_info>>(self->state, ref ? ref->text() : request->image, [=](image_store& s) {
+          return s.pull(*request).map([](const stored_image& image) { return share(image.info()); });
+        });
+      },
+      [=](stats_atom, const std::string& image) { return self->state.store->progress(image); },
+      [=](status_atom, const std::string& text) {
+        return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> error_or<shared<image_info>> {
+          auto found = s.find(text);
+          return found ? share(found->info()) : shared<image_info>{};
+        });
+      },
+      [=](remove_atom, const std::string& text) {
+        return in_lane<void>(self->state, "remove", [=](image_store& s) { return s.remove(text); });
+      },
+      [=](stats_atom) {
+        return in_lane<disk_usage>(self->state, "usage",
+                                   [](image_store& s) -> error_or<disk_usage> { return s.usage(); });
+      },
+      [=](done_atom, std::uint32_t worker, const std::string& lane, const continuation& next) {
+        self->state.pool->done(worker, lane, next);
+      },
   };
 }
 

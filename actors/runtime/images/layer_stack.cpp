@@ -141,8 +141,8 @@ error_or<> mount_overlay_here(const overlay_mount& o) {
 
 } // namespace
 
-error_or<std::vector<std::string>>
-stack_layers(const layer_store& store, const std::vector<std::string>& diff_ids, const std::string& scratch) {
+error_or<std::vector<std::string>> stack_layers(const layer_store& store, const std::vector<std::string>& diff_ids,
+                                                const std::string& scratch) {
   std::error_code error;
   const auto base = std::filesystem::canonical(store.root(), error);
   if (error) return failure(fmt::format("open {}: {}", store.root(), error.message()));

@@ -67,7 +67,7 @@ void layer_store::hold::add(const std::string& layer) const {
 }
 
 error_or<> layer_store::keep(const hold& by, const std::string& diff_id,
-                                       const std::function<error_or<block_source>()>& open) {
+                             const std::function<error_or<block_source>()>& open) {
   auto name = name_of(diff_id);
   by.add(name);
   if (has(diff_id)) return {};

@@ -36,7 +36,7 @@ public:
 
   /// Unpacks a layer unless it is here. `open` is called only if it is wanted.
   [[nodiscard]] error_or<> keep(const hold& by, const std::string& diff_id,
-                             const std::function<error_or<block_source>()>& open);
+                                const std::function<error_or<block_source>()>& open);
   /// Removes all layers but those of these names, those in use and those held.
   void sweep(const std::set<std::string>& names);
 

@@ -24,8 +24,7 @@ std::string without_token(const std::string& output, const policies::oci::provid
 
 } // namespace
 
-error_or<credential_providers> credential_providers::load(const std::string& file,
-                                                                           const std::string& directory) {
+error_or<credential_providers> credential_providers::load(const std::string& file, const std::string& directory) {
   if (file.empty()) return credential_providers();
   const auto content = files::read(file);
   if (!content) return failure("the file cannot be read");
@@ -36,9 +35,9 @@ error_or<credential_providers> credential_providers::load(const std::string& fil
   return credential_providers(std::move(*found), directory);
 }
 
-error_or<policies::oci::provider_answer>
-credential_providers::call(const policies::oci::credential_provider& provider, const std::string& image,
-                           api::time_point now, const policies::oci::pull_account& account) {
+error_or<policies::oci::provider_answer> credential_providers::call(const policies::oci::credential_provider& provider,
+                                                                    const std::string& image, api::time_point now,
+                                                                    const policies::oci::pull_account& account) {
   const auto* sent = policies::oci::token_for(provider, account);
   const auto owner = policies::oci::cache_owner(provider, account);
   for (const auto& scope : {image, image.substr(0, image.find('/')), std::string()})

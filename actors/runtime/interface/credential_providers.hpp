@@ -18,8 +18,7 @@ public:
       : directory_(std::move(directory)), providers_(std::move(providers)) {}
 
   /// `file` is a CredentialProviderConfig, and `directory` has the binaries. An empty `file` means no providers.
-  [[nodiscard]] static error_or<credential_providers> load(const std::string& file,
-                                                                            const std::string& directory);
+  [[nodiscard]] static error_or<credential_providers> load(const std::string& file, const std::string& directory);
 
   /// Adds the logins for an image name without a tag. Errors are keyed by the provider's name.
   void add_logins(const std::string& image, api::time_point now, node_logins& to,
@@ -36,8 +35,8 @@ private:
     std::size_t bytes = 0;
   };
   error_or<policies::oci::provider_answer> call(const policies::oci::credential_provider& provider,
-                                                                 const std::string& image, api::time_point now,
-                                                                 const policies::oci::pull_account& account);
+                                                const std::string& image, api::time_point now,
+                                                const policies::oci::pull_account& account);
   /// If the cache is full, this evicts the entries that expire first.
   void store(const cache_key& key, cache_entry entry);
 

@@ -48,11 +48,11 @@ handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_
   auto store = std::make_shared<image_store>(m->where().images(), hosts_directory);
   const registry_settings registries(std::filesystem::path(m->where().images()).parent_path());
   if (const auto saved = registries.record(registry_settings::hosts_dir, hosts_directory); !saved)
-    found.incidents.push_back({"RegistrySettingsNotSaved", std::string(registry_settings::hosts_dir), saved.error().message(),
-                               "Check the node's disk, and restart the node."});
+    found.incidents.push_back(
+        {health::registry_settings_not_saved, registry_settings::hosts_dir, saved.error().message()});
   if (store->has_lost_index())
-    found.incidents.push_back({"ImageIndexLost", m->where().images(), "neither copy of the image index can be read",
-                               "Load the images that came from archives again. Pods pull the others."});
+    found.incidents.push_back(
+        {health::image_index_lost, m->where().images(), "neither copy of the image index can be read"});
   store->clean();
   return {.pods = system.spawn(pods, std::shared_ptr<backend>(m), env, workers, std::move(found)),
           .images = system.spawn(images, store, env, pulls),

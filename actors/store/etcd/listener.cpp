@@ -7,9 +7,7 @@
 namespace troupe::actors::etcd {
 
 error_or<endpoint> parse_endpoint(const std::string& text) {
-  auto wrong = [&](const char* why) {
-    return failure(fmt::format("cannot listen on '{}': {}", text, why));
-  };
+  auto wrong = [&](const char* why) { return failure(fmt::format("cannot listen on '{}': {}", text, why)); };
   auto colon = text.rfind(':');
   if (colon == std::string::npos) return wrong("expected HOST:PORT");
   endpoint out;

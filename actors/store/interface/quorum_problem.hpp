@@ -6,9 +6,8 @@ namespace troupe::actors::store {
 
 /// The problem that a member raises while it has no leader.
 [[nodiscard]] inline health::problem quorum_problem(std::uint32_t shard) {
-  return {"QuorumLost", "store/" + std::to_string(shard),
-          "this member of the store has no leader, so it can serve neither writes nor watches",
-          "Run 'troupe store members', and start or reconnect the members that are down."};
+  return {health::quorum_lost, "store/" + std::to_string(shard),
+          "this member of the store has no leader, so it can serve neither writes nor watches"};
 }
 
 /// Whether a member or the quorum monitor of this process has that problem for shard 0, which consistent reads need.

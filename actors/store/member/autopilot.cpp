@@ -2,7 +2,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/group.hpp"
 #include <algorithm>
@@ -45,10 +44,8 @@ policies::cluster::ballot ballot_for(const store_status& s, const autopilot_stat
 }
 
 void report_rejected_change(const autopilot_state& s, const caf::error& error) {
-  health::reporter(*s.self).raise({"MembershipChangeFailing", fmt::format("store/{}", s.config.shard),
-                                   "cannot change the shard's members: " + text_of(error),
-                                   "Run 'troupe store members', and start the members that are away."},
-                                  std::chrono::seconds(60));
+  health::reporter(*s.self).raise(health::membership_change_failing, fmt::format("store/{}", s.config.shard),
+                                  "cannot change the shard's members: " + text_of(error));
 }
 
 /// Whether the store has a member's node record although the node list lacks it. Such a member must not be removed.
@@ -76,7 +73,7 @@ task<> autopilot_state::look() {
     meter->show(status);
     report_redundancy(status);
     if (!status.leading) heard.clear();
-    if (!status.leading) health::reporter(*self).clear_all("MembershipChangeFailing");
+    if (!status.leading) health::reporter(*self).clear_all(health::membership_change_failing);
     if (!status.leading || status.changing) co_return again();
 
     mvcc::range_request range;
@@ -108,7 +105,7 @@ task<> autopilot_state::look() {
           co_await self->request(config.ballots, config.timeout, ballot_atom::value, config.shard, ballot);
       if (!recorded) co_return again();
     }
-    if (wanted.empty()) health::reporter(*self).clear_all("MembershipChangeFailing");
+    if (wanted.empty()) health::reporter(*self).clear_all(health::membership_change_failing);
     if (wanted.empty()) co_return again();
     co_await carry_out(status.term, wanted);
   } catch (const request_error& error) {
@@ -136,9 +133,6 @@ task<std::vector<std::uint64_t>> autopilot_state::durable_members(const store_st
 }
 
 void autopilot_state::report_redundancy(const store_status& s) const {
-  static constexpr health::problem_kind degraded{
-      "ShardDegraded", "Start Troupe on those nodes. If it is running, 'troupe status' there shows the cause.",
-      std::chrono::seconds(30)};
   std::vector<std::string> names;
   if (s.leading) {
     const auto* placed = map ? map->find(config.shard) : nullptr;
@@ -146,8 +140,9 @@ void autopilot_state::report_redundancy(const store_status& s) const {
     for (const auto id : policies::cluster::hosts_without_replica(group_members_of(s), hosts))
       names.push_back(std::ranges::find(*nodes, id, &policies::cluster::node_record::id)->name);
   }
-  degraded.set(*self, roles::store_shard(config.shard).name(),
-               names.empty() ? "" : fmt::format("the shard has no working replica on {}", fmt::join(names, ", ")));
+  health::reporter(*self).set(
+      health::shard_degraded, roles::store_shard(config.shard).name(),
+      names.empty() ? "" : fmt::format("the shard has no working replica on {}", fmt::join(names, ", ")));
 }
 
 /// Shards with one voter each keep it on the same node. Otherwise, the failure of any of those nodes stops the cluster.

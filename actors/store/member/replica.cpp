@@ -7,9 +7,6 @@
 
 namespace troupe::actors::store {
 
-constexpr const char* damaged_replica_fix =
-    "Check this node's disk. Troupe replaces damaged data if the other members have a quorum.";
-
 namespace {
 
 void keep_from_rejoining(shard_files& files) try {
@@ -51,9 +48,8 @@ bool replica::step(raft::server_id from, const raft::message& message) {
                           : "a peer would overwrite a committed entry");
     return false;
   }
-  health::reporter(*self_).record({"PeerMessageInvalid", subject(),
-                                   fmt::format("member {} sent an invalid Raft message", from.value),
-                                   "Run 'troupe store check', and check that member's version."});
+  health::reporter(*self_).record(health::raft_message_invalid, subject(),
+                                  fmt::format("member {} sent an invalid Raft message", from.value));
   return true;
 }
 
@@ -61,7 +57,7 @@ void replica::tick() {
   if (const auto index = fsm_->take_unreadable()) {
     const auto cause = fmt::format("cannot read the log from entry {}", index.value);
     files_->note_damage(cause);
-    health::reporter(*self_).record({"RaftLogUnreadable", subject(), cause, damaged_replica_fix});
+    health::reporter(*self_).record(health::raft_log_unreadable, subject(), cause);
   }
   fsm_->tick();
 }
@@ -86,8 +82,7 @@ bool replica::end_request() {
 void replica::fail(std::string_view operation, std::string_view reason) {
   if (stopped_) return;
   spdlog::critical("store: shard_failed member={} doing={} why=\"{}\"", fsm_->id().value, operation, reason);
-  health::reporter(*self_).record(
-      {"ReplicaFailed", subject(), fmt::format("{}: {}", operation, reason), damaged_replica_fix});
+  health::reporter(*self_).record(health::replica_failed, subject(), fmt::format("{}: {}", operation, reason));
   stop_(make_error(errc::storage_failed, std::string(reason)));
 }
 

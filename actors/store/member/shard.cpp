@@ -20,8 +20,7 @@ watch_table::callbacks watch_callbacks(shard_pointer self) {
           [self](const caf::actor_addr& s) { self->demonitor(s); }};
 }
 
-error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with,
-                                                                 const store_config& config) {
+error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with, const store_config& config) {
   auto& kv = *with.files->state;
   // The previous actor may have stopped in the middle of a turn.
   if (auto ok = kv.reload(); !ok) return tl::unexpected(ok.error().text());
@@ -98,8 +97,7 @@ void shard::report_quorum() {
   const auto& fsm = member_.fsm();
   // A learner never campaigns, so it keeps a silent leader. A member without entries is still joining.
   if ((fsm.leader() && fsm.leader_silence() < config_.election_ticks) || member_.kv().applied_index() == 0) {
-    if (std::exchange(leaderless_ticks_, 0) >= ticks_max)
-      health::reporter(*self_).clear_all(quorum_problem(config_.shard).reason);
+    if (std::exchange(leaderless_ticks_, 0) >= ticks_max) health::reporter(*self_).clear_all(health::quorum_lost);
   } else if (++leaderless_ticks_ == ticks_max) {
     health::reporter(*self_).raise(quorum_problem(config_.shard));
   }

@@ -38,9 +38,8 @@ void snapshot_transfer::sent(const snapshot_sent& done) {
   else spdlog::warn("store: snapshot_failed to={} why=\"{}\"", done.to.value, done.error);
   if (!done.error.empty() && peers_.contains(done.to.value))
     health::reporter(*member_.self())
-        .record({"SnapshotFailed", member_.subject(),
-                 fmt::format("cannot send a snapshot to member {}: {}", done.to.value, done.error),
-                 "The leader retries. Check that member's disk and network."});
+        .record(health::snapshot_not_sent, member_.subject(),
+                fmt::format("cannot send a snapshot to member {}: {}", done.to.value, done.error));
   const auto outcome = done.error.empty() ? raft::snapshot_outcome::sent : raft::snapshot_outcome::failed;
   member_.fsm().snapshot_sent(done.to, outcome);
   member_.wake();
@@ -67,8 +66,7 @@ void snapshot_transfer::received(const snapshot_received& done) {
   if (!done.error.empty()) {
     spdlog::warn("store: snapshot_refused from={} why=\"{}\"", done.from.value, done.error);
     health::reporter(*member_.self())
-        .record({"SnapshotFailed", member_.subject(), "cannot store the leader's snapshot: " + done.error,
-                 "Check this node's disk and its free space."});
+        .record(health::snapshot_failed, member_.subject(), "cannot store the leader's snapshot: " + done.error);
     return;
   }
   if (!member_.step(done.from, raft::install_snapshot{done.term, done.meta})) return;

@@ -39,7 +39,7 @@ private:
   const environment& env_;
   const peer_table& peers_;
   std::map<std::uint64_t, snapshot_sender_actor> senders_; ///< By the ID of the receiving member.
-  snapshot_receiver_actor receiver_;            ///< Null between two snapshots.
+  snapshot_receiver_actor receiver_;                       ///< Null between two snapshots.
   std::uint64_t last_stream_ = 0;
   std::optional<raft::batch_number> install_after_, postponed_;
 };

@@ -1,7 +1,7 @@
 #include "actors/store/repair/replica_manager.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/sync_board.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/member/store.hpp"
@@ -25,26 +25,6 @@ constexpr caf::timespan join_interval = std::chrono::milliseconds(100);
 constexpr caf::timespan at_once{0};
 constexpr caf::timespan storage_timeout = std::chrono::hours(1);
 
-constexpr health::problem_kind replica_unavailable{
-    "ReplicaUnavailable", "Resolve the error. Troupe keeps trying to open the replica.", std::chrono::seconds(3)};
-constexpr health::problem_kind scrub_failing{"ScrubFailing", "Check this node's disk and its limit of open files.",
-                                             std::chrono::minutes(1)};
-constexpr health::problem_kind replica_repaired{
-    "ReplicaRepaired", "Check this node's disk. The former files are in the replica's subdirectory 'damaged'."};
-
-constexpr const char* repair_running_fix = "No action is needed: Troupe is copying the shard from the other members.";
-constexpr const char* no_quorum_fix =
-    "Start the shard's other members, and Troupe will repair this one. If its disk is not mounted, mount it. If the "
-    "others cannot reach a quorum, run 'troupe store recover' on an intact node, or restore a backup.";
-/// The node postpones its own restarts while this is listed.
-constexpr health::problem_kind only_copy{
-    "StateLost",
-    "Do not stop this node, because its open files may be the only complete copy. Start any other members, and Troupe "
-    "will repair it. Otherwise run 'troupe store snapshot save FILE', stop the node, and restore FILE with --replace. "
-    "If the save fails, restore the newest scheduled backup."};
-constexpr const char* old_release_fix =
-    "Upgrade all nodes that run the store, and Troupe will repair this one. Or remove this node and join it again.";
-
 struct replica_manager_state {
   static inline const char* name = "replica_manager";
   using self_pointer = stateful<replica_manager_state, placement_listener_actor::base>*;
@@ -64,7 +44,7 @@ struct replica_manager_state {
   void start_member();
   void stop_member();
   void member_stopped(const caf::down_msg& down);
-  void report_damage(const char* fix, std::string_view obstacle = "") const;
+  void report_damage(const health::problem_kind& kind, std::string_view obstacle = "") const;
   void set_nodes(const shared<node_list>& nodes);
 
   task<storage_response> run(storage_action action);
@@ -157,7 +137,8 @@ task<caf::timespan> replica_manager_state::open() {
     opened = co_await run(storage_action::create);
   }
   const auto error = opened.error;
-  replica_unavailable.set(*self, subject(), error && !is_repairable(*error) ? error->text() : "");
+  health::reporter(*self).set(health::replica_unavailable, subject(),
+                              error && !is_repairable(*error) ? error->text() : "");
   if (error) {
     if (!is_repairable(*error)) co_return repair_interval;
     damage = error->text();
@@ -192,7 +173,7 @@ void replica_manager_state::start_member() {
   auto config = settings.store;
   if (files->identity.member != 0) config.self = files->identity.member;
   *complete = files->log->hard().commit.value >= files->identity.admitted;
-  if (*complete) health::reporter(*self).clear("ReplicaDamaged", subject());
+  if (*complete) health::reporter(*self).clear(health::replica_damaged, subject());
   auto pilot = settings.pilot;
   pilot.shard = config.shard;
   pilot.member = config.self;
@@ -234,8 +215,9 @@ task<caf::timespan> replica_manager_state::monitor() {
   if (!*complete && own->applied_index >= files->identity.admitted) {
     *complete = true;
     if (settings.store.shard == 0) directory::offer(directory, roles::store_shard(0), member);
-    health::reporter(*self).clear("ReplicaDamaged", subject());
-    if (!former_damage.empty()) replica_repaired.record(*self, subject(), std::exchange(former_damage, {}));
+    health::reporter(*self).clear(health::replica_damaged, subject());
+    if (!former_damage.empty())
+      health::reporter(*self).record(health::replica_repaired, subject(), std::exchange(former_damage, {}));
     next_scrub = now();
     co_return at_once;
   }
@@ -248,7 +230,7 @@ task<caf::timespan> replica_manager_state::monitor() {
 task<> replica_manager_state::check_files() {
   const auto action = *complete && now() >= next_scrub ? storage_action::scrub : storage_action::check;
   const auto checked = co_await run(action);
-  scrub_failing.set(*self, subject(), checked.error ? checked.error->text() : "");
+  health::reporter(*self).set(health::scrub_failing, subject(), checked.error ? checked.error->text() : "");
   damage = files->damage();
   if (action != storage_action::scrub || checked.error || !damage.empty()) co_return;
   next_scrub = now() + cluster::scrub_pause(checked.progress.bytes, checked.progress.finished);
@@ -275,9 +257,9 @@ task<caf::timespan> replica_manager_state::examine_failure() {
   co_return at_once;
 }
 
-void replica_manager_state::report_damage(const char* fix, std::string_view obstacle) const {
+void replica_manager_state::report_damage(const health::problem_kind& kind, std::string_view obstacle) const {
   const auto message = obstacle.empty() ? damage : fmt::format("{}; the repair is waiting: {}", damage, obstacle);
-  health::reporter(*self).raise({"ReplicaDamaged", subject(), message, fix});
+  health::reporter(*self).raise(kind, subject(), message);
 }
 
 task<caf::timespan> replica_manager_state::repair() {
@@ -290,21 +272,23 @@ task<caf::timespan> replica_manager_state::repair() {
     co_await run(storage_action::check);
     damage = files->damage();
     if (damage.empty()) {
-      only_copy.set(*self, subject(), "");
-      health::reporter(*self).clear("ReplicaDamaged", subject());
+      health::reporter(*self).set(health::state_lost, subject(), "");
+      health::reporter(*self).clear(health::replica_damaged, subject());
       co_return at_once;
     }
   }
   const auto report = co_await group->survey();
   const auto verdict = cluster::may_repair(report, node());
-  only_copy.set(*self, subject(), running && verdict == cluster::repair_verdict::no_quorum ? damage : "");
+  health::reporter(*self).set(health::state_lost, subject(),
+                              running && verdict == cluster::repair_verdict::no_quorum ? damage : "");
   if (verdict == cluster::repair_verdict::old_release) {
-    report_damage(old_release_fix, "another member runs an older release");
+    report_damage(health::repair_needs_upgrade, "another member runs an older release");
   } else if (verdict == cluster::repair_verdict::no_quorum) {
-    report_damage(running ? "See the problem StateLost." : no_quorum_fix, "the shard has no quorum without this node");
+    report_damage(running ? health::only_replica_damaged : health::repair_needs_quorum,
+                  "the shard has no quorum without this node");
     if (!running && settings.host.peers.empty() && settings.host.stop) std::exchange(settings.host.stop, {})(damage);
   } else if (running) {
-    report_damage(repair_running_fix);
+    report_damage(health::replica_damaged);
     // If the transfer fails, the others hold an election.
     const command_request transfer = leadership_transfer{};
     if (cluster::node_of(report.leader) == node()) co_await group->client_of(node()).execute(transfer).or_error();
@@ -312,7 +296,7 @@ task<caf::timespan> replica_manager_state::repair() {
   } else if (now() >= next_repair) {
     co_return co_await replace(report.leader);
   } else if (admitted.member == 0) {
-    report_damage("Check this node's disk. Troupe will retry.", "the previous repair did not last");
+    report_damage(health::replica_damaged_again, "the previous repair did not last");
   }
   if (std::exchange(may_return, false)) damage.clear();
   co_return repair_interval;
@@ -325,7 +309,7 @@ task<caf::timespan> replica_manager_state::replace(std::uint64_t leader) {
     try {
       admitted = co_await group->admit(leader);
     } catch (const request_error& error) {
-      report_damage(no_quorum_fix, error.what());
+      report_damage(health::repair_needs_quorum, error.what());
       if (std::exchange(may_return, false)) damage.clear();
       co_return repair_interval;
     }
@@ -334,11 +318,11 @@ task<caf::timespan> replica_manager_state::replace(std::uint64_t leader) {
     done = co_await run(storage_action::replace);
   }
   if (done.error) {
-    report_damage("Check this node's disk and its free space. Troupe will retry.", done.error->text());
+    report_damage(health::repair_failed, done.error->text());
     co_return repair_interval;
   }
   spdlog::warn("store: replica_replaced shard={} member={}", settings.store.shard, admitted.member);
-  report_damage(repair_running_fix);
+  report_damage(health::replica_damaged);
   former_damage = std::exchange(damage, {});
   admitted = {};
   failure = caf::error();

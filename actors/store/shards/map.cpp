@@ -1,13 +1,10 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::shards {
-
-constexpr health::problem_kind map_not_loaded{
-    "ShardMapNotLoaded", "Run 'troupe store members', and start the members that are away.", std::chrono::minutes(1)};
 
 api::json::object map_tracker::describe() const {
   boost::system::error_code error;
@@ -32,7 +29,7 @@ task<> map_tracker::load() {
   if (!found) spdlog::debug("shards: load_failed error=\"{}\"", text_of(found.error()));
   if (id != watch_) co_return;
   if (!found) co_return load_failed("read", found.error());
-  map_not_loaded.set(*host_.self, "read", "");
+  health::reporter(*host_.self).set(health::shard_map_not_loaded, "read", "");
   take(**found);
 
   store::watch_request request;
@@ -41,12 +38,13 @@ task<> map_tracker::load() {
   request.from = (*found)->header_revision + 1;
   watched_ = host_.members.find(0);
   const auto opened = co_await shard_0().watch(std::move(request)).or_error();
-  if (opened) co_return map_not_loaded.set(*host_.self, "watch", "");
+  if (opened) co_return health::reporter(*host_.self).set(health::shard_map_not_loaded, "watch", "");
   if (id == watch_) load_failed("watch", opened.error());
 }
 
 void map_tracker::load_failed(const char* step, const caf::error& error) {
-  map_not_loaded.set(*host_.self, step, fmt::format("cannot {} the shard map: {}", step, text_of(error)));
+  health::reporter(*host_.self)
+      .set(health::shard_map_not_loaded, step, fmt::format("cannot {} the shard map: {}", step, text_of(error)));
   host_.self->after("load_map", host_.config.retry_delay, [this, watch = watch_] {
     if (watch == watch_ && host_.members.find(0)) start_task(load());
   });
@@ -66,11 +64,7 @@ bool map_tracker::take(const store::mvcc::range_response& found) {
   auto stored = stored_map_in(found);
   // Keep the previous map: a default one would direct writes to the wrong shard.
   if (!stored) {
-    health::reporter(*host_.self)
-        .raise({"ShardMapUnreadable",
-                {},
-                stored.error().message(),
-                "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
+    health::reporter(*host_.self).raise(health::shard_map_unreadable, {}, stored.error().message());
     return false;
   }
   accept(std::move(stored->map), revision);
@@ -78,7 +72,7 @@ bool map_tracker::take(const store::mvcc::range_response& found) {
 }
 
 void map_tracker::accept(shard_map fresh, store::mvcc::revision revision) {
-  health::reporter(*host_.self).clear("ShardMapUnreadable");
+  health::reporter(*host_.self).clear(health::shard_map_unreadable);
   revision_ = revision;
   map_ = share(std::move(fresh));
   for (auto& s : subscribers_)

@@ -150,12 +150,11 @@ void local_members::opened(std::uint32_t shard, const opened_files& found) {
   const auto name = roles::store_shard(shard).name();
   if (!found.files) {
     spdlog::error("shards: open_failed shard={} error=\"{}\"", shard, found.error);
-    health::reporter(*host_.self).raise(
-        {"ReplicaUnavailable", name, "cannot open the replica: " + found.error, "Check this node's disk."},
-        std::chrono::seconds(3));
+    health::reporter(*host_.self)
+        .raise(health::shard_replica_unavailable, name, "cannot open the replica: " + found.error);
     return pause_life(shard, host_.config.reopen_delay);
   }
-  health::reporter(*host_.self).clear("ReplicaUnavailable", name);
+  health::reporter(*host_.self).clear(health::replica_unavailable, name);
   spdlog::info("shards: member_started shard={}", shard);
   supervisor::supervisor_config c{name, {}};
   const auto settings = config_of(host_.config, *map_.current(), *known, lives_[shard].member);

@@ -33,7 +33,7 @@ task<std::int64_t> count_keys(const store::client& shard, const std::string& pre
 
 void mover_state::map_told(const shared<shard_map>& m) {
   members.follow(*m);
-  if (map && m->moves != map->moves) health::reporter(*self).clear_all("ShardMoveStalled");
+  if (map && m->moves != map->moves) health::reporter(*self).clear_all(health::shard_move_stalled);
   if (busy) {
     told = m;
     return;
@@ -47,12 +47,9 @@ void mover_state::map_told(const shared<shard_map>& m) {
 void mover_state::again() {
   if (told) map = std::exchange(told, {});
   busy = map && cluster::unfinished(*map);
-  if (!busy) return health::reporter(*self).clear_all("ShardMoveStalled");
-  health::reporter(*self).raise({"ShardMoveStalled",
-                                 {},
-                                 "a new shard or a move between shards has made no progress for five minutes",
-                                 "Run 'troupe store shards', and start the hosts of any shard without a leader."},
-                                std::chrono::seconds(300));
+  if (!busy) return health::reporter(*self).clear_all(health::shard_move_stalled);
+  health::reporter(*self).raise(health::shard_move_stalled, {},
+                                "a new shard or a move between shards has made no progress for five minutes");
   self->after("advance", config.interval, [this] { look(); });
 }
 
@@ -139,7 +136,7 @@ task<> mover_state::write_map(const shared<shard_map>& next) {
   const auto shard_0 = member(0, "write_map");
   const auto done = co_await shard_0.txn(map_update(*next, map_revision));
   if (!done->succeeded) throw map_conflict();
-  if (next->moves != map->moves) health::reporter(*self).clear_all("ShardMoveStalled");
+  if (next->moves != map->moves) health::reporter(*self).clear_all(health::shard_move_stalled);
   map = next;
   map_revision = done->header_revision;
 }
@@ -218,9 +215,8 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
   const auto found = co_await count_keys(target, prefix);
   if (found != copied) {
     spdlog::error("mover: copy_differs type={} read={} there={}", step.type, copied, found);
-    health::reporter(*self).record({"ShardMoveFailing", step.type,
-                                    "the copy has a different number of keys than the source",
-                                    "The copy is repeated. If this continues, run 'troupe store check'."});
+    health::reporter(*self).record(health::shard_move_failing, step.type,
+                                   "the copy has a different number of keys than the source");
     throw postponed();
   }
   spdlog::info("mover: type_copied type={} keys={} from={} to={} fence={} since={}", step.type, copied, step.shard,

@@ -1,4 +1,4 @@
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <algorithm>
 
@@ -97,14 +97,12 @@ void member_router::finish_routing() {
   constexpr caf::timespan search_interval = std::chrono::milliseconds(50);
   routing_ = false;
   if (route_again_) return route();
-  static constexpr health::problem_kind unavailable{
-      "ShardUnavailable", "Start the shard's hosts, which 'troupe store shards' lists.", std::chrono::seconds(10)};
   const auto pending = unsettled_shards();
   if (map_.current())
     for (const auto& s : map_.current()->shards)
-      unavailable.set(*host_.self, roles::store_shard(s.id).name(),
-                      s.id == 0 || host_.members.find(s.id) || local_.find(s.id) ? ""
-                                                                                 : "no member of the shard responds");
+      health::reporter(*host_.self)
+          .set(health::shard_unavailable, roles::store_shard(s.id).name(),
+               s.id == 0 || host_.members.find(s.id) || local_.find(s.id) ? "" : "no member of the shard responds");
   if (pending.empty()) return;
   const bool is_served = std::ranges::all_of(pending, [this](auto shard) { return bool(host_.members.find(shard)); });
   timer_.restart(is_served ? host_.config.route_interval : search_interval);

@@ -52,8 +52,7 @@ bool program::selects(std::string_view variable_name, std::string_view field_nam
   return false;
 }
 
-error_or<program> compile(std::string_view source, std::span<const variable> variables,
-                                           const options& how) {
+error_or<program> compile(std::string_view source, std::span<const variable> variables, const options& how) {
   std::vector<diagnostic> errors;
   auto body = std::make_shared<program::body>();
   try {

@@ -48,7 +48,7 @@ private:
 
 /// The error is in cel-go's words: "ERROR: <input>:1:5: undefined field 'x'\n | self.x\n | ....^".
 [[nodiscard]] error_or<program> compile(std::string_view source, std::span<const variable> variables,
-                                                         const options& how = {});
+                                        const options& how = {});
 /// What is wrong with the syntax alone, in the same words; empty if nothing is.
 [[nodiscard]] std::string syntax_errors(std::string_view source);
 

@@ -165,7 +165,8 @@ value regex_matches(const call& c) {
 
 value regex_find(const call& c) {
   const auto regex = pattern_of(c);
-  return regex ? text_value(regex->find(c[0].text()).value_or("")) : c.run.error("Illegal regex: " + regex.error().message());
+  return regex ? text_value(regex->find(c[0].text()).value_or(""))
+               : c.run.error("Illegal regex: " + regex.error().message());
 }
 
 value regex_find_all(const call& c) {

@@ -25,8 +25,7 @@ struct held_claim {
 };
 
 /// A claim as the API has it, for a pod that is to start; or why the pod may not use it.
-[[nodiscard]] error_or<held_claim> hold(const api::object& pod, const pod_claim& entry,
-                                                         const api::object& claim);
+[[nodiscard]] error_or<held_claim> hold(const api::object& pod, const pod_claim& entry, const api::object& claim);
 
 /// The names of the CDI devices for the result of `requests_used_by`.
 [[nodiscard]] std::set<std::string> cdi_devices_of(const std::vector<std::string_view>& requests,

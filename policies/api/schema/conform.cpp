@@ -9,8 +9,7 @@
 
 namespace troupe::policies::schema {
 
-error_or<conformed> conform(const json::value& document, const type_info& type,
-                                             const decode_limits& limits) {
+error_or<conformed> conform(const json::value& document, const type_info& type, const decode_limits& limits) {
   if (type.custom) {
     if (!document.is_object()) return tl::unexpected(std::string("the document is not an object"));
     return type.custom->conform(document.get_object());

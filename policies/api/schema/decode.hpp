@@ -73,7 +73,7 @@ struct conformed {
 /// Checks a document, such as the result of a patch, against a type and brings it into the form of `decoded`.
 /// The error is Go's text, as `json: cannot unmarshal …`, without the sentence about the kind.
 [[nodiscard]] error_or<conformed> conform(const json::value& document, const type_info& type,
-                                                           const decode_limits& limits = {});
+                                          const decode_limits& limits = {});
 
 /// Brings an object that the program itself made or changed into the form of `decoded`: order, omissions, zero forms.
 /// Members that the type does not have are dropped; values of the wrong shape are kept as they are.

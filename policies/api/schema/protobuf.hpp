@@ -25,7 +25,7 @@ struct protobuf_envelope {
 /// Decodes one message of a type into JSON in the form of `decoded`. Unknown fields are skipped, as in proto2.
 /// Every read is checked against the input's end and the limits; the error is a text like `unexpected EOF`.
 [[nodiscard]] error_or<json::object> decode_message(std::string_view message, const type_info& type,
-                                                                     const decode_limits& limits = {});
+                                                    const decode_limits& limits = {});
 
 /// Encodes a document of a type as a message. Members that the type does not have, or of another shape, are left out.
 [[nodiscard]] std::string encode_message(const json::object& body, const type_info& type);

@@ -337,8 +337,7 @@ error_or<protobuf_envelope> open_envelope(std::string_view bytes) {
   return out;
 }
 
-error_or<json::object> decode_message(std::string_view message, const type_info& type,
-                                                       const decode_limits& limits) {
+error_or<json::object> decode_message(std::string_view message, const type_info& type, const decode_limits& limits) {
   message_decoder decoder(limits);
   auto out = decoder.message(message, type, 0);
   if (!decoder.error.empty()) return tl::unexpected(std::move(decoder.error));

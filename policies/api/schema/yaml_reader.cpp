@@ -292,7 +292,7 @@ tl::expected<void, yaml_fault> read_yaml_text(std::string_view bytes, yaml_readi
 }
 
 error_or<> read_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into,
-                                          std::vector<std::string>& duplicates) {
+                     std::vector<std::string>& duplicates) {
   if (read_json_as_yaml(bytes, limits, into)) return {};
   yaml_reading how{limits};
   auto read = read_yaml_text(bytes, how, into);

@@ -55,7 +55,7 @@ struct yaml_reading {
 /// The same as sigs.k8s.io/yaml makes JSON of it: YAML 1.1 scalars (`yes`, `0777`, `~`), merge keys, keys of any scalar
 /// type as text. Duplicate keys: the last one counts, and `duplicates` gets Go's text
 /// `line 3: key "a" already set in map`.
-[[nodiscard]] error_or<> read_yaml(std::string_view bytes, const decode_limits& limits,
-                                                        document_tree& into, std::vector<std::string>& duplicates);
+[[nodiscard]] error_or<> read_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into,
+                                   std::vector<std::string>& duplicates);
 
 } // namespace troupe::policies::schema

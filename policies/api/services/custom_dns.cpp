@@ -104,7 +104,7 @@ const std::pair<const std::string, name_servers>* custom_dns::servers_for(std::s
 }
 
 error_or<custom_dns> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,
-                                                       std::string_view dns_address) {
+                                      std::string_view dns_address) {
   custom_dns_parser parser(cluster_domain, dns_address);
   for (const auto& entry : data)
     if (auto added = parser.add(entry.key(), api::string_at(data, {entry.key()})); !added)

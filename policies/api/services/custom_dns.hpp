@@ -30,7 +30,7 @@ struct custom_dns {
 
 /// Parses the ConfigMap's `data`, which has the keys `hosts`, `stubDomains` and `upstreamNameservers`. No name may be
 /// in `cluster_domain`, and no server may be `dns_address`.
-[[nodiscard]] error_or<custom_dns>
-parse_custom_dns(const api::json::object& data, std::string_view cluster_domain, std::string_view dns_address);
+[[nodiscard]] error_or<custom_dns> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,
+                                                    std::string_view dns_address);
 
 } // namespace troupe::policies::services

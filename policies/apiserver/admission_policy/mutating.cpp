@@ -28,9 +28,9 @@ void find_atomic_parts(const json::value& part, const shape& declared, const std
       find_atomic_parts((*items)[i], form.item(), fmt::format("{}[{}]", at, i), found);
 }
 
-error_or<json::value> with_configuration(const json::value& object, const json::value& configuration, const shape& type) {
-  if (!configuration.is_object())
-    return troupe::failure("unsupported return type from ApplyConfiguration expression");
+error_or<json::value> with_configuration(const json::value& object, const json::value& configuration,
+                                         const shape& type) {
+  if (!configuration.is_object()) return troupe::failure("unsupported return type from ApplyConfiguration expression");
   if (auto wrong = managed_fields::complaints_about(configuration, type); !wrong.empty())
     return tl::unexpected("error applying patch: failed to convert patch object to typed object: " + wrong);
   std::vector<std::string> atomic;

@@ -13,7 +13,7 @@ api::group_version_kind kind_of_parameters(const json::object& policy_spec) {
 } // namespace
 
 error_or<parameter_query> parameter_query_of(const bound_policy& bound, const schema::registry& types,
-                                                              std::string_view ns) {
+                                             std::string_view ns) {
   auto* reference = api::object_at(bound.binding->spec(), {"paramRef"});
   if (!reference || !bound.rules->spec.contains("paramKind")) return parameter_query{};
   const auto kind = kind_of_parameters(bound.rules->spec);
@@ -21,18 +21,18 @@ error_or<parameter_query> parameter_query_of(const bound_policy& bound, const sc
                       std::string(api::string_at(*reference, {"name"}))};
   if (!out.type || !out.type->stored())
     return failure(fmt::format("failed to find resource referenced by paramKind: '{}/{}, Kind={}'", kind.group,
-                                      kind.version, kind.kind));
+                               kind.version, kind.kind));
   if (!out.type->namespaced) {
     if (out.ns.empty()) return out;
     return failure("paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
   }
   if (out.ns.empty()) out.ns = ns;
   if (!out.ns.empty()) return out;
-  return failure(
-      "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources");
+  return failure("cannot use namespaced paramRef in policy binding that matches cluster-scoped resources");
 }
 
-error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bound, std::vector<api::object_ptr> found) {
+error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bound,
+                                                         std::vector<api::object_ptr> found) {
   auto& spec = bound.binding->spec();
   if (auto* document = api::object_at(spec, {"paramRef", "selector"})) {
     const auto selector = api::label_selector::from_document(document);

@@ -12,10 +12,11 @@ struct parameter_query {
   std::string ns, name;                     ///< empty: all
 };
 /// For a request in the namespace `ns`. The error says what is wrong with the binding.
-[[nodiscard]] error_or<parameter_query>
-parameter_query_of(const bound_policy& bound, const schema::registry& types, std::string_view ns);
+[[nodiscard]] error_or<parameter_query> parameter_query_of(const bound_policy& bound, const schema::registry& types,
+                                                           std::string_view ns);
 
-[[nodiscard]] error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bound, std::vector<api::object_ptr> found);
+[[nodiscard]] error_or<std::vector<api::object_ptr>> choose_parameters(const bound_policy& bound,
+                                                                       std::vector<api::object_ptr> found);
 
 /// Messages can show parameters to who writes a policy or a binding, so that takes the right to read them: this one,
 /// without its user. `bound_to` is the policy that a binding names, if it exists. Empty: none is needed.

@@ -10,8 +10,7 @@ namespace troupe::policies::admission_policy {
 [[nodiscard]] error_or<std::vector<api::json::value>> manifest_documents(std::string_view content);
 
 /// Returns the `staticManifestsDir` of each plugin of an AdmissionConfiguration. Any other option is an error.
-[[nodiscard]] error_or<std::vector<std::string>>
-manifest_directories(const api::json::value& configuration);
+[[nodiscard]] error_or<std::vector<std::string>> manifest_directories(const api::json::value& configuration);
 
 /// Decodes, defaults and validates policies, bindings and webhook configurations. They must not refer to API objects.
 [[nodiscard]] error_or<std::vector<api::object_ptr>> read_static_manifests(std::string_view content);

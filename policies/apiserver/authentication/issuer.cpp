@@ -66,8 +66,7 @@ std::string issuer::objection(const json::value& claims, api::time_point now) co
   return broken_rule("claimValidationRules", claims);
 }
 
-error_or<std::vector<std::string>> issuer::mapped(const json::object* mapping,
-                                                                   const json::value& claims) const {
+error_or<std::vector<std::string>> issuer::mapped(const json::object* mapping, const json::value& claims) const {
   if (!mapping) return {};
   const auto claim = api::string_at(*mapping, {"claim"});
   const auto source = api::string_at(*mapping, {"expression"}, api::string_at(*mapping, {"valueExpression"}));

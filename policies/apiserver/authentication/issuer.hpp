@@ -30,8 +30,7 @@ private:
   [[nodiscard]] std::string objection(const json::value& claims, api::time_point now) const;
   [[nodiscard]] std::string broken_rule(std::string_view list, const json::value& about) const;
   /// The values that a mapping gives, with its prefix.
-  [[nodiscard]] error_or<std::vector<std::string>> mapped(const json::object* mapping,
-                                                                           const json::value& claims) const;
+  [[nodiscard]] error_or<std::vector<std::string>> mapped(const json::object* mapping, const json::value& claims) const;
   [[nodiscard]] cel::result evaluate(std::string_view source, const json::value& about) const;
 
   json::object declared_;

@@ -248,7 +248,8 @@ std::string shown_path(const field_path& at) {
 
 void check_constraints(api::field_errors& out, const field_path& at, const json::value& value,
                        const json::value* before, const structural& of) {
-  if (out.size() < complaints_max && (!before || !text::equal_json(*before, value))) value_check(out, at, value, before, of).run();
+  if (out.size() < complaints_max && (!before || !text::equal_json(*before, value)))
+    value_check(out, at, value, before, of).run();
 }
 
 } // namespace troupe::policies::custom_resources

@@ -102,8 +102,7 @@ void check_selectable(report& out, const field_path& at, const json::array* fiel
       out.required(path_at);
       continue;
     }
-    auto path = text.find('[') == text.npos ? parse_member_path(text, &root)
-                                            : failure("array notation is not allowed");
+    auto path = text.find('[') == text.npos ? parse_member_path(text, &root) : failure("array notation is not allowed");
     if (!path) {
       out.invalid(path_at, text, "is an invalid path: " + path.error().message());
       continue;

@@ -61,22 +61,19 @@ void add_common_fields(const structural& of, const std::string& name, std::vecto
   fields.push_back({"metadata", cel::object_type(name + ".metadata", std::move(names))});
 }
 
-error_or<cel::program> compile_as(std::string_view source, std::span<const cel::variable> variables,
-                                                   bool is_message) {
+error_or<cel::program> compile_as(std::string_view source, std::span<const cel::variable> variables, bool is_message) {
   auto made = cel::compile(source, variables);
   if (!made)
-    return failure(
-        fmt::format("{}compilation failed: {}", is_message ? "messageExpression " : "", made.error()));
+    return failure(fmt::format("{}compilation failed: {}", is_message ? "messageExpression " : "", made.error()));
   if (made->result_type().kind == (is_message ? cel::kind::string : cel::kind::boolean)) return made;
-  return failure(is_message ? "messageExpression must evaluate to a string"
-                                                : "cel expression must evaluate to a bool");
+  return failure(is_message ? "messageExpression must evaluate to a string" : "cel expression must evaluate to a bool");
 }
 
 cel_rule compile_rule(const json::object& source, const structural& of, const cel::type_ptr& self) {
   if (!self)
     return {&source, failure(fmt::format("rule declared on schema that does not support validation rules type: "
-                                                "'{}' x-kubernetes-preserve-unknown-fields: '{}'",
-                                                api::string_at(*of.source, {"type"}), of.keeps_unknown))};
+                                         "'{}' x-kubernetes-preserve-unknown-fields: '{}'",
+                                         api::string_at(*of.source, {"type"}), of.keeps_unknown))};
   const cel::variable variables[] = {
       {"self", self}, {"oldSelf", api::bool_at(source, {"optionalOldSelf"}) ? cel::optional_of(self) : self}};
   cel_rule out{&source, compile_as(api::string_at(source, {"rule"}), variables, false)};

@@ -103,8 +103,7 @@ void write_canonical(const json::value& value, std::string& out) {
 
 /// Takes `['name']` off the front of `text`.
 error_or<std::string> take_quoted(std::string_view& text) {
-  if (!text.starts_with("['"))
-    return failure(fmt::format("expected single quoted string but got {}", text.substr(1)));
+  if (!text.starts_with("['")) return failure(fmt::format("expected single quoted string but got {}", text.substr(1)));
   std::string name;
   for (std::size_t at = 2; at < text.size(); ++at) {
     if (text.substr(at).starts_with("']")) {

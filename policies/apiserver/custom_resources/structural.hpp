@@ -71,8 +71,7 @@ struct member_path {
   std::vector<std::string> names;
   const structural* found = nullptr;
 };
-[[nodiscard]] error_or<member_path> parse_member_path(std::string_view text,
-                                                                       const structural* schema = nullptr);
+[[nodiscard]] error_or<member_path> parse_member_path(std::string_view text, const structural* schema = nullptr);
 
 /// Compiles the rules of `x-kubernetes-validations` at all levels, each for the type that the schema has there.
 /// A compile error is stored with its rule.

@@ -23,7 +23,7 @@ bool is_in_version(const schema::descriptor& type, const json::object& body) {
 
 /// Of metadata a webhook may change labels and annotations; all else is as it was.
 error_or<json::object> accept_converted(const schema::descriptor& to, const api::object& original,
-                                                         const json::value& converted, bool apply_defaults) {
+                                        const json::value& converted, bool apply_defaults) {
   if (auto said = api::string_at(converted, {"apiVersion"}); said != to.gvk.api_version())
     return failure(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
   if (auto said = api::string_at(converted, {"kind"}); said != original.kind())
@@ -107,8 +107,7 @@ error_or<std::vector<api::object_ptr>> conversion_review::read(std::string_view 
   }
   auto* converted = api::array_at(*response, {"convertedObjects"});
   if (!converted || converted->size() != sent_.size())
-    return failure(
-        fmt::format("returned {} objects, expected {}", converted ? converted->size() : 0, sent_.size()));
+    return failure(fmt::format("returned {} objects, expected {}", converted ? converted->size() : 0, sent_.size()));
   auto out = objects_;
   for (std::size_t i = 0; i < sent_.size(); ++i) {
     auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i], apply_defaults_);
@@ -118,8 +117,7 @@ error_or<std::vector<api::object_ptr>> conversion_review::read(std::string_view 
   return out;
 }
 
-api::result<std::vector<api::object_ptr>>
-conversion_review::objects(const error_or<std::string>& answer) const {
+api::result<std::vector<api::object_ptr>> conversion_review::objects(const error_or<std::string>& answer) const {
   auto out = answer ? read(*answer) : failure("failed", answer.error());
   if (out) return std::move(*out);
   auto& first = *objects_[sent_.front()];

@@ -31,8 +31,7 @@ public:
   /// A ConversionReview with those of the objects that need it.
   [[nodiscard]] std::string request() const;
   /// All objects in their order, from the webhook's answer or from why there is none.
-  [[nodiscard]] api::result<std::vector<api::object_ptr>>
-  objects(const error_or<std::string>& answer) const;
+  [[nodiscard]] api::result<std::vector<api::object_ptr>> objects(const error_or<std::string>& answer) const;
 
 private:
   [[nodiscard]] error_or<std::vector<api::object_ptr>> read(std::string_view answer) const;

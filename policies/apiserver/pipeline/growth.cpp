@@ -3,6 +3,7 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/framework/events/causes.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -122,7 +123,8 @@ api::status no_capacity(const proposed_write& write, const capacity::restriction
       write.type, write.key.name,
       fmt::format("{} {}, because node {} is close to its {}. {}", affected, causes::store_full.text, state.node,
                   is_memory ? "memory budget" : "storage quota", capacity::remedy_text(state.kind)));
-  status.details.causes.push_back({is_memory ? "NearMemoryBudget" : "NearStorageQuota", usage_text(state), ""});
+  status.details.causes.push_back(
+      {is_memory ? health::near_memory_budget.reason : health::near_storage_quota.reason, usage_text(state), ""});
   return status;
 }
 

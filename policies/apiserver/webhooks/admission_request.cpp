@@ -65,7 +65,7 @@ const schema::type_info& type_of_object(const subject& of, const schema::descrip
 }
 
 error_or<api::object_ptr> read_back(const json::value& before, const json::value& after,
-                                                     const schema::type_info& type) {
+                                    const schema::type_info& type) {
   if (text::equal_json(after, before)) return nullptr;
   auto conformed = schema::conform(after, type);
   if (!conformed) return tl::unexpected(conformed.error());

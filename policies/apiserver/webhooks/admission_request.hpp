@@ -15,7 +15,7 @@ namespace troupe::policies::webhooks {
 /// That of the subresource, if the request is for one.
 [[nodiscard]] const schema::type_info& type_of_object(const subject& of, const schema::descriptor& version);
 /// The object of a request after a change, in the server's form; null if it is as before.
-[[nodiscard]] error_or<api::object_ptr>
-read_back(const api::json::value& before, const api::json::value& after, const schema::type_info& type);
+[[nodiscard]] error_or<api::object_ptr> read_back(const api::json::value& before, const api::json::value& after,
+                                                  const schema::type_info& type);
 
 } // namespace troupe::policies::webhooks

@@ -99,11 +99,10 @@ error_or<verdict> admission_review::read(std::string_view answer) const {
     const bool patches = !api::string_at(*response, {"patch"}).empty();
     if (hook_->mutates() && patches == api::string_at(*response, {"patchType"}).empty())
       return failure(patches ? "webhook returned response.patch but not response.patchType"
-                                                 : "webhook returned response.patchType but not response.patch");
+                             : "webhook returned response.patchType but not response.patch");
   }
   const auto encoded = api::string_at(*response, {"patch"});
-  if (!encoded.empty() && !hook_->mutates())
-    return failure("validating webhook may not return response.patch");
+  if (!encoded.empty() && !hook_->mutates()) return failure("validating webhook may not return response.patch");
   verdict out;
   for (const auto warning : validation::strings_in(api::array_at(*response, {"warnings"})))
     out.notes.warnings.emplace_back(warning);

@@ -8,8 +8,7 @@ match_conditions::match_conditions(const api::json::array* declared, std::span<c
     all_.push_back(compile_expression(api::string_at(condition, {"expression"}), variables, outcome::truth));
 }
 
-error_or<bool> match_conditions::hold_for(const api::json::value& request,
-                                                           const cel::access_review& review) const {
+error_or<bool> match_conditions::hold_for(const api::json::value& request, const cel::access_review& review) const {
   if (all_.empty()) return true;
   request_scope scope(request, review);
   return hold_in(scope);

@@ -13,8 +13,7 @@ public:
                             std::span<const cel::variable> variables = request_variables());
 
   /// Whether all are true of an AdmissionRequest. One that is false goes before one that fails.
-  [[nodiscard]] error_or<bool> hold_for(const api::json::value& request,
-                                                         const cel::access_review& review = {}) const;
+  [[nodiscard]] error_or<bool> hold_for(const api::json::value& request, const cel::access_review& review = {}) const;
   [[nodiscard]] error_or<bool> hold_in(request_scope& scope) const;
 
 private:

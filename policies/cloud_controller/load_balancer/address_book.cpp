@@ -247,8 +247,8 @@ error_or<address_book::claim> address_book::from_nodes(corev1::service service, 
     if (clash(wanted, *rival)) {
       auto taken = std::ranges::find_if(wanted.ports, [&](auto& p) { return rival->ports.contains(p); });
       return failure(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
-                                        "the cluster with --load-balancer-pool",
-                                        taken->number, taken->protocol, rival->service.text()));
+                                 "the cluster with --load-balancer-pool",
+                                 taken->number, taken->protocol, rival->service.text()));
     }
   return wanted;
 }
@@ -264,7 +264,7 @@ bool address_book::defers_request(corev1::service service, const address_pool& p
 }
 
 error_or<address_book::claim> address_book::from_pool(corev1::service service, const address_pool& pool,
-                                              const api::json::array& nodes) const {
+                                                      const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   auto of_nodes = member_addresses_;
   for (auto& node : nodes)
@@ -291,9 +291,8 @@ error_or<address_book::claim> address_book::from_pool(corev1::service service, c
     if (!asked || !pool_contains(pool, *asked))
       return failure(fmt::format("{} {:.60} is not in the pool", request.source, text));
     if (auto user = users.find(*asked); !is_free(*asked))
-      return failure(
-          fmt::format("{} {} is in use by {}", request.source, text,
-                      user == users.end() ? "a node" : "the Service " + user->second->service.text()));
+      return failure(fmt::format("{} {} is in use by {}", request.source, text,
+                                 user == users.end() ? "a node" : "the Service " + user->second->service.text()));
     preferred.insert(preferred.begin(), *asked);
   }
   for (bool v4 : {true, false}) {
@@ -311,7 +310,7 @@ error_or<address_book::claim> address_book::from_pool(corev1::service service, c
   for (const auto text : request.addresses)
     if (std::ranges::count(wanted.addresses, services::parse_any_ip(text).value_or(any_ip())) == 0)
       return failure(fmt::format("{} {} cannot be used: a Service gets one address for each of its ipFamilies",
-                                        request.source, text));
+                                 request.source, text));
   return wanted;
 }
 

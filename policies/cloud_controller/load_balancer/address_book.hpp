@@ -73,7 +73,7 @@ private:
   [[nodiscard]] std::string ingress_port(corev1::service service, const api::json::array& nodes) const;
   [[nodiscard]] error_or<claim> from_nodes(corev1::service service, const api::json::array& nodes) const;
   [[nodiscard]] error_or<claim> from_pool(corev1::service service, const address_pool& pool,
-                                  const api::json::array& nodes) const;
+                                          const api::json::array& nodes) const;
   [[nodiscard]] api::json::object refuse(corev1::service service, const api::json::array& nodes,
                                          const std::string& why);
   /// Whether the Service keeps its addresses although an annotation requests others.

@@ -208,7 +208,7 @@ bool is_free_pod_range(const std::string& pod_cidr, const std::vector<node_recor
 }
 
 error_or<node_record> readmit(const cluster::node_identity& node, const renew_request& request,
-                                               const cluster_view& view) {
+                              const cluster_view& view) {
   if (node.control_plane) return failure("it is a control-plane node of the replaced cluster");
   if (request.pod_cidr.empty() || !request.placed) return failure("its release cannot be readmitted");
   auto holders = stock_nodes_in(view);
@@ -221,7 +221,8 @@ error_or<node_record> readmit(const cluster::node_identity& node, const renew_re
   bool is_valid = false;
   for (std::uint32_t i = 0; whole && !is_valid && i < capacity; ++i) is_valid = own == network::node_cidr(*whole, i);
   if (!is_valid) return failure("its pod CIDR is not one of this cluster");
-  if (!is_free_pod_range(request.pod_cidr, holders)) return failure("another node has its pod CIDR " + request.pod_cidr);
+  if (!is_free_pod_range(request.pod_cidr, holders))
+    return failure("another node has its pod CIDR " + request.pod_cidr);
   node_record out{.id = node.id, .name = node.name, .pod_cidr = request.pod_cidr, .joined = view.now};
   out.placed = request.placed;
   out.place(request.placed->components & cluster::worker_components);

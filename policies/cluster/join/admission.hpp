@@ -44,8 +44,8 @@ struct cluster_view {
 
 /// Returns the record of a node that joined after the restored backup, or the reason why it must join again. It gets
 /// only components of the worker role, because its certificate does not prove more.
-[[nodiscard]] error_or<cluster::node_record>
-readmit(const cluster::node_identity& node, const renew_request& request, const cluster_view& view);
+[[nodiscard]] error_or<cluster::node_record> readmit(const cluster::node_identity& node, const renew_request& request,
+                                                     const cluster_view& view);
 
 /// Why a node cannot have this name; empty if it can.
 [[nodiscard]] std::string node_name_error(const std::string& name);

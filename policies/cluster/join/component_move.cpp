@@ -7,7 +7,7 @@
 namespace troupe::policies::joining {
 
 error_or<move_plan> plan_move(component_set moved, const std::string& from, const std::string& to,
-                                               const api::json::object& listing) {
+                              const api::json::object& listing) {
   if (from == to) return failure("--from and --to name the same host");
   move_plan out;
   for (const auto& row : cluster::component_table()) {
@@ -18,12 +18,10 @@ error_or<move_plan> plan_move(component_set moved, const std::string& from, cons
     const auto replicas = hosts.size();
     const bool target_has_it = std::erase(hosts, to) > 0;
     if (!from.empty()) {
-      if (std::ranges::count(hosts, from) == 0)
-        return failure(fmt::format("{} does not have {}", from, row.name));
+      if (std::ranges::count(hosts, from) == 0) return failure(fmt::format("{} does not have {}", from, row.name));
       hosts = {from};
     } else if (hosts.size() > 1 && row.lease.empty()) {
-      return failure(
-          fmt::format("{} runs on {}; choose one with --from", row.name, fmt::join(hosts, ", ")));
+      return failure(fmt::format("{} runs on {}; choose one with --from", row.name, fmt::join(hosts, ", ")));
     } else if (hosts.size() > 1 && !target_has_it) {
       const auto leader = std::ranges::find(hosts, api::string_at(listing, {"leaders", row.name}));
       hosts = {leader == hosts.end() ? hosts.front() : *leader};

@@ -16,7 +16,7 @@ struct move_plan {
 
 /// Plans `troupe component move` from the response to `GET components`. Without `from`, the leader of an elected
 /// component moves, and any other component must have only one source.
-[[nodiscard]] error_or<move_plan> plan_move(component_set moved, const std::string& from,
-                                                             const std::string& to, const api::json::object& listing);
+[[nodiscard]] error_or<move_plan> plan_move(component_set moved, const std::string& from, const std::string& to,
+                                            const api::json::object& listing);
 
 } // namespace troupe::policies::joining

@@ -9,7 +9,6 @@ namespace troupe::policies::joining {
 [[nodiscard]] bool adds_family(const cluster_settings& current, const cluster_settings& wanted);
 
 /// Returns `current` with the CIDRs of `wanted`, or why they cannot be added. Requires `adds_family`.
-[[nodiscard]] error_or<cluster_settings> with_second_family(cluster_settings current,
-                                                                             const cluster_settings& wanted);
+[[nodiscard]] error_or<cluster_settings> with_second_family(cluster_settings current, const cluster_settings& wanted);
 
 } // namespace troupe::policies::joining

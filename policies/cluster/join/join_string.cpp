@@ -62,8 +62,8 @@ error_or<join_string> parse_join_string(std::string_view text) {
     auto digits = text.substr(family.size(), text.find('.') - family.size());
     if (!text::all_digits(digits)) return unusable("this is not a join string");
     return failure(fmt::format("the join string has format {}, which this version does not support; "
-                                           "install the cluster's version of troupe on this host",
-                                           digits));
+                               "install the cluster's version of troupe on this host",
+                               digits));
   }
   auto bytes = text::decode_base64url(text.substr(mark.size()));
   boost::system::error_code error;

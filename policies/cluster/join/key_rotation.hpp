@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/status.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include "policies/framework/node_record.hpp"
 #include <array>
 #include <set>
@@ -87,8 +88,7 @@ next_updates(const std::vector<cluster::node_record>& nodes, const rollout_optio
 /// version `served`. The code `revoked_code` means that it must join again.
 [[nodiscard]] api::result<void> check_catch_up(const cluster::node_record& node, std::int64_t served);
 inline constexpr int revoked_code = 410;
-inline constexpr std::string_view rejoin_advice = "Run 'troupe token create' on a control-plane node, and then restart "
-                                                  "the worker with 'troupe node --join TOKEN'.";
+inline constexpr std::string_view rejoin_advice = health::node_must_rejoin.fix;
 
 /// Fails if the restart of a control-plane node could cost the store its quorum.
 [[nodiscard]] api::result<void> check_store_members(const std::vector<cluster::node_record>& nodes,

@@ -51,8 +51,7 @@ cluster::key_version version_at(const json::object& o, std::string_view name) {
 }
 
 /// Replies contain node records in the format of the store.
-error_or<> read_nodes(const json::object& reply, cluster::node_record& node,
-                                           std::vector<cluster::node_record>& nodes) {
+error_or<> read_nodes(const json::object& reply, cluster::node_record& node, std::vector<cluster::node_record>& nodes) {
   auto* own = api::object_at(reply, {"node"});
   if (!own) return failure("the response has no node");
   auto record = cluster::decode_node_record(json::serialize(*own));
@@ -69,8 +68,8 @@ error_or<json::object> read_reply(std::string_view text) {
   auto version = api::int_at(*o, {"protocol"});
   if (version != protocol_version)
     return failure(fmt::format("the cluster responds in protocol {}, which this version does not support; "
-                                           "install the cluster's version of troupe on this host",
-                                           version));
+                               "install the cluster's version of troupe on this host",
+                               version));
   return o;
 }
 

@@ -23,7 +23,6 @@ using cluster::component_set;
 /// Reads the list `key`, which may be missing. Unknown names are skipped.
 [[nodiscard]] component_set components_at(const api::json::object& document, std::string_view key);
 /// Like `components_at`, but fails unless the list has only placeable components and roles.
-[[nodiscard]] error_or<component_set> parse_components_at(const api::json::object& document,
-                                                                           std::string_view key);
+[[nodiscard]] error_or<component_set> parse_components_at(const api::json::object& document, std::string_view key);
 
 } // namespace troupe::policies::joining

@@ -54,7 +54,7 @@ std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t l
 }
 
 error_or<restored_members> restore_members(std::vector<node_record> nodes, node_record own,
-                                                            const std::string& cluster_cidr) {
+                                           const std::string& cluster_cidr) {
   restored_members out;
   const auto before = nodes;
   std::uint64_t generation = own.placed ? own.placed->generation : 0;
@@ -99,7 +99,7 @@ error_or<restored_members> restore_members(std::vector<node_record> nodes, node_
 }
 
 error_or<std::vector<node_record>> with_addresses(std::vector<node_record> nodes,
-                                                                   const std::vector<std::string>& assignments) {
+                                                  const std::vector<std::string>& assignments) {
   for (const auto& assignment : assignments) {
     const auto separator = assignment.find('=');
     const auto name = assignment.substr(0, separator), address = assignment.substr(separator + 1);

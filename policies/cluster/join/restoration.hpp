@@ -35,8 +35,7 @@ std::set<std::string> add_newer_nodes(std::vector<cluster::node_record>& nodes,
 /// where they are; with another name it is a new node. It gets the store, the API server, and the cluster-wide
 /// components that no other node has any more. The error is a sentence.
 [[nodiscard]] error_or<restored_members> restore_members(std::vector<cluster::node_record> nodes,
-                                                                          cluster::node_record own,
-                                                                          const std::string& cluster_cidr);
+                                                         cluster::node_record own, const std::string& cluster_cidr);
 
 /// Returns the cluster-wide components that only the nodes that are about to be removed have. `remaining` is the list
 /// with these nodes marked as removed. The kubelet, the proxy and the ingress serve their own host, and are left out.
@@ -47,8 +46,8 @@ std::set<std::string> add_newer_nodes(std::vector<cluster::node_record>& nodes,
 void overtake_placements(std::vector<cluster::node_record>& nodes);
 
 /// Returns the nodes with the addresses in `assignments`, each of which has the form NAME=ADDRESS.
-[[nodiscard]] error_or<std::vector<cluster::node_record>>
-with_addresses(std::vector<cluster::node_record> nodes, const std::vector<std::string>& assignments);
+[[nodiscard]] error_or<std::vector<cluster::node_record>> with_addresses(std::vector<cluster::node_record> nodes,
+                                                                         const std::vector<std::string>& assignments);
 
 /// Volatile shards begin empty: what a backup has of them goes into shard 0. All shards are on all hosts again.
 [[nodiscard]] cluster::shard_map restore_shards(cluster::shard_map map);

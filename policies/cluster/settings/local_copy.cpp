@@ -57,8 +57,7 @@ std::string encode(const local_copy& copy) {
   return api::json::serialize(out) + "\n";
 }
 
-error_or<local_copy> decode_local_copy(std::string_view content, std::string_view cluster_id,
-                                                        std::int64_t serial) {
+error_or<local_copy> decode_local_copy(std::string_view content, std::string_view cluster_id, std::int64_t serial) {
   boost::system::error_code syntax;
   auto parsed = api::json::parse(content, syntax);
   if (syntax || !parsed.is_object()) return failure("it is damaged");

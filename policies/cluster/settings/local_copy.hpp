@@ -33,8 +33,8 @@ struct local_copy {
 
 [[nodiscard]] std::string encode(const local_copy& copy);
 /// Fails if the file is damaged, belongs to another cluster, or is older than `serial`.
-[[nodiscard]] error_or<local_copy> decode_local_copy(std::string_view content,
-                                                                      std::string_view cluster_id, std::int64_t serial);
+[[nodiscard]] error_or<local_copy> decode_local_copy(std::string_view content, std::string_view cluster_id,
+                                                     std::int64_t serial);
 
 /// Removes what a host with these components must not keep.
 [[nodiscard]] host_values restricted_to(const catalog& known, host_values from, component_set components);

@@ -130,8 +130,7 @@ void rollout::import_objects(value_map requested) {
   state.invalid = accepted ? "" : accepted.error().message();
 }
 
-error_or<settings_version> rollout::edited(value_map requested, const value_map& set,
-                                                            const value_map& unset) const {
+error_or<settings_version> rollout::edited(value_map requested, const value_map& set, const value_map& unset) const {
   settings_version out{std::move(requested), state.desired.seeds};
   for (const auto& [name, value] : set)
     out.requested[name] = value;

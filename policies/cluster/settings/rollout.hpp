@@ -36,7 +36,7 @@ public:
   void import_objects(value_map requested);
   /// Returns the version that `troupe config set` or `unset` asks for.
   [[nodiscard]] error_or<settings_version> edited(value_map requested, const value_map& set,
-                                                                   const value_map& unset) const;
+                                                  const value_map& unset) const;
   /// Rolls out a reverted version again.
   void retry();
   /// Applies the timeouts and ends a finished rollout. The state has not changed for `idle`.

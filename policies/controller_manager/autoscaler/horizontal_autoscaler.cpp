@@ -142,8 +142,8 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   const auto spec = autoscaler_view(*autoscaler).spec();
   auto tolerated = tolerances_of(spec.behavior(), config);
   for (const auto metric : spec.metrics()) {
-    const auto answer = count < target.answers.size() ? target.answers[count]
-                                                      : troupe::failure("the metric was not requested");
+    const auto answer =
+        count < target.answers.size() ? target.answers[count] : troupe::failure("the metric was not requested");
     ++count;
     auto judged = needs_adapter(metric)
                       ? judge_answer(metric, answer, autoscaler->ns(), target, scale.status().replicas(), tolerated)

@@ -115,7 +115,7 @@ error_or<std::int64_t> request_of(const api::object& pod, const resource_target&
     const auto request = container.resources().requests().find(target.resource);
     if (!request)
       return failure(fmt::format("{} {} in container {} of Pod {}", causes::missing_request.text, target.resource,
-                                    container.name(), pod.name()));
+                                 container.name(), pod.name()));
     sum += request->milli();
     found = true;
   }
@@ -133,7 +133,7 @@ struct usage_ratio {
 };
 
 error_or<usage_ratio> ratio_of(const resource_target& target, const measured_pods& figures,
-                                                const pod_requests& requests) {
+                               const pod_requests& requests) {
   std::int64_t used = 0, requested = 0, count = 0;
   for (auto& [name, pod] : figures) {
     if (target.utilization > 0) {
@@ -159,9 +159,9 @@ error_or<usage_ratio> ratio_of(const resource_target& target, const measured_pod
 
 std::int64_t rounded_up(double replicas) { return static_cast<std::int64_t>(std::ceil(replicas)); }
 
-error_or<replica_proposal> propose_from(measured_pods figures, const resource_target& target,
-                                                         const scaled_pods& of, const tolerances& tolerated,
-                                                         const autoscaler_config& config, api::time_point now) {
+error_or<replica_proposal> propose_from(measured_pods figures, const resource_target& target, const scaled_pods& of,
+                                        const tolerances& tolerated, const autoscaler_config& config,
+                                        api::time_point now) {
   if (of.pods.empty()) return failure("no pods returned by selector while calculating replica count");
   auto groups = group(target, of, figures, config, now);
   if (figures.empty()) return failure("did not receive metrics for targeted pods (pods might be unready)");
@@ -208,16 +208,16 @@ error_or<replica_proposal> propose_from(measured_pods figures, const resource_ta
 } // namespace
 
 error_or<replica_proposal> propose_replicas(const resource_target& target, const scaled_pods& of,
-                                                             const tolerances& tolerated,
-                                                             const autoscaler_config& config, api::time_point now) {
+                                            const tolerances& tolerated, const autoscaler_config& config,
+                                            api::time_point now) {
   auto figures = measure(target, of);
   if (!figures) return failure(figures.error());
   return propose_from(std::move(*figures), target, of, tolerated, config, now);
 }
 
-error_or<replica_proposal>
-propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
-                 const scaled_pods& of, const tolerances& tolerated) {
+error_or<replica_proposal> propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures,
+                                            std::int64_t average_milli, const scaled_pods& of,
+                                            const tolerances& tolerated) {
   measured_pods by_pod;
   for (auto& [name, milli] : figures)
     by_pod[name].milli = milli;

@@ -48,12 +48,12 @@ struct replica_proposal {
 };
 
 /// Pods without figures count against a change, in either direction; pods that are not ready yet count against more.
-[[nodiscard]] error_or<replica_proposal>
-propose_replicas(const resource_target& target, const scaled_pods& of, const tolerances& tolerated,
-                 const autoscaler_config& config, api::time_point now);
+[[nodiscard]] error_or<replica_proposal> propose_replicas(const resource_target& target, const scaled_pods& of,
+                                                          const tolerances& tolerated, const autoscaler_config& config,
+                                                          api::time_point now);
 /// The same for figures of another kind: thousandths by the names of pods, and what each should have.
-[[nodiscard]] error_or<replica_proposal>
-propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
-                 const scaled_pods& of, const tolerances& tolerated);
+[[nodiscard]] error_or<replica_proposal> propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures,
+                                                          std::int64_t average_milli, const scaled_pods& of,
+                                                          const tolerances& tolerated);
 
 } // namespace troupe::policies::controllers

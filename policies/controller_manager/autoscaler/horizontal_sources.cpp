@@ -42,9 +42,8 @@ std::int64_t ceiling(double number) {
 }
 
 /// What a figure for all pods together asks for. Its `average_milli` is the figure as the target speaks of it.
-error_or<replica_proposal> propose_for_sum(double sum, autoscalingv2::metric_target target,
-                                                            const scaled_pods& of, std::int64_t present,
-                                                            const tolerances& tolerated) {
+error_or<replica_proposal> propose_for_sum(double sum, autoscalingv2::metric_target target, const scaled_pods& of,
+                                           std::int64_t present, const tolerances& tolerated) {
   if (auto each = target.average_value(); each && target.type() != "Value") {
     const double needed = sum / static_cast<double>(std::max<std::int64_t>(each->milli(), 1));
     const bool near = present > 0 && tolerated.covers(needed / static_cast<double>(present));
@@ -69,7 +68,7 @@ error_or<replica_proposal> propose_for_sum(double sum, autoscalingv2::metric_tar
 
 /// The figures of an answer by what they describe, or why there are none.
 error_or<std::vector<std::pair<std::string, std::int64_t>>> figures_in(const error_or<api::object_ptr>& answer,
-                                                                                        std::string_view api_name) {
+                                                                       std::string_view api_name) {
   if (!answer)
     return tl::unexpected(fmt::format("unable to fetch metrics from {} metrics API: {}", api_name, answer.error()));
   std::vector<std::pair<std::string, std::int64_t>> out;
@@ -108,7 +107,7 @@ bool needs_adapter(autoscalingv2::metric_spec metric) noexcept {
 }
 
 error_or<metric_question> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
-                                                        std::string_view selector, const schema::registry& types) {
+                                       std::string_view selector, const schema::registry& types) {
   const auto source = source_of(metric);
   if (!source) return troupe::failure("the metric has no source");
   const std::string name(source.metric().name());
@@ -160,8 +159,9 @@ judged_metric failed_metric(std::string_view reason, std::string why, const std:
   return out;
 }
 
-judged_metric judge_answer(autoscalingv2::metric_spec metric, const error_or<api::object_ptr>& answer, std::string_view ns,
-                           const scaled_pods& target, std::int64_t present, const tolerances& tolerated) {
+judged_metric judge_answer(autoscalingv2::metric_spec metric, const error_or<api::object_ptr>& answer,
+                           std::string_view ns, const scaled_pods& target, std::int64_t present,
+                           const tolerances& tolerated) {
   const auto type = metric.type();
   const auto source = source_of(metric);
   const auto words = words_for(type, source, ns);

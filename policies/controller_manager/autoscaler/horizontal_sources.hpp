@@ -17,9 +17,8 @@ struct metric_question {
 /// Whether one of `spec.metrics` is of such a type.
 [[nodiscard]] bool needs_adapter(autoscalingv2::metric_spec metric) noexcept;
 /// What is to be asked for it, or why nobody can be. `selector` chooses the target's pods.
-[[nodiscard]] error_or<metric_question> question_for(autoscalingv2::metric_spec metric,
-                                                                      std::string_view ns, std::string_view selector,
-                                                                      const schema::registry& types);
+[[nodiscard]] error_or<metric_question> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
+                                                     std::string_view selector, const schema::registry& types);
 
 /// One metric of an autoscaler: what it proposes, or why it cannot.
 struct judged_metric {

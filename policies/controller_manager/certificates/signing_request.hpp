@@ -27,8 +27,7 @@ struct certificate_use {
 /// The keys stay behind these functions. Texts are PEM; errors are sentences.
 struct certificate_maker {
   std::function<error_or<certificate_wish>(const std::string& request)> read;
-  std::function<error_or<std::string>(const std::string& request, const certificate_use& use,
-                                                       api::duration lifetime)>
+  std::function<error_or<std::string>(const std::string& request, const certificate_use& use, api::duration lifetime)>
       sign;
   /// When a certificate ends; empty if it cannot be read.
   std::function<std::optional<api::time_point>(const std::string& certificate)> end_of;

@@ -10,7 +10,8 @@ namespace troupe::policies::controllers {
 namespace {
 
 bool counts_the_same(const api::object& a, const api::object& b) {
-  return a.deleting() == b.deleting() && api::is_pod_ready(a) == api::is_pod_ready(b) && text::equal_json(a.labels(), b.labels()) &&
+  return a.deleting() == b.deleting() && api::is_pod_ready(a) == api::is_pod_ready(b) &&
+         text::equal_json(a.labels(), b.labels()) &&
          text::equal_json(controller_of(a).document(), controller_of(b).document());
 }
 

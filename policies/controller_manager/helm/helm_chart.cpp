@@ -136,7 +136,8 @@ struct chart_planner {
     set("Failed", failed);
     if (set("Ready", reason == "Installed") && (failed || reason == "Stalled"))
       out.events.push_back({chart, true, reason, "Helm has not succeeded. " + message});
-    if (!text::equal_json(status, chart->status())) out.then(controllers::update_status(charts_type, *chart, std::move(status)));
+    if (!text::equal_json(status, chart->status()))
+      out.then(controllers::update_status(charts_type, *chart, std::move(status)));
   }
 
   void release() {

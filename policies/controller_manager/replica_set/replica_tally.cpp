@@ -50,7 +50,8 @@ void replica_tally::remember(const api::object& owner, api::label_selector selec
 void replica_tally::pod_changed(const api::object* before, const api::object* after) {
   if (before) count(*before, -1);
   if (after) count(*after, 1);
-  if (is_adoptable(after) && !(is_adoptable(before) && text::equal_json(before->labels(), after->labels()))) forget_adopters_of(*after);
+  if (is_adoptable(after) && !(is_adoptable(before) && text::equal_json(before->labels(), after->labels())))
+    forget_adopters_of(*after);
 }
 
 const replica_totals* replica_tally::find(const api::object& owner) const {

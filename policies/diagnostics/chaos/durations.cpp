@@ -19,9 +19,7 @@ error_or<std::uint64_t> read_duration_up_to(std::string_view text, std::int64_t 
 
 } // namespace
 
-error_or<std::uint64_t> read_duration(std::string_view text) {
-  return read_duration_up_to(text, 7 * day_ms);
-}
+error_or<std::uint64_t> read_duration(std::string_view text) { return read_duration_up_to(text, 7 * day_ms); }
 
 error_or<std::uint32_t> read_share(std::string_view text) {
   std::uint32_t n = 0;

@@ -38,7 +38,7 @@ error_or<actor_address> find_actor(const std::vector<node_sample>& nodes, std::s
   for (const auto& node : nodes) {
     if (!node.error.empty())
       return failure(fmt::format("cannot search node {}: {}{}", node.name, node.error,
-                                             nodes.size() > 1 ? "; select another node with --node" : ""));
+                                 nodes.size() > 1 ? "; select another node with --node" : ""));
     for (const auto id : ids_named(node, current_name(name)))
       matches.push_back({node.name, id});
   }

@@ -13,7 +13,6 @@ struct actor_address {
 
 /// Finds the only actor with this name. The name that a supervisor has given takes precedence over a role, and a role
 /// over a kind. Fails if a node has not responded, because it could have an actor of the same name.
-[[nodiscard]] error_or<actor_address> find_actor(const std::vector<node_sample>& nodes,
-                                                                  std::string_view name);
+[[nodiscard]] error_or<actor_address> find_actor(const std::vector<node_sample>& nodes, std::string_view name);
 
 } // namespace troupe::policies::inspection

@@ -23,8 +23,8 @@ const schema::descriptor* find_type(std::string_view text) {
   return nullptr;
 }
 
-error_or<target>
-find_target(std::string_view text, const std::function<const schema::descriptor*(std::string_view)>& type_of) {
+error_or<target> find_target(std::string_view text,
+                             const std::function<const schema::descriptor*(std::string_view)>& type_of) {
   auto slash = text.find('/');
   if (slash == std::string_view::npos || slash == 0 || slash + 1 == text.size())
     return failure(

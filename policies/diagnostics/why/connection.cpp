@@ -45,8 +45,8 @@ error_or<json::object> find_port(const connection_query& query, const json::obje
     available.push_back(fmt::format("{}/{}", port.port(), services::port_protocol(port)));
   }
   return failure(fmt::format("it has no {} port {}; it has {}", query.protocol,
-                                         or_default(query.port, "to use by default"),
-                                         or_default(text::join(available, ", "), "none")));
+                             or_default(query.port, "to use by default"),
+                             or_default(text::join(available, ", "), "none")));
 }
 
 /// What the policies of one end's namespace need.

@@ -26,12 +26,10 @@ struct log_context {
   [[nodiscard]] std::string configuration() const;
 };
 
-// log_causes.cpp
 [[nodiscard]] optional_log_cause explain_by_token(const log_context& at);
 [[nodiscard]] optional_log_cause explain_by_files(const log_context& at);
 [[nodiscard]] optional_log_cause explain_by_process(const log_context& at);
 [[nodiscard]] optional_log_cause explain_by_variables(const log_context& at);
-// log_network_causes.cpp
 [[nodiscard]] optional_log_cause explain_by_network(const log_context& at);
 
 } // namespace troupe::policies::inspection

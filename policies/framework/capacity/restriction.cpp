@@ -1,5 +1,6 @@
 #include "policies/framework/capacity/restriction.hpp"
 #include "policies/api/json.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -61,9 +62,7 @@ std::string usage_text(const restriction& state) {
 }
 
 std::string remedy_text(resource kind) {
-  return kind == resource::memory
-             ? "Delete objects or scale workloads down, or give the node more memory (see --memory-budget)."
-             : "Delete objects, or give the node more disk space (see --storage-quota).";
+  return kind == resource::memory ? health::near_memory_budget.fix : health::near_storage_quota.fix;
 }
 
 std::string encode_restrictions(const std::vector<restriction>& list) {

@@ -2,6 +2,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/framework/controller/change_fingerprint.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 
@@ -134,14 +135,13 @@ std::optional<health::problem> loop_guard::throttle(const api::object& owner, pl
   for (const auto& [target, last] : known.writes) {
     if (!last.backoff.is_looping(now)) continue;
     next.look_again_after(time_until(last.backoff.expiry(), now));
-    found = {write_conflict_reason, "",
-             fmt::format("another client or admission keeps changing {}; backing off", target),
-             "Stop the other writer. Look in the object's managedFields, and at mutating webhooks and policies.", true};
+    found = {health::write_conflict, "",
+             fmt::format("another client or admission keeps changing {}; backing off", target)};
   }
   if (known.replacements.is_looping(now)) {
     next.look_again_after(time_until(known.replacements.expiry(), now));
-    found = {failing_pods_reason, "", "new pods keep failing, so they are replaced with a delay; " + known.pod_failure,
-             "Correct the pod template or the node's settings. A change of the workload ends the delay.", true};
+    found = {health::pods_keep_failing, "",
+             "new pods keep failing, so they are replaced with a delay; " + known.pod_failure};
   }
 
   bool is_delayed = false, replaces_pods = false;

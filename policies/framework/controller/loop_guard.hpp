@@ -7,9 +7,6 @@
 
 namespace troupe::policies::controllers {
 
-inline constexpr const char* write_conflict_reason = "WriteConflict";
-inline constexpr const char* failing_pods_reason = "PodsKeepFailing";
-
 /// Detects two loops in which every request succeeds, and slows them down:
 /// - Another client keeps undoing a write, so that the controller repeats it with the same content.
 /// - New pods fail, are deleted or are released at once, so that the controller keeps replacing them.

@@ -98,8 +98,7 @@ void ledger::keep_only(const std::set<std::string>& pods) {
   std::erase_if(given_, [&](auto& a) { return !pods.contains(a.pod); });
 }
 
-error_or<std::optional<choice>> ledger::choose(const asker& who, const std::string& resource,
-                                                                std::size_t count) const {
+error_or<std::optional<choice>> ledger::choose(const asker& who, const std::string& resource, std::size_t count) const {
   choice out;
   out.count = count;
   id_set taken, kept; // By anybody; by containers of the pod that run on.
@@ -110,7 +109,7 @@ error_or<std::optional<choice>> ledger::choose(const asker& who, const std::stri
     if (a.container == who.container) {
       if (a.devices.size() == count) return std::nullopt;
       return failure(fmt::format("pod \"{}\" container \"{}\" changed request for resource \"{}\" from {} to {}",
-                                        who.pod, who.container, resource, a.devices.size(), count));
+                                 who.pod, who.container, resource, a.devices.size(), count));
     }
     bool ends = std::ranges::find(who.init, a.container) != who.init.end();
     (ends ? out.given : kept).insert(a.devices.begin(), a.devices.end());
@@ -123,8 +122,8 @@ error_or<std::optional<choice>> ledger::choose(const asker& who, const std::stri
   out.given = without(without(out.given, kept), stock->second.broken);
   out.free = without(stock->second.healthy, taken);
   if (auto needed = count - std::min(count, out.given.size()); out.free.size() < needed)
-    return failure(fmt::format("requested number of devices unavailable for {}. Requested: {}, Available: {}",
-                                      resource, needed, out.free.size()));
+    return failure(fmt::format("requested number of devices unavailable for {}. Requested: {}, Available: {}", resource,
+                               needed, out.free.size()));
   return out;
 }
 

@@ -59,7 +59,7 @@ public:
   void release(std::string_view pod);
   /// Nothing if the container has its devices already. The error is Kubernetes' text.
   [[nodiscard]] error_or<std::optional<choice>> choose(const asker& who, const std::string& resource,
-                                                                        std::size_t count) const;
+                                                       std::size_t count) const;
   void give(allocation a) { given_.push_back(std::move(a)); }
   [[nodiscard]] std::vector<const allocation*> of(std::string_view pod, std::string_view container) const;
   [[nodiscard]] bool has(std::string_view pod, std::string_view container, std::string_view resource) const;

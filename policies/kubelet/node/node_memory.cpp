@@ -60,10 +60,8 @@ error_or<std::string> page_size_of_medium(corev1::pod pod, std::string_view medi
     for (auto [name, limit] : resources.limits())
       if (const auto bytes = page_bytes_after(name, page_resource); bytes > 0 && (wanted == 0 || bytes == wanted))
         sizes.insert(bytes);
-  if (sizes.empty())
-    return failure("hugePages storage requested, but there is no resource request for huge pages");
-  if (sizes.size() > 1)
-    return failure("medium HugePages can't be used if container requests multiple huge page sizes");
+  if (sizes.empty()) return failure("hugePages storage requested, but there is no resource request for huge pages");
+  if (sizes.size() > 1) return failure("medium HugePages can't be used if container requests multiple huge page sizes");
   // The size becomes a mount option, so it must not be the pod's own text.
   return page_size_text(*sizes.begin());
 }

@@ -60,8 +60,7 @@ error_or<std::vector<std::string>> parse_node_taints(std::string_view list) {
       return failure(fmt::format("\"{}\" must end in :NoSchedule, :PreferNoSchedule or :NoExecute", item));
     const auto [key, value] = split_assignment(item.substr(0, colon));
     if (auto error = key_value_error(key, value); !error.empty()) return tl::unexpected(std::move(error));
-    if (!seen.emplace(key, effect).second)
-      return failure(fmt::format("the taint {}:{} is given twice", key, effect));
+    if (!seen.emplace(key, effect).second) return failure(fmt::format("the taint {}:{} is given twice", key, effect));
   }
   std::ranges::sort(out);
   return out;

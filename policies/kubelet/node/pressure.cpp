@@ -84,8 +84,8 @@ error_or<std::vector<eviction_threshold>> parse_thresholds(std::string_view text
     const auto* row = std::find_if(signal_rows.begin(), signal_rows.end(), [&](auto& r) { return r.name == name; });
     if (row == signal_rows.end())
       return failure(fmt::format("\"{}\" is not one of memory.available, nodefs.available, nodefs.inodesFree or "
-                                        "pid.available",
-                                        name));
+                                 "pid.available",
+                                 name));
     eviction_threshold t{.what = static_cast<signal>(row - signal_rows.begin()), .text = std::string(value)};
     if (value.ends_with('%')) {
       t.share = true;

@@ -106,15 +106,12 @@ std::string encode_changes(const tables& before, const tables& after) {
 }
 
 error_or<decoded_file> decode_file(std::string_view owner, std::string_view bytes) {
-  const auto damaged = [](std::size_t offset) {
-    return failure(fmt::format("it is damaged at byte {}", offset));
-  };
+  const auto damaged = [](std::size_t offset) { return failure(fmt::format("it is damaged at byte {}", offset)); };
   auto header = bytes.substr(0, bytes.find('\n'));
   const auto header_bytes = header.size() + 1;
   if (text::take_until(header, ' ') != magic) return damaged(0);
   if (const auto version = text::take_until(header, ' '); text::parse_integer<int>(version) != format_version)
-    return failure(
-        fmt::format("it has format {:.8}, and this release reads format {}", version, format_version));
+    return failure(fmt::format("it has format {:.8}, and this release reads format {}", version, format_version));
   if (header != owner) return failure("it belongs to another node or cluster");
 
   decoded_file out;

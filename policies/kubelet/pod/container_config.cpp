@@ -157,7 +157,7 @@ oci::resources pod_limits(corev1::pod pod) {
 }
 
 error_or<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
-                                                   container_inputs in) {
+                                                    container_inputs in) {
   if (auto complaint = root_complaint(pod, container, in); !complaint.empty()) return tl::unexpected(complaint);
   const auto spec = container.spec;
   oci::container_config c;

@@ -34,7 +34,7 @@ struct container_inputs {
 /// The runtime's configuration of a container: command and arguments expanded, security contexts of pod and container
 /// merged, resources as kernel numbers. The error is the message of CreateContainerConfigError.
 [[nodiscard]] error_or<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
-                                                                 container_inputs inputs);
+                                                                  container_inputs inputs);
 
 /// Resources of one container as kernel numbers.
 [[nodiscard]] oci::resources container_limits(corev1::pod pod, corev1::container container, const node_memory& node);

@@ -47,7 +47,7 @@ error_or<std::string> field_value(corev1::pod pod, std::string_view path, const 
 }
 
 error_or<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
-                                    const pod_facts& facts, api::resource_list pod_limits) {
+                                     const pod_facts& facts, api::resource_list pod_limits) {
   auto dot = resource.find('.');
   auto list = resource.substr(0, dot);
   auto name = dot == std::string_view::npos ? std::string_view{} : resource.substr(dot + 1);

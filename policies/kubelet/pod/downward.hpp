@@ -20,7 +20,7 @@ struct pod_facts {
 
 /// Value of "limits.cpu", "requests.memory", … of a container in units of `divisor` (zero counts as 1), rounded up.
 [[nodiscard]] error_or<std::string> resource_value(corev1::container container, std::string_view resource,
-                                                  api::quantity divisor, const pod_facts& facts,
-                                                  api::resource_list pod_limits = {});
+                                                   api::quantity divisor, const pod_facts& facts,
+                                                   api::resource_list pod_limits = {});
 
 } // namespace troupe::policies::node

@@ -91,7 +91,7 @@ error_or<std::optional<std::string>> value_in_env_file(std::string_view text, st
 }
 
 error_or<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
-                                                      const env_file_texts& files) {
+                                                       const env_file_texts& files) {
   env_file file{std::string(reference.volume_name()), std::string(reference.path())};
   auto key = reference.key();
   const bool optional = reference.optional().value_or(false);
@@ -104,7 +104,7 @@ error_or<std::optional<std::string>> value_of_file_key(corev1::file_key_selector
   }
   if (!value && !optional)
     return failure(fmt::format("environment variable key \"{}\" not found in file \"{}\" of volume \"{}\"", key,
-                                      file.path, file.volume));
+                               file.path, file.volume));
   return value;
 }
 

@@ -29,6 +29,6 @@ using env_file_texts = std::map<env_file, std::optional<std::string>>;
 
 /// The value that a `fileKeyRef` stands for; nothing where it is optional and not there.
 [[nodiscard]] error_or<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
-                                                                    const env_file_texts& files);
+                                                                     const env_file_texts& files);
 
 } // namespace troupe::policies::node

@@ -50,7 +50,7 @@ struct builder {
 
   tl::unexpected<error> too_large(std::string_view name) const {
     return failure(fmt::format("the environment is larger than the limit of {} bytes at variable \"{}\"",
-                                      expansion_limit(pod), name));
+                               expansion_limit(pod), name));
   }
 
   error_or<> set(std::string_view name, std::string value) {
@@ -102,8 +102,8 @@ struct builder {
     if (const auto text = data_of(**object, secret).find(ref.key()))
       bytes = secret ? text::decode_base64(*text) : std::string(text->substr(0, text->find('\0')));
     if (bytes || optional) return bytes;
-    return failure(fmt::format("couldn't find key {} in {} {}/{}", ref.key(), secret ? "Secret" : "ConfigMap",
-                                      pod.ns(), ref.name()));
+    return failure(fmt::format("couldn't find key {} in {} {}/{}", ref.key(), secret ? "Secret" : "ConfigMap", pod.ns(),
+                               ref.name()));
   }
 
   /// Empty: an optional reference to something that is not there, so no variable.
@@ -141,8 +141,8 @@ struct builder {
 
 } // namespace
 
-error_or<container_environment> environment_of(corev1::pod pod, corev1::container container, const object_source& source,
-                                              const pod_facts& facts) {
+error_or<container_environment> environment_of(corev1::pod pod, corev1::container container,
+                                               const object_source& source, const pod_facts& facts) {
   builder b{pod, container, source, facts, {}, {}};
   b.services = service_variables(source.services, pod.ns(), pod.spec().enable_service_links().value_or(true));
   b.service_value = lookup_in(b.services);

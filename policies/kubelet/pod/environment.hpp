@@ -30,6 +30,6 @@ struct container_environment {
 /// error is the message of CreateContainerConfigError: `configmap "x" not found`,
 /// `couldn't find key k in ConfigMap ns/x`.
 [[nodiscard]] error_or<container_environment> environment_of(corev1::pod pod, corev1::container container,
-                                                            const object_source& source, const pod_facts& facts);
+                                                             const object_source& source, const pod_facts& facts);
 
 } // namespace troupe::policies::node

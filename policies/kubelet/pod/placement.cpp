@@ -99,8 +99,9 @@ placement_decision check_placement(const api::object_ptr& pod, const api::object
   if (!shortages.empty()) {
     auto victims = pods_to_preempt(*pod, others.staying, shortages);
     if (victims) return {out_of(shortages.front()), true, std::move(*victims)};
-    return {refusal{"UnexpectedAdmissionError",
-                    "Unexpected error while attempting to recover from admission failure: " + victims.error().message()}};
+    return {
+        refusal{"UnexpectedAdmissionError",
+                "Unexpected error while attempting to recover from admission failure: " + victims.error().message()}};
   }
   if (others.terminating.empty()) return {};
   auto all = others.staying;

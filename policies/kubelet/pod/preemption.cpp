@@ -35,9 +35,8 @@ bool may_preempt(corev1::pod critical, corev1::pod other) {
 
 } // namespace
 
-error_or<std::vector<api::object_ptr>> pods_to_preempt(corev1::pod critical,
-                                                                        std::span<const api::object_ptr> running,
-                                                                        std::span<const resource_shortage> shortages) {
+error_or<std::vector<api::object_ptr>> pods_to_preempt(corev1::pod critical, std::span<const api::object_ptr> running,
+                                                       std::span<const resource_shortage> shortages) {
   missing_amounts needed;
   for (const auto& each : shortages)
     needed[each.name] = each.requested - (each.capacity - each.used);
@@ -49,8 +48,8 @@ error_or<std::vector<api::object_ptr>> pods_to_preempt(corev1::pod critical,
     unmet += fmt::format("(res: {}, q: {}), ", resource, amount);
   if (!unmet.empty())
     return failure(fmt::format("preemption: error finding a set of pods to preempt: no set of running pods "
-                                      "found to reclaim resources: [{}]",
-                                      unmet));
+                               "found to reclaim resources: [{}]",
+                               unmet));
   for (const auto qos : {qos_class::guaranteed, qos_class::burstable, qos_class::best_effort}) {
     const auto in_class = [qos](const api::object_ptr& pod) { return qos_of(*pod) == qos; };
     std::vector<api::object_ptr> members;

@@ -35,7 +35,9 @@ resize_plan plan_resize(corev1::pod pod, const pod_record& record) {
     auto& r = record.of(c.name());
     if (c.kind == container_kind::ephemeral || !r.running() || r.busy || !r.resources) continue;
     const corev1::resource_requirements wanted = c.spec.resources(), given(*r.resources);
-    if (text::equal_json(given.document(), wanted.document()) && text::equal_json(r.pod_resources, pod.spec().resources().document())) continue;
+    if (text::equal_json(given.document(), wanted.document()) &&
+        text::equal_json(r.pod_resources, pod.spec().resources().document()))
+      continue;
     bool changed = false, restart = false;
     for (std::string_view resource : {"cpu", "memory"}) {
       if (given.requests()[resource] == wanted.requests()[resource] &&

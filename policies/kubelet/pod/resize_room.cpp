@@ -87,7 +87,8 @@ api::object_ptr with_given_resources(const api::object_ptr& pod, const pod_recor
   const auto init = as_running(spec.init_containers(), status.init_container_statuses(), record);
   auto whole = status.resources() ? status.resources() : spec.resources();
   if (record && record->resources) whole = *record->resources;
-  if (text::equal_json(containers, spec.containers().document()) && text::equal_json(init, spec.init_containers().document()) &&
+  if (text::equal_json(containers, spec.containers().document()) &&
+      text::equal_json(init, spec.init_containers().document()) &&
       text::equal_json(whole.document(), spec.resources().document()))
     return pod;
   auto body = pod->body();

@@ -43,8 +43,7 @@ std::string text_of(const api::field_errors& errors) {
 
 } // namespace
 
-error_or<api::object_ptr> read(const json::value& document, std::string_view file,
-                                                std::string_view node) {
+error_or<api::object_ptr> read(const json::value& document, std::string_view file, std::string_view node) {
   auto kind = corev1::pod(document).kind(), version = corev1::pod(document).api_version();
   if (kind != "Pod" || version != "v1")
     return failure(fmt::format("it is not a v1 Pod, but kind \"{}\" of \"{}\"", kind, version));
@@ -67,8 +66,7 @@ error_or<api::object_ptr> read(const json::value& document, std::string_view fil
   metadata.erase_from_annotations(mirror_annotation);
   kinds::set_pod_defaults(body);
   tolerate_everything(pod.spec().set_node_name(node));
-  if (auto wrong = kinds::validate_new_pod(body); !wrong.empty())
-    return failure("invalid pod: " + text_of(wrong));
+  if (auto wrong = kinds::validate_new_pod(body); !wrong.empty()) return failure("invalid pod: " + text_of(wrong));
   pod.status().set_phase("Pending");
   return api::object::make(std::move(body), 1);
 }
@@ -80,7 +78,8 @@ bool shows(const api::object& mirror, const api::object& pod) {
 }
 
 bool same(const api::object& a, const api::object& b) {
-  return a.uid() == b.uid() && text::equal_json(a.spec(), b.spec()) && text::equal_json(a.labels(), b.labels()) && text::equal_json(a.annotations(), b.annotations());
+  return a.uid() == b.uid() && text::equal_json(a.spec(), b.spec()) && text::equal_json(a.labels(), b.labels()) &&
+         text::equal_json(a.annotations(), b.annotations());
 }
 
 json::object mirror_of(const api::object& pod, const api::object& node) {

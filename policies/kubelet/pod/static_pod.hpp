@@ -14,7 +14,7 @@ inline constexpr std::string_view mirror_annotation = "kubernetes.io/config.mirr
 /// The pod that a document describes, as a node runs it: with defaults, named after the node, and with a uid made of
 /// its content. The error says what is wrong with it.
 [[nodiscard]] error_or<api::object_ptr> read(const api::json::value& document, std::string_view file,
-                                                              std::string_view node);
+                                             std::string_view node);
 
 [[nodiscard]] bool is_mirror(const api::object& pod);
 /// Whether the mirror pod is that of this version of the pod.

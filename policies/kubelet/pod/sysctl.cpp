@@ -83,8 +83,7 @@ error_or<std::vector<std::string>> sysctl_patterns(std::string_view list) {
     auto pattern = sysctl_name(part);
     if (pattern.empty()) continue;
     if (!is_pattern(pattern))
-      return failure(
-          fmt::format("\"{}\" is neither the name of a sysctl nor a pattern like kernel.msg*", pattern));
+      return failure(fmt::format("\"{}\" is neither the name of a sysctl nor a pattern like kernel.msg*", pattern));
     if (namespace_of(pattern.substr(0, pattern.find('*'))).empty())
       return failure(fmt::format("the sysctls \"{}\" are not known to be namespaced", pattern));
     out.push_back(std::move(pattern));

@@ -112,20 +112,20 @@ std::uint64_t eviction_reserve_bytes(const std::vector<eviction_threshold>& thre
   return reserve;
 }
 
-error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
-                                                       const metrics::file_system& disk, std::uint64_t bytes) {
+error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds, const metrics::file_system& disk,
+                                  std::uint64_t bytes) {
   const auto remaining = disk.available_bytes - std::min(disk.available_bytes, bytes);
   for (const auto& threshold : thresholds) {
     const auto reserve =
         threshold_with_margin(threshold, threshold.what == signal::disk ? disk.capacity_bytes : disk.inodes);
     if (threshold.what == signal::disk && remaining < reserve)
       return failure(fmt::format("the operation would leave less than {} MiB free, which is too close to the "
-                                        "eviction threshold nodefs.available<{}",
-                                        reserve >> 20, threshold.text));
+                                 "eviction threshold nodefs.available<{}",
+                                 reserve >> 20, threshold.text));
     if (threshold.what == signal::inodes && disk.inodes_free < reserve)
       return failure(fmt::format("the operation would leave fewer than {} inodes free, which is too close to "
-                                        "the eviction threshold nodefs.inodesFree<{}",
-                                        reserve, threshold.text));
+                                 "the eviction threshold nodefs.inodesFree<{}",
+                                 reserve, threshold.text));
   }
   return {};
 }

@@ -32,8 +32,7 @@ struct pod_backup_rules {
 
 /// Fails if that file system would be within the margin of a byte or inode threshold after `bytes` more are written.
 [[nodiscard]] error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
-                                                                     const metrics::file_system& disk,
-                                                                     std::uint64_t bytes);
+                                                const metrics::file_system& disk, std::uint64_t bytes);
 
 /// Collects the output of one restic command. Depending on the version and the command, a line is text or JSON.
 struct restic_output {

@@ -22,14 +22,14 @@ struct bound_pair {
 };
 
 error_or<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_name, bool own,
-                                  const object_source& source) {
+                                   const object_source& source) {
   auto claim = source.claim ? source.claim(claim_name) : nullptr;
   if (!claim)
     return failure(
         fmt::format("failed to fetch PVC from API server: persistentvolumeclaims \"{}\" not found", claim_name));
   if (own && (!claim->controller_owner() || metav1::owner_reference(claim->controller_owner()).uid() != pod.uid()))
-    return failure(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(),
-                                      claim_name, pod.ns(), pod.name()));
+    return failure(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(), claim_name,
+                               pod.ns(), pod.name()));
   if (!volumes::is_bound(*claim)) return failure("PVC is not bound");
   auto name = corev1::persistent_volume_claim(*claim).spec().volume_name();
   auto volume = source.persistent_volume ? source.persistent_volume(name) : nullptr;
@@ -99,8 +99,8 @@ error_or<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const obj
     if (claim.empty()) continue;
     auto refuse = [&](std::string_view why) {
       return failure(fmt::format("Unable to attach or mount volumes: unmounted volumes=[{}], unattached "
-                                        "volumes=[], failed to process volumes=[{}]: {}",
-                                        name, name, why));
+                                 "volumes=[], failed to process volumes=[{}]: {}",
+                                 name, name, why));
     };
     auto found = volume_behind(pod, claim, static_cast<bool>(each.ephemeral()), source);
     if (!found) return refuse(fmt::format("error processing PVC {}/{}: {}", pod.ns(), claim, found.error()));

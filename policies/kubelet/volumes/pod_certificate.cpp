@@ -95,7 +95,7 @@ api::json::object certificate_request(corev1::pod pod, const certificate_state& 
 }
 
 error_or<> fill_pod_certificates(volume_files& files, corev1::volume volume,
-                                    std::span<const certificate_state> states) {
+                                 std::span<const certificate_state> states) {
   const auto fill = [&](std::string_view path, std::string bytes) {
     if (!path.empty()) files[clean_path(path)].bytes = std::move(bytes);
   };

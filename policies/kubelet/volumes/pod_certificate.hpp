@@ -43,7 +43,7 @@ struct certificate_state {
 
 /// Fills the files of the volume's `podCertificate` sources, which `volume_content` leaves empty.
 [[nodiscard]] error_or<> fill_pod_certificates(volume_files& files, corev1::volume volume,
-                                                  std::span<const certificate_state> states);
+                                               std::span<const certificate_state> states);
 
 struct certificate_warning {
   std::string reason{}, message{}; ///< Both are empty if all certificates are current.

@@ -12,7 +12,7 @@ namespace troupe::policies::node {
 namespace {
 
 error_or<std::vector<api::object_ptr>> select_bundles(corev1::cluster_trust_bundle_projection source,
-                                                     const api::object_table& bundles) {
+                                                      const api::object_table& bundles) {
   std::vector<api::object_ptr> out;
   const bool optional = source.optional().value_or(false);
   if (const auto name = source.name()) {
@@ -83,7 +83,7 @@ std::optional<api::object_table> saved_bundles(const api::json::value& saved) {
 }
 
 error_or<> fill_trust_bundles(volume_files& files, corev1::volume volume, const api::object_table& bundles,
-                                 std::size_t bytes_max, std::string_view pod_uid) {
+                              std::size_t bytes_max, std::string_view pod_uid) {
   std::size_t bytes = 0;
   for (const auto& [path, file] : files)
     bytes += cost_of_file(path, file.bytes);

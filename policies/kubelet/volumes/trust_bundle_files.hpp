@@ -14,8 +14,7 @@ namespace troupe::policies::node {
 /// Fills the files of the volume's `clusterTrustBundle` sources, which `volume_content` leaves empty. Each file gets
 /// every selected certificate once, in a stable order. Fails if all of `files` would exceed `bytes_max`.
 [[nodiscard]] error_or<> fill_trust_bundles(volume_files& files, corev1::volume volume,
-                                               const api::object_table& bundles,
-                                               std::size_t bytes_max = volume_content_max,
-                                               std::string_view pod_uid = {});
+                                            const api::object_table& bundles,
+                                            std::size_t bytes_max = volume_content_max, std::string_view pod_uid = {});
 
 } // namespace troupe::policies::node

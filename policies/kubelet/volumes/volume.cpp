@@ -204,7 +204,7 @@ api::time_point token_refresh_time(api::time_point issued, api::time_point expir
 }
 
 error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
-                                     const pod_facts& facts, const token_table& tokens, std::size_t bytes_max) {
+                                      const pod_facts& facts, const token_table& tokens, std::size_t bytes_max) {
   collector c{pod, source, facts, tokens, {}, bytes_max, default_user_of(volume)};
   error_or<> done;
   if (const auto map = volume.config_map())

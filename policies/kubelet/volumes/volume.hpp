@@ -50,8 +50,8 @@ inline constexpr std::string_view volume_content_error =
 /// Content of a configMap, secret, downwardAPI or projected volume. The error is the text behind
 /// `MountVolume.SetUp failed for volume "v" : `.
 [[nodiscard]] error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
-                                                   const pod_facts& facts, const token_table& tokens,
-                                                   std::size_t bytes_max = volume_content_max);
+                                                    const pod_facts& facts, const token_table& tokens,
+                                                    std::size_t bytes_max = volume_content_max);
 
 /// Decodes the `data` of a Secret. A value that is not base64 becomes empty.
 [[nodiscard]] std::map<std::string, std::string> secret_data(corev1::secret secret);

@@ -42,7 +42,7 @@ std::string pod_directory(std::string_view pods_dir, corev1::pod pod) {
 }
 
 error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
-                                                 const claimed_places& claimed) {
+                                                  const claimed_places& claimed) {
   std::vector<volume_place> out;
   for (auto v : pod.spec().volumes()) {
     volume_place p;
@@ -87,7 +87,7 @@ bool is_safe_sub_path(std::string_view path) {
 }
 
 error_or<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,
-                                                  const variable_lookup& lookup) {
+                                                   const variable_lookup& lookup) {
   std::vector<planned_mount> out;
   std::unordered_map<std::string_view, const volume_place*> by_name;
   for (auto& place : places)
@@ -122,8 +122,8 @@ error_or<std::vector<planned_mount>> volume_mounts(corev1::container container, 
       out_mount.sub_path = std::move(*expanded);
     }
     if (!is_safe_sub_path(out_mount.sub_path))
-      return failure(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"",
-                                        name, container.name()));
+      return failure(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"", name,
+                                 container.name()));
     if (place->kind == volume_kind::image) {
       out_mount.mount.image = std::exchange(out_mount.mount.host_path, {});
       out_mount.mount.image_path = std::exchange(out_mount.sub_path, {});

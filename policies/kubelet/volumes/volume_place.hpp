@@ -46,7 +46,7 @@ using claimed_places = std::map<std::string, claimed_place, std::less<>>;
 /// Places of the volumes of a pod below `pod_dir`, of those of claims only where plugins have brought them; fails for a
 /// volume type that nodes of Troupe cannot mount.
 [[nodiscard]] error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
-                                                               const claimed_places& claimed = {});
+                                                                const claimed_places& claimed = {});
 
 /// Whether a sub path stays inside of its volume: relative and without "..".
 [[nodiscard]] bool is_safe_sub_path(std::string_view path);
@@ -64,7 +64,7 @@ volume_mounts(corev1::container container, const std::vector<volume_place>& plac
 
 /// The block devices of a container (`volumeDevices`).
 [[nodiscard]] error_or<std::vector<oci::device>> volume_devices(corev1::container container,
-                                                               const claimed_places& claimed);
+                                                                const claimed_places& claimed);
 
 /// Why a host path of that type cannot be used; empty if it can. `found` is what lies there: "", "Directory", "File",
 /// "Socket", "CharDevice", "BlockDevice". DirectoryOrCreate and FileOrCreate accept that nothing is there.

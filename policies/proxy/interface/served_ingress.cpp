@@ -123,7 +123,8 @@ std::optional<api::json::object> served_copy(const api::object& ingress, const a
     // Earlier releases would serve a canary as a route of its own, without the restrictions of the main Ingress.
     if (const auto canary = nginx_annotation(ingress, "canary"); !canary.empty() && canary != "false")
       copy.set_spec({});
-    if (const auto* spec = api::find(ingress.body(), {"spec"}); spec != nullptr && !text::equal_json(*spec, out["spec"]))
+    if (const auto* spec = api::find(ingress.body(), {"spec"});
+        spec != nullptr && !text::equal_json(*spec, out["spec"]))
       nginx["spec"] = *spec;
     out["nginx"] = std::move(nginx);
   }

@@ -17,13 +17,11 @@ error_or<subnet> parse_configured_cidr(std::string_view text, prefix_limits limi
   const auto slash = text.find('/');
   const auto address = services::parse_address(text.substr(0, slash));
   const auto bits = slash == text.npos ? std::nullopt : text::parse_integer<int>(text.substr(slash + 1));
-  if (!address || !bits)
-    return failure(fmt::format("\"{}\" is not a CIDR such as 10.42.0.0/16 or fd00:42::/56", text));
+  if (!address || !bits) return failure(fmt::format("\"{}\" is not a CIDR such as 10.42.0.0/16 or fd00:42::/56", text));
   if (*bits < limits.min || *bits > limits.max)
     return failure(fmt::format("{}: the prefix length must be between {} and {}", text, limits.min, limits.max));
   const auto cidr = subnet_of(*address, *bits);
-  if (cidr.base != *address)
-    return failure(fmt::format("{} has host bits set; did you mean {}?", text, to_text(cidr)));
+  if (cidr.base != *address) return failure(fmt::format("{} has host bits set; did you mean {}?", text, to_text(cidr)));
   // For each family: unspecified and loopback, link-local, and multicast.
   for (const auto& special : parse_subnets("0.0.0.0/8,127.0.0.0/8,169.254.0.0/16,224.0.0.0/3,::/8,fe80::/10,ff00::/8"))
     if (cidr.overlaps(special))
@@ -54,17 +52,15 @@ std::vector<cluster_cidrs> candidate_cidrs(ip_family family) {
   return out;
 }
 
-error_or<cluster_cidrs> choose_for_family(ip_family family, std::optional<subnet> pods,
-                                                           std::optional<subnet> services,
-                                                           const std::vector<used_network>& used) {
+error_or<cluster_cidrs> choose_for_family(ip_family family, std::optional<subnet> pods, std::optional<subnet> services,
+                                          const std::vector<used_network>& used) {
   if (pods && services && pods->overlaps(*services))
-    return failure(fmt::format("--cluster-cidr {} overlaps --service-cidr {}; choose separate CIDRs",
-                                      to_text(*pods), to_text(*services)));
+    return failure(fmt::format("--cluster-cidr {} overlaps --service-cidr {}; choose separate CIDRs", to_text(*pods),
+                               to_text(*services)));
   for (const auto& [flag, cidr] : {std::pair("--cluster-cidr", pods), std::pair("--service-cidr", services)})
     for (const auto& other : used)
       if (cidr && cidr->contains(other.cidr))
-        return failure(
-            fmt::format("{} {} overlaps {}; choose another CIDR", flag, to_text(*cidr), other.description));
+        return failure(fmt::format("{} {} overlaps {}; choose another CIDR", flag, to_text(*cidr), other.description));
   const auto is_unused = [&](const subnet& cidr) {
     return std::ranges::none_of(used, [&](const used_network& other) { return other.cidr.overlaps(cidr); });
   };
@@ -75,7 +71,7 @@ error_or<cluster_cidrs> choose_for_family(ip_family family, std::optional<subnet
       return chosen;
   }
   return failure(std::string("every default CIDR overlaps a route or another cluster on this host; choose "
-                                    "unused CIDRs with --cluster-cidr and --service-cidr"));
+                             "unused CIDRs with --cluster-cidr and --service-cidr"));
 }
 
 } // namespace
@@ -86,17 +82,12 @@ cluster_cidrs default_cidrs(int number, ip_family family) {
   return {both.at(0), both.at(1)};
 }
 
-error_or<std::string> parse_cluster_cidr(std::string_view list) {
-  return parse_cidr_list(list, {8, 24}, {32, 64});
-}
+error_or<std::string> parse_cluster_cidr(std::string_view list) { return parse_cidr_list(list, {8, 24}, {32, 64}); }
 
-error_or<std::string> parse_service_cidr(std::string_view list) {
-  return parse_cidr_list(list, {8, 28}, {64, 124});
-}
+error_or<std::string> parse_service_cidr(std::string_view list) { return parse_cidr_list(list, {8, 28}, {64, 124}); }
 
 error_or<std::vector<cluster_cidrs>> choose_cidrs(std::string_view pods, std::string_view services,
-                                                                   const std::vector<used_network>& used,
-                                                                   std::string_view node_ips) {
+                                                  const std::vector<used_network>& used, std::string_view node_ips) {
   auto families = services::families_in(pods.empty() ? services : pods);
   if (!services.empty() && families != services::families_in(services))
     return failure(fmt::format(

@@ -35,9 +35,8 @@ inline constexpr int default_cidrs_count = 60;
 /// Returns the CIDRs of each family, the primary one first. The families are those of the lists `pods` and `services`,
 /// or else of `node_ips`, or else IPv4. For an empty list, it takes the first default that overlaps nothing in `used`.
 /// A requested CIDR must not contain a used network. It may be part of a larger one, such as a route to 10.0.0.0/8.
-[[nodiscard]] error_or<std::vector<cluster_cidrs>> choose_cidrs(std::string_view pods,
-                                                                                 std::string_view services,
-                                                                                 const std::vector<used_network>& used,
-                                                                                 std::string_view node_ips = {});
+[[nodiscard]] error_or<std::vector<cluster_cidrs>> choose_cidrs(std::string_view pods, std::string_view services,
+                                                                const std::vector<used_network>& used,
+                                                                std::string_view node_ips = {});
 
 } // namespace troupe::policies::network

@@ -14,7 +14,8 @@ bool took_over(const api::object& pod, const api::object& from) {
 }
 
 bool same_for_layout(const api::object_ptr& a, const api::object_ptr& b) {
-  return a && b && addresses_of(*a) == addresses_of(*b) && text::equal_json(a->labels(), b->labels()) && a->deleting() == b->deleting();
+  return a && b && addresses_of(*a) == addresses_of(*b) && text::equal_json(a->labels(), b->labels()) &&
+         a->deleting() == b->deleting();
 }
 
 } // namespace

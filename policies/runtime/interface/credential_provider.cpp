@@ -17,15 +17,15 @@ std::int64_t seconds_of(std::string_view duration, std::int64_t otherwise) {
   return parsed ? parsed->count() / nanoseconds : otherwise;
 }
 
-error_or<token_attributes> parse_token_attributes(const api::json::value& given,
-                                                                   std::string_view api_version) {
+error_or<token_attributes> parse_token_attributes(const api::json::value& given, std::string_view api_version) {
   if (api_version != "credentialprovider.kubelet.k8s.io/v1")
     return failure("apiVersion must be credentialprovider.kubelet.k8s.io/v1");
   token_attributes out{.audience = std::string(api::string_at(given, {"serviceAccountTokenAudience"}))};
   if (out.audience.empty()) return failure("serviceAccountTokenAudience is required");
   const auto cache_type = api::string_at(given, {"cacheType"});
   out.caches_by_token = cache_type == "Token";
-  if (!out.caches_by_token && cache_type != "ServiceAccount") return failure("cacheType must be ServiceAccount or Token");
+  if (!out.caches_by_token && cache_type != "ServiceAccount")
+    return failure("cacheType must be ServiceAccount or Token");
   const auto* required = api::find(given, {"requireServiceAccount"});
   if (!required || !required->is_bool()) return failure("requireServiceAccount must be true or false");
   out.requires_account = required->get_bool();
@@ -36,7 +36,8 @@ error_or<token_attributes> parse_token_attributes(const api::json::value& given,
     const bool is_required = field == "requiredServiceAccountAnnotationKeys";
     if (!is_required && field != "optionalServiceAccountAnnotationKeys")
       return failure(fmt::format("unknown field \"{}\"", field));
-    if (!member.value().is_null() && !member.value().is_array()) return failure(fmt::format("{} must be a list", field));
+    if (!member.value().is_null() && !member.value().is_array())
+      return failure(fmt::format("{} must be a list", field));
     for (const auto& item : api::list_at(given, {field})) {
       const auto key = item.is_string() ? std::string(item.get_string()) : std::string();
       if (!validation::is_qualified_name(text::lower(key)).empty())
@@ -59,8 +60,7 @@ api::json::object annotations_as_json(const provider_token& sent) {
 
 } // namespace
 
-error_or<std::vector<credential_provider>>
-parse_credential_providers(const api::json::object& config) {
+error_or<std::vector<credential_provider>> parse_credential_providers(const api::json::object& config) {
   std::vector<credential_provider> out;
   auto* list = api::array_at(config, {"providers"});
   if (!list || list->empty()) return failure("at least 1 item in plugins is required");
@@ -95,8 +95,8 @@ bool knows_image(const credential_provider& p, std::string_view image) {
   return std::any_of(p.images.begin(), p.images.end(), [&](auto& place) { return covers(place, image); });
 }
 
-error_or<std::map<std::string, std::string>>
-provider_annotations(const token_attributes& attributes, const api::json::object& service_account) {
+error_or<std::map<std::string, std::string>> provider_annotations(const token_attributes& attributes,
+                                                                  const api::json::object& service_account) {
   const auto& all = api::object_or_empty(service_account, {"metadata", "annotations"});
   std::map<std::string, std::string> out;
   for (const auto& key : attributes.required_annotations) {
@@ -135,7 +135,7 @@ std::string provider_request(const credential_provider& p, std::string_view imag
 }
 
 error_or<provider_answer> parse_provider_answer(const credential_provider& p, std::string_view image,
-                                                                 std::string_view output, const provider_token* sent) {
+                                                std::string_view output, const provider_token* sent) {
   auto document = api::parse_or_null(output);
   if (api::string_at(document, {"kind"}) != "CredentialProviderResponse")
     return failure(fmt::format("{} did not return a CredentialProviderResponse", p.name));

@@ -42,8 +42,7 @@ struct credential_provider {
   std::optional<token_attributes> token{};
 };
 /// A CredentialProviderConfig. The error is a sentence.
-[[nodiscard]] error_or<std::vector<credential_provider>>
-parse_credential_providers(const api::json::object& config);
+[[nodiscard]] error_or<std::vector<credential_provider>> parse_credential_providers(const api::json::object& config);
 
 /// Whether it is asked about an image, by its name without tag.
 [[nodiscard]] bool knows_image(const credential_provider& p, std::string_view image);
@@ -65,9 +64,8 @@ struct provider_answer {
   std::string valid_for; ///< an image, a registry, or empty: everything
   std::int64_t cache_seconds = 0;
 };
-[[nodiscard]] error_or<provider_answer> parse_provider_answer(const credential_provider& p,
-                                                                               std::string_view image,
-                                                                               std::string_view output,
-                                                                               const provider_token* sent = nullptr);
+[[nodiscard]] error_or<provider_answer> parse_provider_answer(const credential_provider& p, std::string_view image,
+                                                              std::string_view output,
+                                                              const provider_token* sent = nullptr);
 
 } // namespace troupe::policies::oci

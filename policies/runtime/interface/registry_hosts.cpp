@@ -103,7 +103,7 @@ registry_host own_host(std::string_view registry) {
 }
 
 error_or<std::vector<registry_host>> parse_hosts(std::string_view text, std::string_view directory,
-                                                                  std::string_view registry) {
+                                                 std::string_view registry) {
   auto parsed = toml::parse(text);
   if (!parsed)
     return failure(fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));

@@ -32,8 +32,8 @@ struct registry_host {
 
 /// The servers in a `hosts.toml`, in their order: mirrors, then the registry. Relative names of files count from
 /// `directory`. The error is a sentence.
-[[nodiscard]] error_or<std::vector<registry_host>>
-parse_hosts(std::string_view text, std::string_view directory, std::string_view registry);
+[[nodiscard]] error_or<std::vector<registry_host>> parse_hosts(std::string_view text, std::string_view directory,
+                                                               std::string_view registry);
 
 /// The registry with the certificates that docker keeps in such a folder: "*.crt" of authorities, "*.cert" with "*.key"
 /// of ours.

@@ -28,8 +28,7 @@ bool device_budget::add_charges(std::vector<candidate::charge>& out, balance& fr
   return true;
 }
 
-error_or<candidate> device_budget::price(const alternative& wanted, const device& d,
-                                                          amounts consumed) {
+error_or<candidate> device_budget::price(const alternative& wanted, const device& d, amounts consumed) {
   const bool taken = all_.is_taken(d);
   if (!wanted.admin && taken && (!d.is_shareable() || all_.usage_of(d).exclusive > 0)) return failure("is in use");
   if (const auto taint = blocking_taint(wanted, all_.taints_of(d)))

@@ -22,8 +22,7 @@ public:
   explicit device_budget(const inventory& all) : all_(all) {}
 
   /// The error says why the device is unavailable, whatever else the search takes: "is in use".
-  [[nodiscard]] error_or<candidate> price(const alternative& wanted, const device& d,
-                                                           amounts consumed);
+  [[nodiscard]] error_or<candidate> price(const alternative& wanted, const device& d, amounts consumed);
   /// Changes nothing and returns false if too little remains.
   [[nodiscard]] bool take(const candidate& c);
   void give_back(const candidate& c);

@@ -91,8 +91,7 @@ bool alternative::is_named_in(api::string_list names) const {
   return names.empty() || names.contains(request) || names.contains(name);
 }
 
-error_or<wanted_devices> read_requests(const api::object_ptr& claim,
-                                                        const api::object_table& classes) {
+error_or<wanted_devices> read_requests(const api::object_ptr& claim, const api::object_table& classes) {
   wanted_devices out{claim, {}};
   for (const auto request : resourcev1::resource_claim(*claim).spec().devices().requests()) {
     const std::string name(request.name());

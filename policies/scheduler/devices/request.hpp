@@ -27,8 +27,7 @@ struct wanted_devices {
 };
 
 /// The error says why no node can do.
-[[nodiscard]] error_or<wanted_devices> read_requests(const api::object_ptr& claim,
-                                                                      const api::object_table& classes);
+[[nodiscard]] error_or<wanted_devices> read_requests(const api::object_ptr& claim, const api::object_table& classes);
 
 /// Returns a taint that blocks allocation and that the request does not tolerate, or an absent view.
 [[nodiscard]] resourcev1::device_taint blocking_taint(const alternative& wanted,

@@ -19,8 +19,8 @@ std::string shard_problem(std::uint32_t shard, std::string_view problem) {
   return fmt::format("shard {} of the store {}; 'troupe store shards' shows its hosts", shard, problem);
 }
 
-error_or<node_ids> resolve_hosts(const std::vector<std::string>& names,
-                                                  std::span<const node_record> nodes, const node_ids& reachable) {
+error_or<node_ids> resolve_hosts(const std::vector<std::string>& names, std::span<const node_record> nodes,
+                                 const node_ids& reachable) {
   node_ids out;
   for (const auto& name : names) {
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
@@ -50,7 +50,7 @@ error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts) 
   if (found->hosts == hosts) return map;
   if (id == 0)
     return failure("shard 0 is on every host that runs the store; add or remove the component \"store\" "
-                               "with 'troupe component' instead");
+                   "with 'troupe component' instead");
   if (found->founder != 0 && !hosts.empty() && !hosts.contains(found->founder))
     return failure(fmt::format("shard {} is still starting; try again in a moment", id));
   found->hosts = std::move(hosts);

@@ -14,8 +14,8 @@ using node_ids = std::set<std::uint64_t>;
 [[nodiscard]] node_ids hosts_of(const shard& s, std::span<const node_record> nodes);
 
 /// Returns the IDs of the named nodes, if a shard can be placed on all of them now.
-[[nodiscard]] error_or<node_ids>
-resolve_hosts(const std::vector<std::string>& names, std::span<const node_record> nodes, const node_ids& reachable);
+[[nodiscard]] error_or<node_ids> resolve_hosts(const std::vector<std::string>& names,
+                                               std::span<const node_record> nodes, const node_ids& reachable);
 
 /// Places a shard on `hosts`, or on all nodes with the store if that is empty.
 [[nodiscard]] error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts);

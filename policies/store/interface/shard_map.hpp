@@ -88,7 +88,7 @@ enum class loss : std::uint8_t { refused, accepted };
 /// Begins a move. Services are refused: their addresses are handed out by transactions with a key of shard 0. Into a
 /// volatile shard go events; other types only if their loss is accepted.
 [[nodiscard]] error_or<shard_map> with_move(shard_map map, const std::string& type, std::uint32_t to,
-                                                             loss how = loss::refused);
+                                            loss how = loss::refused);
 /// The layout for large clusters: pods in one shard, leases and events in another, shard 0 has the rest. Shards that
 /// are missing are made; the map stays as it was if everything is in its place already. What is in a volatile shard
 /// stays there.

@@ -108,7 +108,8 @@ TEST_F(external_network_test, the_last_attempt_fails_only_for_a_pod_that_was_att
 
 TEST_F(external_network_test, a_result_needs_an_address) {
   write("b.ADD.sh", "echo {}; exit 0");
-  EXPECT_EQ(external_network(config).attach(pod, "/ns").error().message(), "the plugins assigned no IP address to eth0");
+  EXPECT_EQ(external_network(config).attach(pod, "/ns").error().message(),
+            "the plugins assigned no IP address to eth0");
   write("b.ADD.sh", "echo done; exit 0");
   EXPECT_FALSE(external_network(config).attach(pod, "/ns"));
 }

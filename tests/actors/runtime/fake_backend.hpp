@@ -39,7 +39,7 @@ struct fake_backend final : backend {
   error_or<> remove_sandbox(const sandbox_record& s) override { return verb("remove_sandbox", s.status.config.name); }
   error_or<> keep_ports(const sandbox_record& s) override { return verb("keep_ports", s.status.config.name); }
   error_or<> resize(const sandbox_record& s, const policies::oci::resources&,
-                 const std::vector<container_record>& containers) override {
+                    const std::vector<container_record>& containers) override {
     std::string all = s.status.config.name;
     for (auto& c : containers)
       all += fmt::format(" {}={}", c.status.config.name, c.status.config.limits.cpu_shares);
@@ -76,7 +76,9 @@ struct fake_backend final : backend {
     return out;
   }
   error_or<> remove_container(const container_record& c) override { return verb("remove", c.status.config.name); }
-  error_or<> rotate_log(const container_record& c, std::uint32_t) override { return verb("rotate", c.status.config.name); }
+  error_or<> rotate_log(const container_record& c, std::uint32_t) override {
+    return verb("rotate", c.status.config.name);
+  }
   std::vector<container_usage> stats(const std::vector<sandbox_record>&,
                                      const std::vector<container_record>& c, detail) override {
     std::vector<container_usage> out;

@@ -30,8 +30,7 @@ struct image_store_test : testing::Test {
     EXPECT_TRUE(files::write((dir / name).string(), content));
     return (dir / name).string();
   }
-  error_or<> unpack(const std::string& archive, const std::string& diff_id = {},
-                                         const std::string& digest = {}) {
+  error_or<> unpack(const std::string& archive, const std::string& diff_id = {}, const std::string& digest = {}) {
     fs::remove_all(dir / "target");
     fs::create_directories(dir / "target");
     return unpack_layer(blocks_of_file(write("layer", archive), digest).value(), diff_id, (dir / "target").string());
@@ -265,7 +264,8 @@ TEST_F(image_store_test, a_layout_of_several_platforms_gives_the_nodes_own) {
   EXPECT_TRUE(fs::exists(layer + "/right"));
   auto refused = store->load(index(wrong));
   ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().message().find("the image is for linux/" + std::string(other)), std::string::npos) << refused.error();
+  EXPECT_NE(refused.error().message().find("the image is for linux/" + std::string(other)), std::string::npos)
+      << refused.error();
 }
 
 TEST_F(image_store_test, the_nesting_of_indexes_is_limited) {

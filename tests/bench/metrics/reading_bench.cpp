@@ -49,11 +49,11 @@ public:
   error_or<> remove_sandbox(const runtime::sandbox_record&) override { return {}; }
   bool sandbox_lives(const runtime::sandbox_record&) override { return true; }
   error_or<> resize(const runtime::sandbox_record&, const policies::oci::resources&,
-                 const std::vector<runtime::container_record>&) override {
+                    const std::vector<runtime::container_record>&) override {
     return {};
   }
   error_or<runtime::container_record> make_container(const runtime::sandbox_record&,
-                                                   runtime::container_record wanted) override {
+                                                     runtime::container_record wanted) override {
     return wanted;
   }
   error_or<runtime::container_record> start_container(const runtime::container_record& c) override { return c; }

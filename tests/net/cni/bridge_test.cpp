@@ -118,7 +118,8 @@ TEST_F(bridge_test, concurrent_pods_get_distinct_addresses_until_none_is_left) {
     EXPECT_EQ(distinct.size(), 5U);
     const auto rejected = real.add(network, {}, new_pod("late"));
     ASSERT_FALSE(rejected);
-    EXPECT_THAT(rejected.error().message(), testing::HasSubstr("no IP addresses available in range set: 10.0.0.2-10.0.0.6"));
+    EXPECT_THAT(rejected.error().message(),
+                testing::HasSubstr("no IP addresses available in range set: 10.0.0.2-10.0.0.6"));
     EXPECT_EQ(leases_and_veths(), "10\n5\n");
   });
 }

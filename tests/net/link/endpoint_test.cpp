@@ -207,7 +207,8 @@ TEST(endpoint, renewed_credentials_are_shown_to_those_who_come_later) {
   fresh.certificate_pem = "damaged";
   auto failed = server.door->renew(fresh);
   ASSERT_FALSE(failed);
-  EXPECT_EQ(failed.error().message().rfind("invalid link credentials: cannot read the certificate", 0), 0U) << failed.error();
+  EXPECT_EQ(failed.error().message().rfind("invalid link credentials: cannot read the certificate", 0), 0U)
+      << failed.error();
   EXPECT_EQ(guest.dial(server).value()->peer().common_name, "after");
 }
 

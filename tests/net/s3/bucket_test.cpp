@@ -61,8 +61,11 @@ TEST_F(bucket_test, reports_the_error_after_three_attempts) {
 
 TEST_F(bucket_test, aborts_an_upload_whose_source_fails) {
   const auto failing = [](char*, std::size_t) { return error_or<std::size_t>(tl::unexpect, "the disk failed"); };
-  EXPECT_THAT(
-      client.put("a1", [&] { return curl::body_stream{3, failing}; }, "00").error().message(), HasSubstr("the disk failed"));
+  EXPECT_THAT(client.put(
+                        "a1", [&] { return curl::body_stream{3, failing}; }, "00")
+                  .error()
+                  .message(),
+              HasSubstr("the disk failed"));
 }
 
 } // namespace troupe::net::s3

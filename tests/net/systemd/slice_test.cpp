@@ -88,9 +88,8 @@ TEST_F(systemd_slices, a_stop_can_be_repeated) {
 TEST_F(systemd_slices, errors_name_the_unit_and_the_cause) {
   EXPECT_EQ(start_slice("a", {}), troupe::failure("start a: Invalid unit name or type."));
   setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent/bus", 1);
-  EXPECT_EQ(stop_slice("a.slice"),
-            troupe::failure("stop a.slice: cannot connect to the system bus: No such "
-                                        "file or directory; install and start dbus"));
+  EXPECT_EQ(stop_slice("a.slice"), troupe::failure("stop a.slice: cannot connect to the system bus: No such "
+                                                   "file or directory; install and start dbus"));
 }
 
 } // namespace

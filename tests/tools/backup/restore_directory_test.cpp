@@ -19,8 +19,7 @@ protected:
     w.end();
     bytes = w.take();
   }
-  error_or<mvcc::revision> run(const std::string& target,
-                                                const storage::backup::restore_config& c = {}) {
+  error_or<mvcc::revision> run(const std::string& target, const storage::backup::restore_config& c = {}) {
     storage::backup::reader r([this, at = std::size_t(0)](char* to, std::size_t max) mutable {
       auto n = std::min(max, bytes.size() - at);
       std::memcpy(to, bytes.data() + at, n);

@@ -127,8 +127,8 @@ TEST_F(kubeconfig, says_what_is_wrong) {
   }
   const auto no_yaml = parse("", "a: [1");
   ASSERT_FALSE(no_yaml);
-  EXPECT_TRUE(
-      no_yaml.error().message().ends_with("line 1, column 4: the [ is not closed, or a comma is missing; check this part"))
+  EXPECT_TRUE(no_yaml.error().message().ends_with(
+      "line 1, column 4: the [ is not closed, or a comma is missing; check this part"))
       << no_yaml.error();
 }
 

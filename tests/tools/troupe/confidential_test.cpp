@@ -62,7 +62,7 @@ TEST(confidential, a_file_that_everybody_may_read_is_refused) {
   const auto open = read_secret_file("--join-file", file, "use it to join the cluster");
   ASSERT_FALSE(open.has_value());
   EXPECT_EQ(open.error().message(), "--join-file: all users on this host can read " + file.string() +
-                              ", and use it to join the cluster: chmod 600 " + file.string());
+                                        ", and use it to join the cluster: chmod 600 " + file.string());
   fs::permissions(file, fs::perms::owner_read | fs::perms::group_read);
   EXPECT_EQ(read_secret_file("--join-file", file, "").value_or("nothing"), "key");
   fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write);

@@ -58,7 +58,8 @@ struct discovery_test : testing::Test {
     for (brief.limit = 200ms;; brief.limit *= 4) {
       const auto found = discover(keys, brief);
       if (found) return "a cluster was found";
-      if (found.error().message().find(expected) != std::string::npos || brief.limit > 10s) return found.error().message();
+      if (found.error().message().find(expected) != std::string::npos || brief.limit > 10s)
+        return found.error().message();
     }
   }
   static discovery::nonce nonce_of(std::string_view query) {

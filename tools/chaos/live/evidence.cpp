@@ -35,8 +35,8 @@ void find_lost_updates(const watch_record& record, const chaos::store_history& h
 } // namespace
 
 error_or<std::vector<finding>> judge_writes(const watch_record& record, watch_record::revision upto,
-                                                             const std::vector<written>& acknowledged,
-                                                             const std::vector<written>& refused) {
+                                            const std::vector<written>& acknowledged,
+                                            const std::vector<written>& refused) {
   std::vector<finding> out;
   if (record.all().empty()) return out;
   auto first = record.all().begin()->first.first;

@@ -26,10 +26,9 @@ struct finding {
 
 /// Of the config maps: the record of their watches up to a revision, and the writes of the clients. An error, a
 /// sentence: the record is not enough to tell.
-[[nodiscard]] error_or<std::vector<finding>> judge_writes(const watch_record& record,
-                                                                           watch_record::revision upto,
-                                                                           const std::vector<written>& acknowledged,
-                                                                           const std::vector<written>& refused);
+[[nodiscard]] error_or<std::vector<finding>> judge_writes(const watch_record& record, watch_record::revision upto,
+                                                          const std::vector<written>& acknowledged,
+                                                          const std::vector<written>& refused);
 
 /// Of config maps with finalizers: when each was to lose them, by key; 0: never. What goes before is wrong.
 [[nodiscard]] std::vector<finding> judge_finalizers(const watch_record& record,

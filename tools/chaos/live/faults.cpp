@@ -48,8 +48,7 @@ std::vector<std::string> bad_ways(const fault& f) {
 
 } // namespace
 
-error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_t hosts,
-                                                abilities can) {
+error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_t hosts, abilities can) {
   const auto bridge = namespace_of(id, 0), host = namespace_of(id, f.node);
   measures out;
   switch (f.what) {

@@ -23,8 +23,8 @@ struct measures {
 };
 
 /// The error says why a fault is not possible here.
-[[nodiscard]] error_or<measures> measures_of(const policies::chaos::fault& f, std::string_view id,
-                                                              std::uint64_t hosts, abilities can);
+[[nodiscard]] error_or<measures> measures_of(const policies::chaos::fault& f, std::string_view id, std::uint64_t hosts,
+                                             abilities can);
 
 /// The rules of nftables at the bridge for all faults that are under way, as a script that replaces those of before.
 /// Address resolution passes, or a cut in one direction would soon be one in both.

@@ -56,7 +56,7 @@ std::string said_by(int from) {
 } // namespace
 
 error_or<first_process> first_process::boot(const std::string& network, const std::string& name,
-                                                             const std::string& folder) {
+                                            const std::string& folder) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return failure(fmt::format("cannot create a pipe: {}", std::strerror(errno)));
   process::fd reading(ends[0]), writing(ends[1]);

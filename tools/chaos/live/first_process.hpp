@@ -13,9 +13,8 @@ public:
   first_process() = default;
   /// In the network namespace of that name, with the files of `folder`/etc over those of the machine. The error is a
   /// sentence.
-  [[nodiscard]] static error_or<first_process> boot(const std::string& network,
-                                                                     const std::string& name,
-                                                                     const std::string& folder);
+  [[nodiscard]] static error_or<first_process> boot(const std::string& network, const std::string& name,
+                                                    const std::string& folder);
   first_process(first_process&& other) noexcept;
   first_process& operator=(first_process&& other) noexcept;
   ~first_process() { stop(); }

@@ -24,7 +24,7 @@ error_or<> check_allows_faults(const json::object& faults, std::string_view name
 } // namespace
 
 error_or<std::vector<place>> choose_nodes(const json::object& nodes, const json::object& faults,
-                                                           const policies::chaos::shape& wanted) {
+                                          const policies::chaos::shape& wanted) {
   std::vector<place> masters, workers;
   for (auto& n : api::list_at(nodes, {"items"})) {
     auto* o = n.if_object();
@@ -44,8 +44,7 @@ error_or<std::vector<place>> choose_nodes(const json::object& nodes, const json:
   return masters;
 }
 
-error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f,
-                                                             const std::vector<place>& nodes) {
+error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f, const std::vector<place>& nodes) {
   node_order one{.fault = std::string(policies::chaos::text(f.what)), .by_ms = f.amount_ms, .actor = f.actor};
   if (f.node > 0) one.node = nodes[f.node - 1].name;
   switch (f.what) {

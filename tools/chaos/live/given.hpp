@@ -25,12 +25,11 @@ struct place {
 
 /// The first nodes of each role, as many as the scenario has, of what the API tells of nodes and of their faults. The
 /// error says who is missing, or does not allow any.
-[[nodiscard]] error_or<std::vector<place>> choose_nodes(const api::json::object& nodes,
-                                                                         const api::json::object& faults,
-                                                                         const policies::chaos::shape& wanted);
+[[nodiscard]] error_or<std::vector<place>> choose_nodes(const api::json::object& nodes, const api::json::object& faults,
+                                                        const policies::chaos::shape& wanted);
 
 /// What nodes do to themselves to make a fault; the error says why they can't. Without times.
 [[nodiscard]] error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f,
-                                                                           const std::vector<place>& nodes);
+                                                          const std::vector<place>& nodes);
 
 } // namespace troupe::tools::chaos::live

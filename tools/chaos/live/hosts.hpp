@@ -14,8 +14,7 @@ namespace troupe::tools::chaos::live {
 class hosts {
 public:
   /// Makes the network; the error is a sentence.
-  [[nodiscard]] static error_or<std::unique_ptr<hosts>> make(const policies::chaos::shape& shape,
-                                                                             bool small_disks);
+  [[nodiscard]] static error_or<std::unique_ptr<hosts>> make(const policies::chaos::shape& shape, bool small_disks);
   ~hosts();
   hosts(hosts&&) = delete;
 

@@ -106,7 +106,8 @@ error_or<std::vector<std::string>> clear(const run_state& s) {
   }
   std::error_code error;
   if (files::exists(s.folder, error)) {
-    if (auto removed = net::owned::directory(s.folder).remove_self(); !removed) wrong.push_back(removed.error().message());
+    if (auto removed = net::owned::directory(s.folder).remove_self(); !removed)
+      wrong.push_back(removed.error().message());
     else cleaned.push_back("the directory " + s.folder);
   }
   if (!wrong.empty()) return failure(fmt::format("{}", fmt::join(wrong, "; ")));

@@ -92,8 +92,8 @@ std::vector<std::string> addresses_with_services(const object_list& pods, const 
 }
 
 error_or<std::set<std::string>> choose_nodes(const fault& wanted, const object_list& nodes,
-                                                              const std::set<std::string>& control_planes,
-                                                              const object_list& running, std::uint64_t seed) {
+                                             const std::set<std::string>& control_planes, const object_list& running,
+                                             std::uint64_t seed) {
   if (wanted.type == fault_type::control_plane_outage) return control_planes;
   const auto lost_with = [&](std::string_view name) -> std::set<std::string> {
     const auto node = std::ranges::find(nodes, name, [](corev1::node each) { return each.metadata().name(); });
@@ -112,7 +112,7 @@ error_or<std::set<std::string>> choose_nodes(const fault& wanted, const object_l
     out.merge(lost_with(corev1::pod(pod).spec().node_name()));
   if (out.empty() && wanted.type == fault_type::zone_loss)
     return failure(fmt::format("no matching node has the label {}{}{}; set 'cluster.zones' or label the nodes",
-                                      zone_label, wanted.zone.empty() ? "" : "=", wanted.zone));
+                               zone_label, wanted.zone.empty() ? "" : "=", wanted.zone));
   if (out.empty()) return failure(fmt::format("the cluster has no node {}", wanted.node));
   if (wanted.type == fault_type::node_partition && out.size() == nodes.size())
     return failure("it selects all nodes, so no node is on the other side");

@@ -36,8 +36,8 @@ inline constexpr std::string_view zone_label = "topology.kubernetes.io/zone";
 
 /// Returns the names of the nodes that a node fault hits. `running` are the pods that its selector matches. Pods whose
 /// loss spares the `control_planes` are preferred, so that a test of one node does not also stop the API.
-[[nodiscard]] error_or<std::set<std::string>>
-choose_nodes(const fault& wanted, const object_list& nodes, const std::set<std::string>& control_planes,
-             const object_list& running, std::uint64_t seed);
+[[nodiscard]] error_or<std::set<std::string>> choose_nodes(const fault& wanted, const object_list& nodes,
+                                                           const std::set<std::string>& control_planes,
+                                                           const object_list& running, std::uint64_t seed);
 
 } // namespace troupe::policies::chaos::app

@@ -12,7 +12,6 @@ struct starter_scenario {
 
 /// Derives a first scenario from the workloads and Services among `objects`, which need a `kind`. `app` becomes the
 /// scenario's `app`, and its `namespace` applies to objects without one.
-[[nodiscard]] error_or<starter_scenario> derive_scenario(const object_list& objects,
-                                                                          const api::json::object& app);
+[[nodiscard]] error_or<starter_scenario> derive_scenario(const object_list& objects, const api::json::object& app);
 
 } // namespace troupe::policies::chaos::app

@@ -171,7 +171,7 @@ TEST_F(node_api_test, a_host_without_a_quorum_withdraws_its_offers_and_the_node_
   pass(9s);
   EXPECT_TRUE(offered->empty());
   EXPECT_EQ(node.names(), list{"a/x"});
-  member.clear_all("QuorumLost");
+  member.clear_all(health::quorum_lost);
   pass(2s);
   EXPECT_TRUE(offered->contains("apiserver"));
   EXPECT_EQ(names(cache_of(*offered, "pods")), list{"a/x"});

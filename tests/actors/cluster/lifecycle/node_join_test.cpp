@@ -112,7 +112,8 @@ TEST(node_join, a_port_that_is_taken_is_named_before_anything_is_sent) {
   m.config.api_port = cluster.address().port;
   const auto got = m.join(cluster.string_for(ca), "control-plane,worker");
   ASSERT_FALSE(got.has_value());
-  EXPECT_NE(got.error().message().find(fmt::format("port {} is in use", m.config.api_port)), std::string::npos) << got.error();
+  EXPECT_NE(got.error().message().find(fmt::format("port {} is in use", m.config.api_port)), std::string::npos)
+      << got.error();
   EXPECT_NE(got.error().message().find("--api-port"), std::string::npos);
   EXPECT_TRUE(cluster.seen("/troupe/v1/join").empty());
   EXPECT_NE(m.join("nonsense").error().message().find("troupe token create"), std::string::npos);

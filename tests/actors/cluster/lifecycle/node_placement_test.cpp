@@ -46,7 +46,8 @@ TEST_F(node_placement_test, older_releases_reject_only_a_directory_that_roles_ca
 
 TEST_F(node_placement_test, an_older_cluster_does_not_get_a_request_for_components) {
   cluster.downgrade();
-  EXPECT_NE(host.join(cluster.string_for(ca), "scheduler").error().message().find("upgrade the cluster"), std::string::npos);
+  EXPECT_NE(host.join(cluster.string_for(ca), "scheduler").error().message().find("upgrade the cluster"),
+            std::string::npos);
   EXPECT_TRUE(cluster.seen("/troupe/v1/join").empty());
   join("worker");
   EXPECT_EQ(standing_in_cluster(config), join::standing::unrecorded);

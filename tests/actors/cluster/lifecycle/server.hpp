@@ -169,8 +169,7 @@ struct machine {
   [[nodiscard]] std::string file(const std::string& name) const {
     return certificates::load(std::filesystem::path(config.data_dir) / name).value_or("");
   }
-  [[nodiscard]] error_or<cluster_config> join(const std::string& text,
-                                                               std::string_view roles = "worker") const {
+  [[nodiscard]] error_or<cluster_config> join(const std::string& text, std::string_view roles = "worker") const {
     join_options o;
     o.join = text;
     o.components = policies::cluster::parse_components(roles).value();

@@ -44,8 +44,8 @@ struct csi_world : ::testing::Test {
       [](stateful<recorder_state, events::recorder_actor::base>*,
          std::vector<std::string>* log) -> events::recorder_actor::behavior_type {
         return {[log](event_atom, const shared<events::report>& r) {
-                  log->push_back(r->what.reason + ": " + r->what.message);
-                }};
+          log->push_back(r->what.reason + ": " + r->what.message);
+        }};
       },
       &events);
   drivers_actor plugin;

@@ -48,7 +48,8 @@ std::string mutated(std::mt19937_64& chance) {
 bool expect_an_answer(const std::string& source, bool check_types) {
   const auto made = compile(source, variables(), {.check_types = check_types});
   if (!made) {
-    EXPECT_TRUE(made.error().message().starts_with("ERROR: <input>:") && is_utf8(made.error().message())) << made.error();
+    EXPECT_TRUE(made.error().message().starts_with("ERROR: <input>:") && is_utf8(made.error().message()))
+        << made.error();
     return false;
   }
   const auto found = evaluated(*made, 10'000);

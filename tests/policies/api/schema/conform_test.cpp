@@ -16,7 +16,8 @@ TEST(conform, checks_the_result_of_a_patch) {
   EXPECT_EQ(strict_error_text(got->strict_errors), R"(strict decoding error: unknown field "spec.x")");
   auto wrong = conform(json::parse(R"({"spec":{"nodeName":1}})"), pod_type());
   ASSERT_FALSE(wrong);
-  EXPECT_EQ(wrong.error().message(), "json: cannot unmarshal number into Go struct field PodSpec.spec.nodeName of type string");
+  EXPECT_EQ(wrong.error().message(),
+            "json: cannot unmarshal number into Go struct field PodSpec.spec.nodeName of type string");
   EXPECT_FALSE(conform(document, pod_type(), {.values_max = 3}));
   auto list = conform(json::parse("[]"), pod_type());
   ASSERT_FALSE(list);

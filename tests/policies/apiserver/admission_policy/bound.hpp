@@ -24,8 +24,9 @@ inline webhooks::subject creation(std::string_view api_group, std::string_view p
 }
 
 /// What the policy says of a new pod.
-inline webhooks::verdict verdict_of(const bound_policy& what,
-                                    error_or<std::vector<api::object_ptr>> parameters = std::vector<api::object_ptr>(1)) {
+inline webhooks::verdict
+verdict_of(const bound_policy& what,
+           error_or<std::vector<api::object_ptr>> parameters = std::vector<api::object_ptr>(1)) {
   const auto of = creation("", "pods");
   const auto pod = written(
                  "{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: a, image: i}]}}"),

@@ -43,9 +43,7 @@ TEST(validating_policy, errors_go_by_the_failure_policy) {
   EXPECT_THAT(verdict_of(bound(broken)).refusal.value().message, HasSubstr("resulted in error: no such key: none"));
   EXPECT_FALSE(verdict_of(bound(broken + ", failurePolicy: Ignore")).refusal);
   EXPECT_FALSE(verdict_of(bound(broken + ", matchConditions: [{expression: 'false'}]")).refusal);
-  EXPECT_THAT(verdict_of(bound(broken, "validationActions: [Warn]"), troupe::failure("gone"))
-                  .refusal.value()
-                  .message,
+  EXPECT_THAT(verdict_of(bound(broken, "validationActions: [Warn]"), troupe::failure("gone")).refusal.value().message,
               HasSubstr("failed to configure binding: gone"));
 }
 

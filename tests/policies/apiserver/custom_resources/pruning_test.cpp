@@ -34,7 +34,8 @@ TEST(pruning, takes_out_unknown_fields_and_names_them) {
 
 TEST(pruning, refuses_metadata_of_the_wrong_shape) {
   const test_schema s(pruned_schema);
-  EXPECT_THAT(prune(yaml_object("{metadata: {labels: {a: 1}}}"), s.root).error().message(), HasSubstr("cannot unmarshal number"));
+  EXPECT_THAT(prune(yaml_object("{metadata: {labels: {a: 1}}}"), s.root).error().message(),
+              HasSubstr("cannot unmarshal number"));
 }
 
 TEST(pruning, defaults_of_list_items_stop_at_their_limit) {

@@ -36,10 +36,10 @@ TEST(admission_review, a_denial_has_the_webhook_s_words_and_never_the_code_of_a_
 }
 
 TEST(admission_review, the_failure_policy_decides_where_no_fit_answer_comes) {
-  for (auto& got :
-       {error_or<std::string>(troupe::failure("refused")), error_or<std::string>("<html>"), error_or<std::string>(response("uid: other, allowed: true")),
-        error_or<std::string>(response("uid: id, allowed: true, patch: W10=")),
-        error_or<std::string>(response("uid: id, allowed: true, patchType: JSONPatch"))}) {
+  for (auto& got : {error_or<std::string>(troupe::failure("refused")), error_or<std::string>("<html>"),
+                    error_or<std::string>(response("uid: other, allowed: true")),
+                    error_or<std::string>(response("uid: id, allowed: true, patch: W10=")),
+                    error_or<std::string>(response("uid: id, allowed: true, patchType: JSONPatch"))}) {
     EXPECT_FALSE(review_by(hook_with("failurePolicy: Ignore")).judge(got).refusal);
     EXPECT_THAT(review_by(hook_with("failurePolicy: Fail")).judge(got).refusal.value().message,
                 testing::StartsWith(R"(Internal error occurred: failed calling webhook "a.b.c": )"));

@@ -14,8 +14,10 @@ TEST(address_pool_test, prefixes_lose_the_addresses_of_their_network) {
 }
 
 TEST(address_pool_test, says_what_is_wrong) {
-  EXPECT_TRUE(
-      parse_pool("192.0.2.1,192.0.2.5-9").error().message().starts_with("\"192.0.2.5-9\" is not an address, range or CIDR"));
+  EXPECT_TRUE(parse_pool("192.0.2.1,192.0.2.5-9")
+                  .error()
+                  .message()
+                  .starts_with("\"192.0.2.5-9\" is not an address, range or CIDR"));
   for (auto* unusable : {"127.0.0.2", "0.0.0.0/0", "100.0.0.0-200.0.0.0", "224.0.0.1", "fe80::1", "::/0"})
     EXPECT_TRUE(parse_pool(unusable).error().message().ends_with("that other hosts cannot connect to")) << unusable;
 }

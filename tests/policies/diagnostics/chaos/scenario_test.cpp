@@ -111,7 +111,8 @@ TEST(read_scenario, says_where_a_field_stands) {
   ASSERT_TRUE(document);
   auto s = read_scenario(*document);
   ASSERT_FALSE(s);
-  EXPECT_EQ(s.error().message(), "line 4, column 14: faults.schedule[0].fault is not a known fault; did you mean crash?");
+  EXPECT_EQ(s.error().message(),
+            "line 4, column 14: faults.schedule[0].fault is not a known fault; did you mean crash?");
 }
 
 } // namespace

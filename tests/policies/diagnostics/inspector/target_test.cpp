@@ -18,7 +18,8 @@ TEST(target, a_type_has_many_names) {
 }
 
 TEST(target, what_names_no_object_is_refused_with_a_sentence) {
-  EXPECT_EQ(find_target("web").error().message(), "\"web\" is not an object reference: use TYPE/NAME, such as pod/web-1");
+  EXPECT_EQ(find_target("web").error().message(),
+            "\"web\" is not an object reference: use TYPE/NAME, such as pod/web-1");
   for (auto* text : {"", "/", "pod/", "/web", "deployment.batch/web"}) EXPECT_FALSE(find_target(text)) << text;
   EXPECT_EQ(find_target("unicorn/a").error().message(), "the server doesn't have a resource type \"unicorn\"");
 }

@@ -43,7 +43,7 @@ TEST_F(loop_guard_test, a_write_that_keeps_being_undone_slows_down_but_a_new_val
     writes += reconcile({status_write(1)});
   EXPECT_GT(writes, 12U);
   EXPECT_LT(writes, 20U);
-  EXPECT_EQ(found.value().reason, write_conflict_reason);
+  EXPECT_EQ(found.value().reason, "WriteConflict");
   EXPECT_EQ(reconcile({status_write(2)}), 1U);
 }
 
@@ -63,7 +63,7 @@ TEST_F(loop_guard_test, pods_that_fail_or_vanish_at_once_are_replaced_slowly_unt
       created += reconcile({new_pod});
     }
     EXPECT_LT(created, 20U);
-    EXPECT_EQ(found.value().reason, failing_pods_reason);
+    EXPECT_EQ(found.value().reason, "PodsKeepFailing");
     EXPECT_EQ(reconcile({new_pod, status_write(0)}), 1U) << "the status stays current";
     EXPECT_FALSE(found.value().cause.ends_with(": "));
     auto scaled = editable(*owner_at(static_cast<int>(owner->generation()) + 1));
@@ -89,7 +89,7 @@ TEST_F(loop_guard_test, pods_that_never_match_the_selector_are_a_loop) {
     guard.pod_changed(*owner, *api::object::make(owned, i), pod_in("Pending").get(), i, api::time_point(1s));
     reconcile({new_pod});
   }
-  EXPECT_EQ(found.value().reason, failing_pods_reason);
+  EXPECT_EQ(found.value().reason, "PodsKeepFailing");
 }
 
 TEST_F(loop_guard_test, a_new_name_or_status_does_not_hide_a_repeat) {

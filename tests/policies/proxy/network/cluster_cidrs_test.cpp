@@ -41,7 +41,8 @@ TEST(cluster_cidrs, unusable_cidrs_are_rejected) {
        {"", "10.42.0.0", "10.42.0.0/", "10.42.0.0/16x", "10.42.0.0/25", "10.0.0.0/7", "fd00::/65", "fe80::/56",
         "10.42.0.0/16,10.43.0.0/16", "10.42.0.0/16,", "127.0.0.0/16", "169.254.0.0/16", "240.0.0.0/16"})
     EXPECT_FALSE(parse_cluster_cidr(text)) << text;
-  EXPECT_EQ(parse_cluster_cidr("10.42.0.1/16").error().message(), "10.42.0.1/16 has host bits set; did you mean 10.42.0.0/16?");
+  EXPECT_EQ(parse_cluster_cidr("10.42.0.1/16").error().message(),
+            "10.42.0.1/16 has host bits set; did you mean 10.42.0.0/16?");
   EXPECT_TRUE(parse_service_cidr("10.43.0.16/28"));
   EXPECT_FALSE(parse_service_cidr("10.43.0.16/29")) << "there is no room for the DNS address";
 }

@@ -26,7 +26,9 @@ TEST(credential_provider, programs_are_asked_about_their_images) {
 }
 
 TEST(credential_provider, mistakes_are_told) {
-  auto why = [](const char* text) { return parse_credential_providers(api::json::parse(text).as_object()).error().message(); };
+  auto why = [](const char* text) {
+    return parse_credential_providers(api::json::parse(text).as_object()).error().message();
+  };
   EXPECT_EQ(why("{}"), "at least 1 item in plugins is required");
   EXPECT_EQ(why(R"({"providers":[{"name":"../x"}]})"), "provider name \"../x\" is not a valid executable name");
   EXPECT_EQ(why(R"({"providers":[{"name":"x"}]})"), "provider x has no matchImages");

@@ -72,8 +72,10 @@ TEST(shard_map, knows_the_next_step_of_a_move) {
 }
 
 TEST(shard_map, refuses_moves_that_cannot_be) {
-  EXPECT_EQ(with_move({}, "pods", 1).error().message(), "there is no shard 1; create one with 'troupe store shards add'");
-  EXPECT_NE(with_move(two_shards(), "services", 1).error().message().find("services must stay in shard 0"), std::string::npos);
+  EXPECT_EQ(with_move({}, "pods", 1).error().message(),
+            "there is no shard 1; create one with 'troupe store shards add'");
+  EXPECT_NE(with_move(two_shards(), "services", 1).error().message().find("services must stay in shard 0"),
+            std::string::npos);
   auto third = with_shard(moving(), 1);
   EXPECT_EQ(with_move(third, "pods", 2).error().message(),
             "pods is being moved to shard 1; try again when the move has finished");
@@ -87,8 +89,9 @@ TEST(shard_map, lets_into_a_volatile_shard_what_may_be_lost) {
   EXPECT_EQ(with_move(map, "leases.coordination.k8s.io", 2).error().message(),
             "leader election depends on leases: if a volatile shard loses them, two leaders can be active for a few "
             "seconds; use --allow-loss to accept this risk");
-  EXPECT_EQ(with_move(map, "pods", 2).error().message(), "a volatile shard can lose all of its data, and pods are not recreated "
-                                               "automatically; use --allow-loss to accept this risk");
+  EXPECT_EQ(with_move(map, "pods", 2).error().message(),
+            "a volatile shard can lose all of its data, and pods are not recreated "
+            "automatically; use --allow-loss to accept this risk");
   EXPECT_TRUE(with_move(map, "pods", 2, loss::accepted));
   EXPECT_FALSE(with_move(map, "services", 2, loss::accepted));
   EXPECT_TRUE(with_move(map, "pods", 1)) << "the other one is on disks";

@@ -4,8 +4,7 @@
 namespace troupe::policies::chaos::app {
 namespace {
 
-error_or<scenario> parse_app(const std::string& faults,
-                                              const std::string& checks = "{command: 'true'}") {
+error_or<scenario> parse_app(const std::string& faults, const std::string& checks = "{command: 'true'}") {
   return read_scenario(*documents::document::read("name: test\napp: {namespace: shop}\nfaults: [" + faults +
                                                   "]\nchecks: [" + checks + "]"));
 }
