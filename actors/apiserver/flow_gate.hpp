@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/metrics/instruments.hpp"
-#include "net/http/headers.hpp"
+#include "net/http/message.hpp"
 #include "policies/apiserver/flow_control/dispatcher.hpp"
 #include <optional>
 

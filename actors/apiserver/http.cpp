@@ -1,18 +1,73 @@
 #include "actors/apiserver/http.hpp"
-#include "actors/apiserver/health_pages.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "net/http/target.hpp"
-#include "policies/apiserver/interface/response_text.hpp"
-#include "policies/apiserver/managed_fields/manager_name.hpp"
-#include "policies/apiserver/pipeline/applied.hpp"
+#include "policies/apiserver/interface/negotiation.hpp"
+#include "policies/apiserver/managed_fields/track.hpp"
+#include "policies/apiserver/pipeline/patched.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/printing/table.hpp"
+#include "policies/apiserver/routing/health.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/gzip.hpp"
 #include <algorithm>
+#include <map>
+#include <mutex>
+#include <tuple>
 
 namespace troupe::actors::apiserver {
+
+/// Serves a health endpoint, and counts the results of its checks for `/metrics/slis`.
+[[nodiscard]] policies::routing::health_response health_page(std::string_view path, std::string_view raw_query,
+                                                             const policies::routing::server_health& state);
+
+/// The text of `/metrics/slis`.
+[[nodiscard]] std::string health_metrics(const policies::routing::server_health& state);
+
+namespace {
+
+namespace routing = policies::routing;
+
+/// All workers share these counters. The keys refer to string literals.
+struct check_counts {
+  std::mutex mutex;
+  std::map<std::tuple<std::string_view, std::string_view, bool>, double> by_name_endpoint_and_result;
+};
+
+check_counts& counts() {
+  static check_counts all;
+  return all;
+}
+
+} // namespace
+
+routing::health_response health_page(std::string_view path, std::string_view raw_query,
+                                     const routing::server_health& state) {
+  bool verbose = false;
+  std::vector<std::string> excluded;
+  for (const auto& [name, value] : net::http::parse_query(raw_query)) {
+    verbose = verbose || name == "verbose";
+    if (name == "exclude") excluded.emplace_back(value);
+  }
+  auto response = routing::check_health(path, state, verbose, excluded);
+  const std::lock_guard guard(counts().mutex);
+  for (const auto& check : response.ran)
+    ++counts().by_name_endpoint_and_result[{check.name, routing::health_endpoint_of(path), check.passed}];
+  return response;
+}
+
+std::string health_metrics(const routing::server_health& state) {
+  std::vector<policies::metrics::health_sample> current, totals;
+  for (const auto endpoint : routing::health_endpoints)
+    for (const auto& check : routing::health_checks(endpoint, state))
+      current.push_back({check.name, endpoint, check.passed});
+  const std::lock_guard guard(counts().mutex);
+  for (const auto& [key, count] : counts().by_name_endpoint_and_result) {
+    const auto& [name, endpoint, passed] = key;
+    totals.push_back({name, endpoint, passed, count});
+  }
+  return policies::metrics::health_slis(current, totals);
+}
 
 namespace {
 
@@ -97,7 +152,8 @@ void answer_document(const http_call& c, const http_exchange& x, const policies:
 }
 
 std::string trimmed(std::string_view path) {
-  while (path.size() > 1 && path.back() == '/') path.remove_suffix(1);
+  while (path.size() > 1 && path.back() == '/')
+    path.remove_suffix(1);
   return std::string(path);
 }
 
@@ -186,9 +242,8 @@ bool answer_static(const http_call& c, const http_exchange& x, const server_cont
     api::json::array paths{"/.well-known/openid-configuration", "/api", "/api/v1", "/apis"};
     for (auto& gv : types->group_versions())
       if (!gv.group.empty()) paths.emplace_back(fmt::format("/apis/{}/{}", gv.group, gv.version));
-    for (auto* path :
-         {"/healthz", "/livez", "/metrics", "/metrics/slis", "/openapi/v2", "/openapi/v3", "/openid/v1/jwks", "/readyz",
-          "/version"})
+    for (auto* path : {"/healthz", "/livez", "/metrics", "/metrics/slis", "/openapi/v2", "/openapi/v3",
+                       "/openid/v1/jwks", "/readyz", "/version"})
       paths.emplace_back(path);
     return x.responder.respond(200, answer_headers("application/json"),
                                json_text(c, api::json::serialize(api::json::object{{"paths", std::move(paths)}}))),

@@ -1,10 +1,24 @@
 #include "actors/apiserver/object_source.hpp"
 #include "actors/apiserver/cache_client.hpp"
 #include "actors/apiserver/operation.hpp"
-#include "actors/apiserver/versions.hpp"
+#include "actors/framework/base/message.hpp"
 #include "actors/framework/watch/body_client.hpp"
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
+#include <algorithm>
+#include <chrono>
+#include <span>
 
 namespace troupe::actors::apiserver {
+
+inline constexpr std::chrono::seconds conversion_timeout{30};
+
+/// Whether converting the objects to the version of `to` requires the conversion webhook.
+[[nodiscard]] inline bool needs_webhook(const policies::schema::descriptor& to,
+                                        std::span<const object_handle> objects) {
+  return to.custom && std::ranges::any_of(objects, [&](auto& one) {
+           return one && policies::custom_resources::needs_webhook(to, one->resident_fields());
+         });
+}
 
 std::span<const object_handle> first_batch(std::span<const object_handle> objects) {
   std::size_t count = 0;

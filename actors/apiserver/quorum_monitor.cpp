@@ -3,8 +3,8 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/interface/client.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
 
 namespace troupe::actors::apiserver {
 

@@ -1,6 +1,6 @@
 #include "actors/apiserver/registry.hpp"
 #include "actors/apiserver/pool.hpp"
-#include "policies/apiserver/managed_fields/manager_name.hpp"
+#include "policies/apiserver/managed_fields/track.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 #include "actors/apiserver/http.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/outbound/messages.hpp"
-#include "actors/apiserver/worker_env.hpp"
+#include "actors/apiserver/worker.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 
 namespace troupe::actors::apiserver {

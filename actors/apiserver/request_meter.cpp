@@ -1,5 +1,5 @@
 #include "actors/apiserver/request_meter.hpp"
-#include "policies/apiserver/pipeline/applied.hpp"
+#include "policies/apiserver/pipeline/patched.hpp"
 
 namespace troupe::actors::apiserver {
 

@@ -1,6 +1,9 @@
 #pragma once
+#include "actors/framework/settings/stored.hpp"
 #include "actors/framework/settings/table.hpp"
+#include "policies/api/object.hpp"
 #include "policies/apiserver/audit/rotation.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -35,5 +38,13 @@ struct access_options {
 
 /// The names and defaults for auditing, admission and access are those of kube-apiserver.
 void declare_settings(settings::table& table);
+
+// The formats of the files that the API server's settings name.
+
+extern const settings::file_format audit_policy_format, authentication_config_format, webhook_kubeconfig_format;
+extern const settings::file_format admission_config_format;
+
+/// Reads the objects of --admission-control-config-file. An empty path gives none.
+[[nodiscard]] error_or<std::vector<api::object_ptr>> read_admission_manifests(const std::string& path);
 
 } // namespace troupe::actors::apiserver

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/apiserver/worker_env.hpp"
+#include "actors/apiserver/worker.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/interface/client.hpp"
 #include "actors/store/interface/stores.hpp"

@@ -8,8 +8,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/cloud_controller/pod_routes.hpp"
-#include "policies/framework/queueing/loop_backoff.hpp"
-#include "policies/framework/queueing/retry_queue.hpp"
+#include "policies/framework/queueing/backoff.hpp"
+#include "policies/framework/queueing/work_queue.hpp"
 #include <set>
 
 namespace troupe::actors::cloud {

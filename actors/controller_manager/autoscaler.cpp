@@ -8,7 +8,7 @@
 #include "policies/api/editors/autoscaling_v2.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/selector.hpp"
-#include "policies/controller_manager/autoscaler/horizontal_sources.hpp"
+#include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

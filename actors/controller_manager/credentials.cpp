@@ -2,8 +2,8 @@
 #include "policies/api/pod_certificates.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/controller_manager/certificates/bootstrap_token.hpp"
-#include "policies/controller_manager/certificates/bundle_publisher.hpp"
 #include "policies/controller_manager/certificates/pod_request_cleaner.hpp"
+#include "policies/controller_manager/certificates/root_certificate.hpp"
 #include "policies/controller_manager/node/node_ttl.hpp"
 #include "policies/controller_manager/service_account/account_token.hpp"
 

@@ -2,7 +2,6 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
-#include "policies/controller_manager/garbage_collector/remote_types.hpp"
 
 namespace troupe::actors::controller {
 

@@ -1,5 +1,4 @@
 #include "policies/controller_manager/endpoints/service_backends.hpp"
-#include "policies/controller_manager/endpoints/service_index.hpp"
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/services/cluster_ips.hpp"
@@ -9,7 +8,6 @@
 #include "policies/controller_manager/endpoints/endpoint_slices.hpp"
 #include "policies/controller_manager/endpoints/endpoints.hpp"
 #include "policies/controller_manager/endpoints/mirrored_endpoints.hpp"
-#include "policies/controller_manager/endpoints/topology_hints.hpp"
 #include "policies/controller_manager/service_cidr/service_addresses.hpp"
 #include <algorithm>
 #include <set>

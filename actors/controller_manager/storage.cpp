@@ -9,9 +9,7 @@
 #include "policies/controller_manager/volume/local_class.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
-#include "policies/controller_manager/volume/unused_claims.hpp"
 #include "policies/controller_manager/volume/volume_attachment.hpp"
-#include "policies/controller_manager/volume/volume_move.hpp"
 
 namespace troupe::actors::controller {
 

@@ -7,17 +7,14 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/cron_job/cron_job.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_index.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/controller_manager/disruption/disruption.hpp"
 #include "policies/controller_manager/job/job.hpp"
 #include "policies/controller_manager/job/job_census.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 #include <set>
 

@@ -1,6 +1,6 @@
 #include "actors/diagnostics/component.hpp"
 #include "actors/diagnostics/chaos/chaos.hpp"
-#include "actors/diagnostics/chaos/fault_process.hpp"
+#include "actors/diagnostics/chaos/means.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/settings/table.hpp"
 

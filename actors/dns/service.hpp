@@ -4,7 +4,6 @@
 #include "net/dns/server.hpp"
 #include "policies/dns/dns_answer.hpp"
 #include "policies/dns/dns_clients.hpp"
-#include "policies/dns/dns_index.hpp"
 #include "policies/text/error.hpp"
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/settings/component.hpp"
 #include "actors/kubelet/context.hpp"
-#include "actors/kubelet/volumes/hollow_volumes.hpp"
+#include "actors/kubelet/volumes/directory_volumes.hpp"
 
 namespace troupe::actors::kubelet {
 

@@ -7,13 +7,15 @@
 #include "actors/kubelet/volumes/volume_workers.hpp"
 #include "net/certificates/pod_key.hpp"
 #include "policies/kubelet/node/eviction.hpp"
-#include "policies/kubelet/pod/env_file.hpp"
+#include "policies/kubelet/pod/environment.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::actors::kubelet {
@@ -27,14 +29,14 @@ struct volume_order {
 struct pod_order {
   std::string directory;
   std::vector<volume_order> volumes;
-  std::int64_t group = -1;            ///< fsGroup; -1: none
+  std::int64_t group = -1; ///< fsGroup; -1: none
   api::time_point now;
 };
 /// The files of one container.
 struct container_order {
   std::vector<policies::node::planned_mount> mounts;
-  std::string hosts_file, hosts_text;  ///< path to write; empty: none
-  std::string termination_file;        ///< to make anew; empty: none
+  std::string hosts_file, hosts_text; ///< path to write; empty: none
+  std::string termination_file;       ///< to make anew; empty: none
 };
 /// Logs to look at.
 struct log_order {
@@ -55,28 +57,28 @@ using node_log_atom = caf::atom_constant<caf::atom("node_log")>;
 
 /// Does the file work of pods, blocking. Errors are `runtime_failed` with a text for the user.
 using disk_actor = caf::typed_actor<
-  /// Makes volumes that are not there and brings content volumes up to date, atomically.
-  caf::reacts_to<write_atom, shared<pod_order>>,
-  /// Prepares the files of a container, and returns its mounts.
-  caf::replies_to<start_atom, shared<container_order>>::with<shared<resolved_mounts>>,
-  /// Removes a pod's directory, with what is mounted there, and its logs; what is not there is fine.
-  caf::reacts_to<remove_atom, std::string, std::string>,
-  /// The ids of those logs that are larger than the limit; one `stat` each.
-  caf::replies_to<logs_atom, shared<log_order>>::with<std::vector<std::string>>,
-  /// What each of them takes, in the same order.
-  caf::replies_to<measure_atom, shared<disk_limits>>::with<std::vector<std::int64_t>>,
-  /// The text of the first limit that is exceeded, as `du` counts; empty: none.
-  caf::replies_to<check_limits_atom, shared<disk_limits>>::with<std::string>,
-  /// Reads the files from which a container takes environment variables.
-  caf::replies_to<env_files_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
-  /// The usage of a path's file system, or zeros. Fails while an earlier request for the path hangs.
-  caf::replies_to<stats_atom, std::string>::with<policies::metrics::file_system>,
-  /// Status code, content type and body for a path below a directory of logs. See `read_node_log`.
-  caf::replies_to<node_log_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
-  /// Generates a key of this type for a pod certificate, on a worker thread.
-  caf::replies_to<make_atom, std::string>::with<net::certificates::pod_key>,
-  /// Names in a directory; none if it is not there.
-  caf::replies_to<list_atom, std::string>::with<std::vector<std::string>>>;
+    /// Makes volumes that are not there and brings content volumes up to date, atomically.
+    caf::reacts_to<write_atom, shared<pod_order>>,
+    /// Prepares the files of a container, and returns its mounts.
+    caf::replies_to<start_atom, shared<container_order>>::with<shared<resolved_mounts>>,
+    /// Removes a pod's directory, with what is mounted there, and its logs; what is not there is fine.
+    caf::reacts_to<remove_atom, std::string, std::string>,
+    /// The ids of those logs that are larger than the limit; one `stat` each.
+    caf::replies_to<logs_atom, shared<log_order>>::with<std::vector<std::string>>,
+    /// What each of them takes, in the same order.
+    caf::replies_to<measure_atom, shared<disk_limits>>::with<std::vector<std::int64_t>>,
+    /// The text of the first limit that is exceeded, as `du` counts; empty: none.
+    caf::replies_to<check_limits_atom, shared<disk_limits>>::with<std::string>,
+    /// Reads the files from which a container takes environment variables.
+    caf::replies_to<env_files_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
+    /// The usage of a path's file system, or zeros. Fails while an earlier request for the path hangs.
+    caf::replies_to<stats_atom, std::string>::with<policies::metrics::file_system>,
+    /// Status code, content type and body for a path below a directory of logs. See `read_node_log`.
+    caf::replies_to<node_log_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
+    /// Generates a key of this type for a pod certificate, on a worker thread.
+    caf::replies_to<make_atom, std::string>::with<net::certificates::pod_key>,
+    /// Names in a directory; none if it is not there.
+    caf::replies_to<list_atom, std::string>::with<std::vector<std::string>>>;
 
 using disk_inside = disk_actor::extend<volume_work_done>;
 
@@ -122,5 +124,16 @@ public:
   auto generate_key(const std::string& type) const { return request(make_atom::value, type); }
   auto list(const std::string& path) const { return request(list_atom::value, path); }
 };
+
+struct node_log_page {
+  std::uint32_t code;
+  std::string content_type, body;
+};
+
+/// The response for `/logs/<path>`: a regular file below `root`, or the index of a directory. `path` is
+/// percent-encoded. Neither ".." nor a link can lead out of `root`. Of a file larger than `bytes_max`, only the end is
+/// returned. Blocks.
+[[nodiscard]] node_log_page read_node_log(const std::string& root, std::string_view path,
+                                          std::size_t bytes_max = std::size_t{16} << 20);
 
 } // namespace troupe::actors::kubelet

@@ -5,8 +5,8 @@
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_gc.hpp"
-#include "policies/kubelet/node/pressure.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/kubelet/node/eviction.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>

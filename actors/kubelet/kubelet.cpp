@@ -4,7 +4,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/node/loaded_keys.hpp"
 #include "actors/kubelet/periodic_call.hpp"
-#include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include <caf/send.hpp>
 
 namespace troupe::actors::kubelet {

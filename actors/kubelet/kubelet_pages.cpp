@@ -5,7 +5,6 @@
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_session.hpp"
 #include "policies/framework/metrics/exposition.hpp"
-#include "policies/framework/metrics/health_slis.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/volume_counts.hpp"

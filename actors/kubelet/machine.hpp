@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/kubelet/node/node_object.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <string>
 
 namespace troupe::actors::kubelet {

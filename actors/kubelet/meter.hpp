@@ -2,19 +2,48 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/disk.hpp"
-#include "actors/kubelet/volumes/claim_places.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
 #include "policies/kubelet/stats/wall_clock.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <functional>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::actors::kubelet {
+
+/// Where the volumes of claims are on a node. Pods say it, the meter looks how full they are.
+class claim_places {
+public:
+  struct place {
+    std::string volume, claim, path; ///< names in the pod and of the claim
+  };
+  void put(const std::string& uid, place p) {
+    std::lock_guard guard(mutex_);
+    auto volume = p.volume;
+    all_[uid].insert_or_assign(std::move(volume), std::move(p));
+  }
+  void erase(const std::string& uid, const std::string& volume) {
+    std::lock_guard guard(mutex_);
+    auto found = all_.find(uid);
+    if (found != all_.end() && found->second.erase(volume) != 0 && found->second.empty()) all_.erase(found);
+  }
+  using by_pod = std::map<std::string, std::map<std::string, place>>; ///< by uid and name of the volume
+  [[nodiscard]] by_pod all() const {
+    std::lock_guard guard(mutex_);
+    return all_;
+  }
+
+private:
+  mutable std::mutex mutex_;
+  by_pod all_;
+};
 
 /// Measures a node and its pods: CPU time now and then, so that it knows rates, and the rest when somebody asks.
 using meter_actor = caf::typed_actor<

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/base/message.hpp"
 #include "policies/api/object.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <vector>
 

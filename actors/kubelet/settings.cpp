@@ -1,8 +1,8 @@
 #include "actors/kubelet/settings.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "actors/kubelet/context.hpp"
-#include "policies/kubelet/node/pressure.hpp"
-#include "policies/kubelet/pod/sysctl.hpp"
+#include "policies/kubelet/node/eviction.hpp"
+#include "policies/kubelet/pod/admission.hpp"
 #include "policies/runtime/interface/registry_login.hpp"
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "actors/metrics/load.hpp"
 #include "actors/framework/metrics/instruments.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <algorithm>
 #include <ctime>
 #include <fstream>

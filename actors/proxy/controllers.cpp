@@ -4,9 +4,7 @@
 #include "actors/proxy/ingress/status.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/api/services/serving_hosts.hpp"
-#include "policies/proxy/hosts/dns_access.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
-#include "policies/proxy/hosts/dns_settings.hpp"
 
 namespace troupe::actors::proxy {
 

@@ -1,12 +1,13 @@
 #pragma once
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/task.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/informer/backlog.hpp"
-#include "actors/scheduler/interface.hpp"
-#include "actors/scheduler/meter.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "actors/scheduler/reservations.hpp"
-#include "actors/scheduler/resizes.hpp"
+#include "policies/scheduler/interface/pod_info.hpp"
 #include "policies/scheduler/pod_condition.hpp"
 #include "policies/scheduler/preemption.hpp"
 #include "policies/scheduler/scheduling_queue.hpp"
@@ -14,6 +15,84 @@
 #include <set>
 
 namespace troupe::actors::scheduler {
+
+/// Places the pods of schedulerName "default-scheduler". Directory role: "scheduler". Nobody asks it anything: it
+/// follows the informers of pods, nodes, disruption budgets, namespaces, claims, volumes and storage classes, and
+/// writes bindings.
+using scheduler_actor = informer::follower_actor;
+
+/// Counts under the names that dashboards for kube-scheduler ask for.
+struct scheduler_meter {
+  static inline const std::vector<double> scheduling_bounds{1e-5,  1e-4,  1e-3,  2e-3,  4e-3, 8e-3, 16e-3, 32e-3, 64e-3,
+                                                            0.128, 0.256, 0.512, 1.024, 2,    4,    8,     16,    60};
+  using cell_ptr = std::shared_ptr<metrics::cell>;
+  static cell_ptr attempts(const char* result) {
+    return metrics::instruments::instance().count(
+        {"scheduler_schedule_attempts_total", "counter",
+         "[STABLE] Number of attempts to schedule pods, by the result. 'unschedulable' means a pod could not be "
+         "scheduled, while 'error' means an internal scheduler problem."},
+        {{"profile", "default-scheduler"}, {"result", result}});
+  }
+  static cell_ptr pending(const char* queue) {
+    return metrics::instruments::instance().count(
+        {"scheduler_pending_pods", "gauge", "[STABLE] Number of pending pods, by the queue type."}, {{"queue", queue}});
+  }
+
+  cell_ptr scheduled = attempts("scheduled"), unschedulable = attempts("unschedulable"), error = attempts("error");
+  cell_ptr active = pending("active"), backing_off = pending("backoff"), rejected = pending("unschedulable");
+  std::shared_ptr<metrics::histogram> duration =
+      metrics::instruments::instance().measure({"scheduler_scheduling_algorithm_duration_seconds", "histogram",
+                                                "[ALPHA] Scheduling algorithm latency in seconds"},
+                                               {}, scheduling_bounds);
+
+  using histogram_ptr = std::shared_ptr<metrics::histogram>;
+  static histogram_ptr attempt(const char* result) {
+    return metrics::instruments::instance().measure(
+        {"scheduler_scheduling_attempt_duration_seconds", "histogram",
+         "[STABLE] Scheduling attempt latency in seconds (scheduling algorithm + binding)"},
+        {{"profile", "default-scheduler"}, {"result", result}}, scheduling_bounds);
+  }
+  static histogram_ptr pod(const char* attempts) {
+    return metrics::instruments::instance().measure(
+        {"scheduler_pod_scheduling_sli_duration_seconds", "histogram",
+         "[BETA] E2e latency for a pod being scheduled, from the time the pod enters the scheduling queue and might "
+         "involve multiple scheduling attempts."},
+        {{"attempts", attempts}}, scheduling_bounds);
+  }
+  histogram_ptr placed = attempt("scheduled"), refused = attempt("unschedulable");
+  histogram_ptr at_once = pod("1"), at_last = pod("2+");
+
+  /// A pod was bound.
+  void bound(const policies::scheduling::scheduling_queue::times& t, policies::queueing::instant now) const {
+    using seconds = std::chrono::duration<double>;
+    placed->observe(seconds(now - t.tried).count());
+    (t.attempts > 1 ? at_last : at_once)->observe(seconds(now - t.queued).count());
+  }
+  void show(const policies::scheduling::scheduling_queue& q) const {
+    active->store(static_cast<std::int64_t>(q.active()), std::memory_order_relaxed);
+    backing_off->store(static_cast<std::int64_t>(q.backing_off()), std::memory_order_relaxed);
+    rejected->store(static_cast<std::int64_t>(q.unschedulable()), std::memory_order_relaxed);
+  }
+};
+
+struct scheduler_state;
+
+/// Preempts pods for in-place resizes that a kubelet has deferred. It has a timer only while there are such resizes.
+class deferred_resizes {
+public:
+  explicit deferred_resizes(scheduler_state& owner) : owner_(owner) {}
+  /// Call it for each change of a bound pod.
+  void observe(const policies::scheduling::pod_info& pod);
+
+private:
+  task<> run();
+  /// Returns false after an error.
+  task<bool> preempt(policies::scheduling::pod_ptr pod, policies::scheduling::pod_ptr victim);
+
+  scheduler_state& owner_;
+  std::set<api::object_key> pods_;
+  bool running_ = false;
+};
 
 inline const apiserver::resource_path pods_path{"", "v1", "pods"};
 
@@ -93,8 +172,8 @@ struct scheduler_state : pod_binder {
   deferred_resizes resizes{*this};
   volume_reservations volume_claims{*this, all};
   device_reservations device_claims{*this, all, volume_claims, env};
-  std::set<std::string> storage_known, devices_known;         ///< types whose first lists are in
-  bool follows_devices = false;                               ///< Set by the first DeviceClass or pod with claims.
+  std::set<std::string> storage_known, devices_known; ///< types whose first lists are in
+  bool follows_devices = false;                       ///< Set by the first DeviceClass or pod with claims.
   std::size_t writes = 0;
   scheduler_meter meter;
   bool pods_known = false, nodes_known = false, budgets_known = false; ///< nothing is placed before all are

@@ -4,6 +4,9 @@
 #include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <openssl/pem.h>
+#include <optional>
+#include <vector>
 
 namespace troupe::net::certificates {
 
@@ -74,8 +77,7 @@ result<credential> make_authority(const std::string& common_name, const key& own
   const x509_ptr certificate(X509_new());
   auto* subject = X509_get_subject_name(certificate.get());
   if (!prepare(certificate.get(), own, when, random, authority_backdating(when)) ||
-      !add_name(subject, NID_commonName, common_name) ||
-      X509_set_issuer_name(certificate.get(), subject) != 1 ||
+      !add_name(subject, NID_commonName, common_name) || X509_set_issuer_name(certificate.get(), subject) != 1 ||
       !add_authority_extensions(certificate.get(), certificate.get()) ||
       X509_sign(certificate.get(), own.native(), EVP_sha256()) <= 0)
     return crypto_failure("create a certificate authority");
@@ -106,7 +108,8 @@ result<std::string> issue_for(const credential& authority, const key& subject, c
   auto* leaf = certificate.get();
   auto* name = X509_get_subject_name(leaf);
   bool ok = prepare(leaf, subject, when, random, leaf_backdating(when));
-  for (const auto& organization : what.organizations) ok = ok && add_name(name, NID_organizationName, organization);
+  for (const auto& organization : what.organizations)
+    ok = ok && add_name(name, NID_organizationName, organization);
   ok = ok && add_name(name, NID_commonName, what.common_name);
   ok = ok && X509_set_issuer_name(leaf, X509_get_subject_name(issuer.get())) == 1;
   ok = ok && add_extension(leaf, issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
@@ -186,6 +189,111 @@ result<std::string> public_key_hash(std::string_view certificate_pem) {
   auto hash = sha256({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
   OPENSSL_free(der);
   return hash;
+}
+
+bool is_successor(const std::string& authority, const std::vector<std::string>& trusted,
+                  const std::vector<std::string>& successions) {
+  std::vector<key_ptr> keys;
+  const auto accept = [&](const x509_ptr& certificate) {
+    if (key_ptr found{X509_get_pubkey(certificate.get())}) keys.push_back(std::move(found));
+  };
+  for (const auto& pem : trusted)
+    if (const auto certificate = parse_certificate(pem)) accept(certificate);
+  for (auto i = std::min(successions.size(), successions_max); i-- > 0;) {
+    const auto next = parse_certificate(successions[i]);
+    // Otherwise the holder of any certificate could claim to be the successor of its CA.
+    if (!next || (X509_get_extension_flags(next.get()) & EXFLAG_CA) == 0) continue;
+    if (std::ranges::any_of(keys, [&](const key_ptr& each) { return X509_verify(next.get(), each.get()) == 1; }))
+      accept(next);
+  }
+  const auto candidate = parse_certificate(authority);
+  const auto* claimed = candidate ? X509_get0_pubkey(candidate.get()) : nullptr;
+  const bool known = claimed != nullptr && std::ranges::any_of(keys, [&](const key_ptr& each) {
+                       return EVP_PKEY_eq(each.get(), claimed) == 1;
+                     });
+  ERR_clear_error();
+  return known;
+}
+
+namespace {
+
+struct pem_block {
+  std::string type, bytes;
+};
+
+std::optional<pem_block> next_block(BIO* from) {
+  char *name = nullptr, *header = nullptr;
+  unsigned char* data = nullptr;
+  long size = 0;
+  if (PEM_read_bio(from, &name, &header, &data, &size) != 1) {
+    ERR_clear_error();
+    return std::nullopt;
+  }
+  pem_block out{name, {reinterpret_cast<char*>(data), static_cast<std::size_t>(size)}};
+  OPENSSL_free(name);
+  OPENSSL_free(header);
+  OPENSSL_clear_free(data, static_cast<std::size_t>(size));
+  return out;
+}
+
+/// The first block that is wanted; the types of those before it go to `skipped`.
+template <class Wanted>
+std::optional<pem_block> find_block(std::string_view pem, Wanted wanted, std::vector<std::string>& skipped) {
+  const auto in = reader(pem);
+  while (auto block = next_block(in.get())) {
+    if (wanted(block->type)) return block;
+    skipped.push_back(std::move(block->type));
+  }
+  return std::nullopt;
+}
+
+bool is_key(std::string_view type) { return type == "PRIVATE KEY" || type.ends_with(" PRIVATE KEY"); }
+
+std::string no_certificate(const std::vector<std::string>& skipped) {
+  if (skipped.empty()) return "tls: failed to find any PEM data in certificate input";
+  if (skipped.size() == 1 && is_key(skipped.front()))
+    return "tls: failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may "
+           "have been switched";
+  return fmt::format(
+      "tls: failed to find \"CERTIFICATE\" PEM block in certificate input after skipping PEM blocks of the "
+      "following types: [{}]",
+      fmt::join(skipped, " "));
+}
+
+std::string no_key(const std::vector<std::string>& skipped) {
+  if (skipped.empty()) return "tls: failed to find any PEM data in key input";
+  if (skipped.size() == 1 && skipped.front() == "CERTIFICATE")
+    return "tls: found a certificate rather than a key in the PEM for the private key";
+  return fmt::format(
+      "tls: failed to find PEM block with type ending in \"PRIVATE KEY\" in key input after skipping PEM "
+      "blocks of the following types: [{}]",
+      fmt::join(skipped, " "));
+}
+
+} // namespace
+
+std::string pair_complaint(std::string_view certificate_pem, std::string_view key_pem) {
+  std::vector<std::string> skipped;
+  const auto certificate =
+      find_block(certificate_pem, [](std::string_view type) { return type == "CERTIFICATE"; }, skipped);
+  if (!certificate) return no_certificate(skipped);
+  skipped.clear();
+  const auto key = find_block(key_pem, is_key, skipped);
+  if (!key) return no_key(skipped);
+  const auto* bytes = reinterpret_cast<const unsigned char*>(certificate->bytes.data());
+  const x509_ptr read(d2i_X509(nullptr, &bytes, static_cast<long>(certificate->bytes.size())));
+  auto* shown = read ? X509_get0_pubkey(read.get()) : nullptr;
+  ERR_clear_error();
+  if (!shown) return "x509: malformed certificate";
+  bytes = reinterpret_cast<const unsigned char*>(key->bytes.data());
+  const key_ptr secret(d2i_AutoPrivateKey(nullptr, &bytes, static_cast<long>(key->bytes.size())));
+  ERR_clear_error();
+  if (!secret) return "tls: failed to parse private key";
+  if (EVP_PKEY_get_base_id(secret.get()) != EVP_PKEY_get_base_id(shown))
+    return "tls: private key type does not match public key type";
+  const bool same = EVP_PKEY_eq(secret.get(), shown) == 1;
+  ERR_clear_error();
+  return same ? "" : "tls: private key does not match public key";
 }
 
 } // namespace troupe::net::certificates

@@ -3,6 +3,7 @@
 #include "net/certificates/random.hpp"
 #include <chrono>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::net::certificates {
@@ -36,9 +37,9 @@ struct validity {
 struct certificate_request {
   std::string common_name;
   std::vector<std::string> organizations;
-  std::vector<std::string> dns_names;     ///< servers: SAN entries
-  std::vector<std::string> ip_addresses;  ///< servers: SAN entries
-  bool server = false, client = false;    ///< extended key usages
+  std::vector<std::string> dns_names;    ///< servers: SAN entries
+  std::vector<std::string> ip_addresses; ///< servers: SAN entries
+  bool server = false, client = false;   ///< extended key usages
 };
 /// A new P-256 key with a certificate signed by `authority`.
 [[nodiscard]] result<credential> issue(const credential& authority, const certificate_request& what,
@@ -50,7 +51,7 @@ struct certificate_request {
 
 /// What a certificate says.
 struct certificate_facts {
-  std::string common_name, issuer, serial;  ///< serial in hexadecimal
+  std::string common_name, issuer, serial; ///< serial in hexadecimal
   std::vector<std::string> organizations, dns_names, ip_addresses;
   time_point not_before, not_after;
   bool authority = false, server = false, client = false;
@@ -66,5 +67,17 @@ enum class purpose { server, client };
 
 /// SHA-256 of the first certificate's public key, hexadecimal: what a join token pins.
 [[nodiscard]] result<std::string> public_key_hash(std::string_view certificate_pem);
+
+/// A node can miss this many CA rotations.
+inline constexpr std::size_t successions_max = 32;
+
+/// Whether `authority` has the key of a `trusted` CA, or of a CA that descends from one. `successions` are results of
+/// `cross_sign`, newest first, and may come from anywhere. Unlike TLS, this ignores times and path length limits.
+[[nodiscard]] bool is_successor(const std::string& authority, const std::vector<std::string>& trusted,
+                                const std::vector<std::string>& successions);
+
+/// Why a server could not use the certificate with the key, in the words of Go's TLS library, which Kubernetes' clients
+/// know; empty if it could. Both are PEM texts.
+[[nodiscard]] std::string pair_complaint(std::string_view certificate_pem, std::string_view key_pem);
 
 } // namespace troupe::net::certificates

@@ -1,12 +1,75 @@
 #include "net/certificates/files.hpp"
+#include "net/owned/directory.hpp"
 #include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fmt/format.h>
 #include <fstream>
+#include <mutex>
 #include <sys/stat.h>
 
 namespace troupe::net::certificates {
+
+namespace {
+
+failure disk_failure(std::string_view verb, const std::filesystem::path& file, const std::string& cause) {
+  return failure(error{errc::file, fmt::format("cannot {} {}: {}", verb, file.string(), cause)});
+}
+
+class file_system final : public disk {
+public:
+  bool exists(const path& file) override {
+    std::error_code code;
+    return std::filesystem::symlink_status(file, code).type() != std::filesystem::file_type::not_found;
+  }
+  result<std::string> load(const path& file) override { return certificates::load(file); }
+  std::optional<std::int64_t> stamp(const path& file) override {
+    std::error_code code;
+    const auto modified = std::filesystem::last_write_time(file, code);
+    if (code) return std::nullopt;
+    return modified.time_since_epoch().count();
+  }
+  result<std::vector<std::string>> list(const path& directory) override {
+    std::vector<std::string> names;
+    std::error_code code;
+    for (const auto& entry : std::filesystem::directory_iterator(directory, code))
+      names.push_back(entry.path().filename().string());
+    if (code) return disk_failure("read", directory, code.message());
+    return names;
+  }
+
+  result<void> save_private(const path& file, std::string_view content) override {
+    const std::scoped_lock lock(writing_);
+    return certificates::save_private(file, content);
+  }
+  result<void> save_public(const path& file, std::string_view content) override {
+    const std::scoped_lock lock(writing_);
+    return certificates::save_public(file, content);
+  }
+  result<void> remove(const path& file) override {
+    if (!exists(file)) return {};
+    auto done = owned::directory(file.parent_path()).remove(file.filename().string());
+    if (done) done = storage::files::with_message(storage::files::sync(file.parent_path()));
+    if (!done) return disk_failure("delete", file, done.error().message());
+    return {};
+  }
+  result<void> create_directory(const path& directory) override {
+    const auto done = storage::files::create_directories(directory, 0755, storage::files::durability::power_failure);
+    if (!done) return disk_failure("create", directory, std::generic_category().message(done.error().number));
+    (void)owned::directory(directory).set_mode(0755); // Only commands of other users need this.
+    return {};
+  }
+
+private:
+  std::mutex writing_; ///< Two writers of one file would share its draft.
+};
+
+} // namespace
+
+disk& local_disk() {
+  static file_system files;
+  return files;
+}
 
 namespace {
 
@@ -44,8 +107,7 @@ result<std::string> load(const std::filesystem::path& file) {
   return text;
 }
 
-result<void> save(const credential& what, const std::filesystem::path& folder, const std::string& stem,
-                     disk& files) {
+result<void> save(const credential& what, const std::filesystem::path& folder, const std::string& stem, disk& files) {
   // The key first: a certificate without its key would look complete.
   if (auto ok = files.save_private(folder / (stem + ".key"), what.key.private_pem()); !ok) return ok;
   return files.save_public(folder / (stem + ".crt"), what.certificate_pem);
@@ -60,8 +122,7 @@ result<void> replace(const credential& what, const std::filesystem::path& folder
   return files.remove(both);
 }
 
-result<credential> load_credential(const std::filesystem::path& folder, const std::string& stem,
-                     disk& files) {
+result<credential> load_credential(const std::filesystem::path& folder, const std::string& stem, disk& files) {
   if (const auto both = folder / (stem + ".next"); files.exists(both)) {
     const auto text = files.load(both);
     if (!text) return failure(text.error());

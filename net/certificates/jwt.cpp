@@ -1,9 +1,11 @@
 #include "net/certificates/jwt.hpp"
 #include "net/certificates/openssl.hpp"
 #include "policies/text/base64.hpp"
+#include <algorithm>
 #include <boost/json.hpp>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
+#include <openssl/param_build.h>
 #include <openssl/rsa.h>
 
 namespace troupe::net::certificates {
@@ -94,8 +96,10 @@ result<token_parts> split_token(std::string_view token) {
 bool is_signed_by(const token_parts& token, evp_pkey_st* key) {
   const auto name = string_member(token.header, "alg");
   const auto family = name.substr(0, 2), bits = name.substr(family.size());
-  const auto* hash =
-      bits == "256" ? EVP_sha256() : bits == "384" ? EVP_sha384() : bits == "512" ? EVP_sha512() : nullptr;
+  const auto* hash = bits == "256"   ? EVP_sha256()
+                     : bits == "384" ? EVP_sha384()
+                     : bits == "512" ? EVP_sha512()
+                                     : nullptr;
   const bool curve = EVP_PKEY_get_base_id(key) == EVP_PKEY_EC;
   if (!hash || (curve ? family != "ES" : family != "RS" && family != "PS")) return false;
   const auto form = curve ? to_der(token.signature, (EVP_PKEY_get_bits(key) + 7) / 8) : token.signature;
@@ -127,7 +131,8 @@ result<std::string> sign_token(const json::object& claims, const key& signer) {
 }
 
 key_set::key_set(std::vector<key> keys) {
-  for (auto& each : keys) keys_.push_back({each.id(), std::move(each)});
+  for (auto& each : keys)
+    keys_.push_back({each.id(), std::move(each)});
 }
 
 result<json::object> key_set::verify_token(std::string_view token) const {
@@ -177,6 +182,58 @@ result<void> check_times(const json::object& claims, std::chrono::system_clock::
     if (const auto from = at(name); from && current < *from - slack)
       return failure(error{errc::expired, "service account token is not valid yet"});
   return {};
+}
+
+namespace {
+
+std::string jwk_bytes(const boost::json::object& jwk, std::string_view name) {
+  return text::decode_base64url_strict(string_member(jwk, name)).value_or("");
+}
+
+number_ptr number_of(const std::string& bytes) {
+  return number_ptr(
+      BN_bin2bn(reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()), nullptr));
+}
+
+/// Null if it is none.
+std::shared_ptr<EVP_PKEY> key_of_jwk(const boost::json::object& jwk) {
+  const std::string type(string_member(jwk, "kty")), curve(string_member(jwk, "crv"));
+  if ((type != "RSA" && type != "EC") || string_member(jwk, "use") == "enc") return nullptr;
+  const std::unique_ptr<OSSL_PARAM_BLD, releaser<OSSL_PARAM_BLD_free>> builder(OSSL_PARAM_BLD_new());
+  const auto modulus = number_of(jwk_bytes(jwk, "n")), exponent = number_of(jwk_bytes(jwk, "e"));
+  const auto point = "\x04" + jwk_bytes(jwk, "x") + jwk_bytes(jwk, "y");
+  if (type == "RSA") {
+    OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, modulus.get());
+    OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, exponent.get());
+  } else {
+    OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0);
+    OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+  }
+  const std::unique_ptr<OSSL_PARAM, releaser<OSSL_PARAM_free>> parameters(OSSL_PARAM_BLD_to_param(builder.get()));
+  const std::unique_ptr<EVP_PKEY_CTX, releaser<EVP_PKEY_CTX_free>> maker(
+      EVP_PKEY_CTX_new_from_name(nullptr, type.c_str(), nullptr));
+  EVP_PKEY* made = nullptr;
+  if (parameters && EVP_PKEY_fromdata_init(maker.get()) == 1)
+    EVP_PKEY_fromdata(maker.get(), &made, EVP_PKEY_PUBLIC_KEY, parameters.get());
+  ERR_clear_error();
+  return made ? std::shared_ptr<EVP_PKEY>(made, EVP_PKEY_free) : nullptr;
+}
+
+} // namespace
+
+published_keys::published_keys(const boost::json::value& document) {
+  const auto* all = document.is_object() ? document.get_object().if_contains("keys") : nullptr;
+  if (!all || !all->is_array()) return;
+  for (auto& each : all->get_array())
+    if (auto made = each.is_object() ? key_of_jwk(each.get_object()) : nullptr)
+      keys_.emplace_back(string_member(each.get_object(), "kid"), std::move(made));
+}
+
+bool published_keys::have_signed(const token_parts& token, std::span<const std::string> algorithms) const {
+  if (!algorithms.empty() && std::ranges::count(algorithms, string_member(token.header, "alg")) == 0) return false;
+  const auto id = string_member(token.header, "kid");
+  return std::ranges::any_of(
+      keys_, [&](auto& each) { return (id.empty() || id == each.first) && is_signed_by(token, each.second.get()); });
 }
 
 } // namespace troupe::net::certificates

@@ -3,6 +3,7 @@
 #include <boost/json/object.hpp>
 #include <chrono>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,11 +39,29 @@ public:
   [[nodiscard]] boost::json::object document() const;
 
 private:
-  struct entry { std::string id; certificates::key key; };
+  struct entry {
+    std::string id;
+    certificates::key key;
+  };
   std::vector<entry> keys_;
 };
 
 /// `exp`, `nbf` and `iat` against `now`, in seconds since 1970; with the leeway of a minute that Kubernetes gives.
 [[nodiscard]] result<void> check_times(const boost::json::object& claims, std::chrono::system_clock::time_point now);
+
+/// The keys with which somebody else signs tokens.
+class published_keys {
+public:
+  published_keys() = default;
+  /// From a JWK set (RFC 7517). Keys of other kinds than RSA and EC, or for other uses, are left out.
+  explicit published_keys(const boost::json::value& document);
+
+  [[nodiscard]] bool empty() const noexcept { return keys_.empty(); }
+  /// Whether one of them has signed the token, by one of `algorithms` or, without any, by one that fits the key.
+  [[nodiscard]] bool have_signed(const token_parts& token, std::span<const std::string> algorithms = {}) const;
+
+private:
+  std::vector<std::pair<std::string, std::shared_ptr<evp_pkey_st>>> keys_; ///< with their ids
+};
 
 } // namespace troupe::net::certificates

@@ -1,5 +1,5 @@
 #pragma once
-#include "net/http/headers.hpp"
+#include "net/http/message.hpp"
 #include "net/http/target.hpp"
 #include "policies/text/error.hpp"
 #include <chrono>

@@ -1,6 +1,5 @@
 #include "net/devices/client.hpp"
 #include "net/asio/guard.hpp"
-#include "net/devices/dra_client.hpp"
 #include "net/devices/plugin.grpc.pb.h"
 #include "net/process/fd.hpp"
 #include "net/rpc/wire.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "net/rpc/status.hpp"
+#include "net/rpc/wire.hpp"
 #include "policies/text/error.hpp"
 #include <functional>
 #include <memory>

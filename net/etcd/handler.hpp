@@ -1,6 +1,6 @@
 #pragma once
 #include "net/etcd/rpc.pb.h"
-#include "net/rpc/status.hpp"
+#include "net/rpc/wire.hpp"
 #include <chrono>
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 #include "net/http/byte_stream.hpp"
-#include "net/http/headers.hpp"
+#include "net/http/message.hpp"
 #include "net/tls/context.hpp"
 #include <chrono>
 #include <cstdint>

@@ -1,5 +1,5 @@
 #include "net/http/client_session.hpp"
-#include "net/http/h1_encode.hpp"
+#include "net/http/h1_head.hpp"
 #include "net/http/upgraded_stream.hpp"
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
-#include "net/http/headers.hpp"
 #include "net/http/loop.hpp"
+#include "net/http/message.hpp"
 #include "net/http/responder.hpp"
 #include "net/http/upgraded_stream.hpp"
 #include <atomic>

@@ -1,5 +1,5 @@
 #include "net/http/h1_session.hpp"
-#include "net/http/h1_encode.hpp"
+#include "net/http/h1_head.hpp"
 
 namespace troupe::net::http {
 

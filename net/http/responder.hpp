@@ -1,6 +1,6 @@
 #pragma once
 #include "net/http/byte_stream.hpp"
-#include "net/http/headers.hpp"
+#include "net/http/message.hpp"
 #include <cstddef>
 #include <functional>
 #include <memory>

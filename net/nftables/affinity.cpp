@@ -20,7 +20,8 @@ struct entry {
 std::optional<entry> read_entry(const std::string& text) {
   std::istringstream in(text);
   std::vector<std::string> words;
-  for (std::string w; in >> w;) words.push_back(w);
+  for (std::string w; in >> w;)
+    words.push_back(w);
   auto colon = std::find(words.begin(), words.end(), ":");
   if (words.size() < 5 || words.end() - colon != 4) return std::nullopt;
   auto to = policies::services::parse_address(words[2]), was = policies::services::parse_address(colon[1]);
@@ -50,7 +51,8 @@ std::vector<std::string_view> listed_elements(std::string_view listing) {
   if (at == std::string_view::npos) return {};
   listing.remove_prefix(at + begin.size());
   auto out = text::split(listing.substr(0, listing.find('}')), ',');
-  for (auto& element : out) element = text::trim(element);
+  for (auto& element : out)
+    element = text::trim(element);
   return out;
 }
 
@@ -72,6 +74,75 @@ std::string forget_affinity(std::string_view table, bool udp, std::string_view l
   }
   if (keys.empty()) return {};
   return fmt::format("delete element ip {} aff_{} {{ {} }}\n", table, udp ? "udp" : "tcp", keys);
+}
+
+namespace {
+
+constexpr std::string_view create_commands =
+    "add map ip6 {0} to_{1} {{ type ipv6_addr : ipv6_addr; flags dynamic, timeout; }}\n"
+    "add map ip6 {0} port_{1} {{ type ipv6_addr : inet_service; flags dynamic, timeout; }}\n"
+    "add chain ip6 {0} learn_{1}\n"
+    "add rule ip6 {0} learn_{1} meta l4proto {2} update @to_{1} {{ ip6 saddr timeout {3}s : ip6 daddr }} "
+    "update @port_{1} {{ ip6 saddr timeout {3}s : {2} dport }}\n"
+    "add chain ip6 {0} recall_{1}\n"
+    "add rule ip6 {0} recall_{1} meta l4proto {2} dnat to ip6 saddr map @to_{1} : ip6 saddr map @port_{1}\n";
+
+} // namespace
+
+std::string client_maps::name() const {
+  return fmt::format("{}_{:x}_{}_{}", owner.udp ? "udp" : "tcp", owner.address.number(), owner.port, seconds);
+}
+
+std::string client_maps::create(std::string_view table) const {
+  return fmt::format(create_commands, table, name(), owner.udp ? "udp" : "tcp", seconds);
+}
+
+std::string client_maps::destroy(std::string_view table) const {
+  std::string out;
+  for (const auto* chain : {"learn", "recall"})
+    out += fmt::format("flush chain ip6 {0} {1}_{2}\ndelete chain ip6 {0} {1}_{2}\n", table, chain, name());
+  return out + fmt::format("delete map ip6 {0} to_{1}\ndelete map ip6 {0} port_{1}\n", table, name());
+}
+
+std::string client_maps::list(std::string_view table) const {
+  return fmt::format("list map ip6 {} to_{}", table, name());
+}
+
+std::string client_maps::forget(std::string_view table, std::string_view listing,
+                                const std::set<ip_address>& lost) const {
+  std::vector<std::string_view> clients;
+  // An element looks like "fd00::1 timeout 3h expires 2h59m : fd00:10:244::5".
+  for (const auto element : listed_elements(listing)) {
+    const auto endpoint = text::parse_strict_ip(element.substr(element.rfind(' ') + 1));
+    if (endpoint && lost.contains(*endpoint)) clients.push_back(element.substr(0, element.find(' ')));
+  }
+  if (clients.empty()) return {};
+  return fmt::format("delete element ip6 {0} to_{1} {{ {2} }}\ndelete element ip6 {0} port_{1} {{ {2} }}\n", table,
+                     name(), text::join(clients, ", "));
+}
+
+std::set<client_maps> client_maps_of(const std::map<frontend, balance>& frontends) {
+  std::set<client_maps> out;
+  for (const auto& [front, to] : frontends)
+    if (front.address.v6 && !front.inside && to.sticky_seconds > 0) out.insert({front, to.sticky_seconds});
+  return out;
+}
+
+std::map<client_maps, std::set<ip_address>> lost_addresses(const change& c) {
+  std::map<client_maps, std::set<ip_address>> out;
+  const auto destroyed = [&](const client_maps& maps) {
+    const auto now = c.added.find(maps.owner);
+    return c.removed.contains(maps.owner) && (now == c.added.end() || now->second.sticky_seconds != maps.seconds);
+  };
+  for (const auto& [front, before] : c.removed) {
+    const client_maps maps{{front.udp, false, front.address, front.port}, before.sticky_seconds};
+    if (!front.address.v6 || maps.seconds == 0 || destroyed(maps)) continue;
+    const auto now = c.added.find(front);
+    for (const auto& each : before.endpoints)
+      if (now == c.added.end() || !std::ranges::binary_search(now->second.endpoints, each))
+        out[maps].insert(each.address);
+  }
+  return out;
 }
 
 } // namespace troupe::net::nftables

@@ -1,12 +1,18 @@
 #include "net/nftables/client.hpp"
+#include "net/process/fd.hpp"
 #include "net/process/process.hpp"
+#include <arpa/inet.h>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
 #include <limits>
 #include <linux/capability.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netlink.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -34,9 +40,7 @@ error_or<std::string> run_nft(text::command_line argv) {
 /// The commands are passed in a file. Through a pipe, nft would commit the first part of a transaction if this process
 /// were killed while writing it.
 error_or<std::string> client::run(const std::string& commands) {
-  auto failed = [](std::string_view reason) {
-    return failure(fmt::format("cannot pass commands to nft: {}", reason));
-  };
+  auto failed = [](std::string_view reason) { return failure(fmt::format("cannot pass commands to nft: {}", reason)); };
   process::fd file(::memfd_create("nft-commands", MFD_CLOEXEC));
   if (!file) return failed(std::strerror(errno));
   const auto text = commands + '\n';
@@ -51,15 +55,43 @@ error_or<std::string> client::run(const std::string& commands) {
   return run_nft({"nft", "--file", fmt::format("/proc/{}/fd/{}", self.string(), file.number())});
 }
 
-error_or<std::string> client::list_rules() {
-  return run_nft({"nft", "--handle", "--terse", "list", "ruleset"});
-}
+error_or<std::string> client::list_rules() { return run_nft({"nft", "--handle", "--terse", "list", "ruleset"}); }
 
 bool permitted() noexcept {
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3]{};
   if (::syscall(SYS_capget, &header, data) != 0) return false;
   return data[CAP_TO_INDEX(CAP_NET_ADMIN)].effective & CAP_TO_MASK(CAP_NET_ADMIN);
+}
+
+std::uint32_t generation() {
+  struct {
+    nlmsghdr header;
+    nfgenmsg body;
+  } question{};
+  question.header.nlmsg_len = sizeof question;
+  question.header.nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN;
+  question.header.nlmsg_flags = NLM_F_REQUEST;
+  process::fd kernel(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+  if (!kernel || ::send(kernel.number(), &question, sizeof question, 0) < 0) return 0;
+  alignas(nlmsghdr) char answer[1024];
+  auto size = ::recv(kernel.number(), answer, sizeof answer, 0);
+  nlmsghdr header{};
+  if (size < static_cast<ssize_t>(sizeof question)) return 0;
+  std::memcpy(&header, answer, sizeof header);
+  if (header.nlmsg_type != (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWGEN)) return 0;
+  for (auto at = static_cast<ssize_t>(sizeof question); at + static_cast<ssize_t>(sizeof(nlattr)) <= size;) {
+    nlattr attribute{};
+    std::memcpy(&attribute, answer + at, sizeof attribute);
+    if (attribute.nla_len < sizeof attribute || at + attribute.nla_len > size) return 0;
+    std::uint32_t id = 0;
+    if ((attribute.nla_type & NLA_TYPE_MASK) == NFTA_GEN_ID && attribute.nla_len >= sizeof attribute + sizeof id) {
+      std::memcpy(&id, answer + at + sizeof attribute, sizeof id);
+      return ntohl(id);
+    }
+    at += NLA_ALIGN(attribute.nla_len);
+  }
+  return 0;
 }
 
 } // namespace troupe::net::nftables

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/text/error.hpp"
+#include <cstdint>
 #include <string>
 
 namespace troupe::net::nftables {
@@ -19,5 +20,9 @@ public:
 
 /// Whether this thread may program the packet filter: it has CAP_NET_ADMIN.
 [[nodiscard]] bool permitted() noexcept;
+
+/// A number that the kernel changes with every change of nftables' rules in the calling thread's network namespace: who
+/// remembers it need not list them again. 0: not known.
+[[nodiscard]] std::uint32_t generation();
 
 } // namespace troupe::net::nftables

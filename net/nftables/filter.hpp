@@ -68,4 +68,26 @@ using word_pattern = std::vector<std::string_view>;
 void remove_patterns(std::vector<std::string>& words, const std::vector<word_pattern>& patterns,
                      const std::vector<std::string_view>& members = {});
 
+// The filter of iptables-legacy, which the kernel keeps beside those of nftables and which nft does not show.
+
+/// The chains that "iptables-legacy -S" tells.
+[[nodiscard]] filter_chains parse_legacy_filter(std::string_view listing, std::string_view comment);
+
+/// Input of "iptables-legacy-restore --noflush" that brings our rules in line; empty if they are.
+[[nodiscard]] std::string fix_legacy_filter(const filter_chains& chains, const passage& p, std::string_view comment);
+
+// The filters of nftables; those that iptables-nft writes are among them.
+
+struct filter_table {
+  std::string family, name; ///< "ip", "ip6" or "inet"
+  filter_chains chains;
+};
+
+/// The tables for IP in a listing of all rules, with handles, but those of this program's instances; `comment` marks
+/// our rules.
+[[nodiscard]] std::vector<filter_table> parse_filter_tables(std::string_view listing, std::string_view comment);
+
+/// Commands that bring our rules in line in all chains of a table; empty if they are.
+[[nodiscard]] std::string fix_filter_table(const filter_table& table, const passage& p, std::string_view comment);
+
 } // namespace troupe::net::nftables

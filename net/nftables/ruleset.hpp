@@ -1,5 +1,5 @@
 #pragma once
-#include "net/nftables/family.hpp"
+#include "policies/text/ip.hpp"
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -8,24 +8,36 @@
 #include <string_view>
 #include <vector>
 
-/// Balancing of services in the kernel. One table an instance with a fixed set of chains; all state is elements of
-/// named maps, so that a change costs what changes and not what is there.
-///
-///   packet → `services`: the maps in_*, svc_*, inp_*, np_* (address and port, or node port) → a chain for the
-///   number of endpoints, as tcp3 → a number from 0 to 2 → the maps ep_*, npep_* → the endpoint
-///
-/// A sticky frontend looks into the map aff_* first: client, address and port lead to the endpoint that the client had
-/// last. After the translation the chain `learn` writes there what the new connection got; entries end by themselves.
-///
-/// Before all that, packets to a frontend in the set guarded_* are dropped unless allowed_* has their sender.
-///
-/// Each family has its own table. IPv6 remembers clients in another way (client_maps.hpp).
 namespace troupe::net::nftables {
 
+using text::ip_address;
+using text::ip_family;
+
+/// Returns the word that names both the family of a table and the header in a match.
+[[nodiscard]] constexpr std::string_view keyword_of(ip_family f) noexcept {
+  return f == ip_family::ipv6 ? "ip6" : "ip";
+}
+[[nodiscard]] constexpr std::string_view address_type_of(ip_family f) noexcept {
+  return f == ip_family::ipv6 ? "ipv6_addr" : "ipv4_addr";
+}
+
+// Balancing of services in the kernel. One table an instance with a fixed set of chains; all state is elements of
+// named maps, so that a change costs what changes and not what is there.
+//
+//   packet → `services`: the maps in_*, svc_*, inp_*, np_* (address and port, or node port) → a chain for the
+//   number of endpoints, as tcp3 → a number from 0 to 2 → the maps ep_*, npep_* → the endpoint
+//
+// A sticky frontend looks into the map aff_* first: client, address and port lead to the endpoint that the client had
+// last. After the translation the chain `learn` writes there what the new connection got; entries end by themselves.
+//
+// Before all that, packets to a frontend in the set guarded_* are dropped unless allowed_* has their sender.
+//
+// Each family has its own table. IPv6 remembers clients in another way (client_maps.hpp).
+
 struct table_config {
-  std::string table;        ///< `table_name(instance)`
-  std::string service_cidr; ///< what is sent there and matches no rule is refused
-  std::string cluster_cidr; ///< clients with these addresses are inside the cluster
+  std::string table;                      ///< `table_name(instance)`
+  std::string service_cidr;               ///< what is sent there and matches no rule is refused
+  std::string cluster_cidr;               ///< clients with these addresses are inside the cluster
   std::vector<std::uint16_t> own_ports{}; ///< TCP ports that no rule captures on any address of this node
 
   [[nodiscard]] ip_family family() const noexcept { return text::family_of(service_cidr); }
@@ -42,7 +54,7 @@ struct endpoint {
 
 struct frontend {
   bool udp = false;
-  bool inside = false;       ///< only for clients in the cluster and the node itself; goes before the others
+  bool inside = false; ///< only for clients in the cluster and the node itself; goes before the others
   ip_address address;  ///< If it is unspecified, every address of the node in that family
   std::uint16_t port = 0;
   [[nodiscard]] bool is_node_port() const noexcept { return address.unspecified(); }
@@ -50,7 +62,7 @@ struct frontend {
 };
 
 struct balance {
-  std::vector<endpoint> endpoints; ///< sorted; at most 32768
+  std::vector<endpoint> endpoints;  ///< sorted; at most 32768
   std::uint32_t sticky_seconds = 0; ///< a client keeps its endpoint until it was silent for so long; 0: not at all
   bool masquerade = false;
   bool drop_when_empty = false; ///< else refuse

@@ -1,5 +1,5 @@
 #include "net/nftables/script.hpp"
-#include "net/nftables/client_maps.hpp"
+#include "net/nftables/affinity.hpp"
 #include "policies/text/address.hpp"
 #include <fmt/format.h>
 

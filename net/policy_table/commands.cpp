@@ -1,5 +1,5 @@
 #include "net/policy_table/commands.hpp"
-#include "net/nftables/family.hpp"
+#include "net/nftables/ruleset.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,5 +1,8 @@
 #include "net/process/process.hpp"
 #include "net/process/programs.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -21,7 +24,8 @@ namespace {
 
 std::vector<char*> pointers(const std::vector<std::string>& list) {
   std::vector<char*> out;
-  for (auto& s : list) out.push_back(const_cast<char*>(s.c_str()));
+  for (auto& s : list)
+    out.push_back(const_cast<char*>(s.c_str()));
   out.push_back(nullptr);
   return out;
 }
@@ -45,7 +49,8 @@ struct spawn_setup {
 int prepare_files(spawn_setup& setup, const launch& what, std::vector<fd>& moved) {
   int highest = 2;
   bool named[3] = {false, false, false};
-  for (auto& f : what.files) highest = std::max(highest, f.target);
+  for (auto& f : what.files)
+    highest = std::max(highest, f.target);
   if (!what.terminal.empty()) {
     posix_spawn_file_actions_addopen(&setup.files, 0, what.terminal.c_str(), O_RDWR, 0);
     posix_spawn_file_actions_adddup2(&setup.files, 0, 1);
@@ -63,7 +68,8 @@ int prepare_files(spawn_setup& setup, const launch& what, std::vector<fd>& moved
   if (!what.directory.empty()) posix_spawn_file_actions_addchdir_np(&setup.files, what.directory.c_str());
   for (int i = 3; i <= highest; ++i) {
     bool wanted = false;
-    for (auto& f : what.files) wanted = wanted || f.target == i;
+    for (auto& f : what.files)
+      wanted = wanted || f.target == i;
     if (!wanted) posix_spawn_file_actions_addclose(&setup.files, i);
   }
   return posix_spawn_file_actions_addclosefrom_np(&setup.files, highest + 1);
@@ -134,8 +140,7 @@ error_or<child> start(const launch& what) {
   if (env_list.empty()) env_list.push_back("PATH=" + search_path());
   auto argv = pointers(what.argv.words()), env = pointers(env_list);
   auto program = name.find('/') == std::string::npos ? find_program(name) : name;
-  if (program.empty())
-    return failure(fmt::format("exec: \"{}\": executable file not found in $PATH", name));
+  if (program.empty()) return failure(fmt::format("exec: \"{}\": executable file not found in $PATH", name));
   // runc and crun execute a copy of themselves in memory. The bundle's launcher then finds its files by argv[0].
   if (is_bundled(program)) argv[0] = program.data();
   child out;
@@ -176,7 +181,8 @@ outcome run(const command& what) {
   // `in_r` stays open, because a write would raise SIGPIPE if the child exited without reading its input.
   out_w.reset();
   err_w.reset();
-  for (int n : {in_w.number(), out_r.number(), err_r.number()}) set_nonblocking(n);
+  for (int n : {in_w.number(), out_r.number(), err_r.number()})
+    set_nonblocking(n);
   auto rest = what.input;
   feed(in_w, rest);
   auto deadline = std::chrono::steady_clock::now() + what.limit;
@@ -190,8 +196,10 @@ outcome run(const command& what) {
       deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
       continue;
     }
-    pollfd p[4] = {{started->handle.number(), short(ended ? 0 : POLLIN), 0}, {out_r.number(), POLLIN, 0},
-                   {err_r.number(), POLLIN, 0}, {in_w.number(), POLLOUT, 0}};
+    pollfd p[4] = {{started->handle.number(), short(ended ? 0 : POLLIN), 0},
+                   {out_r.number(), POLLIN, 0},
+                   {err_r.number(), POLLIN, 0},
+                   {in_w.number(), POLLOUT, 0}};
     if (ended) p[0].fd = -1;
     poll(p, 4, static_cast<int>(left.count()));
     drain(out_r, result.out, what.output_limit);
@@ -212,6 +220,15 @@ std::vector<std::string> inherited(const std::vector<std::string>& names) {
   for (auto& name : names)
     if (auto* value = std::getenv(name.c_str())) out.push_back(name + "=" + value);
   return out;
+}
+
+std::string error_of(const outcome& result) {
+  constexpr std::size_t shown_max = 1000;
+  if (result.ok()) return {};
+  const auto both = result.out + result.err;
+  const auto output = text::trim(both);
+  const auto status = result.timed_out ? "timed out" : fmt::format("exit status {}", result.code);
+  return output.empty() ? status : fmt::format("{}: {}", status, text::last_bytes(output, shown_max));
 }
 
 } // namespace troupe::net::process

@@ -20,13 +20,13 @@ struct passed {
 };
 
 struct launch {
-  command_line argv;             ///< The program goes through `find_program` if it has no slash
-  std::vector<std::string> env;  ///< the whole environment, "NAME=value"; empty: PATH only
-  std::vector<passed> files;     ///< standard streams that are not named are /dev/null; all other files are closed
+  command_line argv;            ///< The program goes through `find_program` if it has no slash
+  std::vector<std::string> env; ///< the whole environment, "NAME=value"; empty: PATH only
+  std::vector<passed> files;    ///< standard streams that are not named are /dev/null; all other files are closed
   bool new_session = false;
-  std::string terminal;          ///< path of a terminal that becomes the standard streams and the controlling one
-  std::string directory;         ///< where it starts; empty: where we are
-  int mask = -1;                 ///< its umask; -1: ours
+  std::string terminal;  ///< path of a terminal that becomes the standard streams and the controlling one
+  std::string directory; ///< where it starts; empty: where we are
+  int mask = -1;         ///< its umask; -1: ours
 };
 
 /// A started child that the caller must reap.
@@ -64,5 +64,8 @@ struct outcome {
 /// Full path of a program in the usual system directories; empty if it is not installed.
 /// An absolute path is only checked.
 [[nodiscard]] std::string find_program(std::string_view name);
+
+/// Returns why a command failed, with the end of its output, or an empty string if it succeeded.
+[[nodiscard]] std::string error_of(const outcome& result);
 
 } // namespace troupe::net::process

@@ -1,16 +1,38 @@
 #pragma once
 #include "net/curl/session.hpp"
-#include "net/registry/hosts.hpp"
+#include "net/http/target.hpp"
+#include "net/tls/context.hpp"
 #include "policies/api/image_reference.hpp"
-#include "policies/runtime/interface/challenge.hpp"
+#include "policies/runtime/interface/registry_hosts.hpp"
+#include "policies/runtime/interface/registry_response.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::net::registry {
+
+struct login {
+  std::string user, password; ///< Both are empty for an anonymous client.
+};
+
+/// A server that may have the images of a registry.
+struct host {
+  policies::oci::registry_host settings;
+  http::url at;        ///< its target is the root of the API: "/v2"
+  tls::context secure; ///< also for a plain HTTP host, which may redirect to HTTPS
+  bool mirror = false;
+  std::optional<login> own_login{}; ///< Replaces the registry's credentials for this server
+};
+
+/// Reads `hosts.toml`, or else docker's files of certificates, from the first of `folders` that tells of the registry;
+/// without any, the registry itself. The error names the file.
+[[nodiscard]] error_or<std::vector<host>> hosts_of(const std::string& registry,
+                                                   const std::vector<std::string>& folders);
 
 /// Why something did not come, in containerd's words.
 struct failure {

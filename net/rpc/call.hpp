@@ -1,6 +1,5 @@
 #pragma once
 #include "net/http/loop.hpp"
-#include "net/rpc/status.hpp"
 #include "net/rpc/wire.hpp"
 #include <atomic>
 #include <vector>

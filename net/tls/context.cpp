@@ -1,11 +1,13 @@
 #include "net/tls/context.hpp"
+#include "net/process/programs.hpp"
 #include "net/tls/openssl.hpp"
-#include "net/tls/system_authorities.hpp"
 #include <atomic>
+#include <cstdlib>
 #include <fmt/format.h>
 #include <memory>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <unistd.h>
 
 namespace troupe::net::tls {
 
@@ -74,9 +76,9 @@ std::string wire_format(const std::vector<std::string>& protocols) {
 int choose_protocol(SSL*, const unsigned char** out, unsigned char* size, const unsigned char* in, unsigned int in_size,
                     void* wire) {
   const auto& ours = *static_cast<const std::string*>(wire);
-  const auto chosen = SSL_select_next_proto(const_cast<unsigned char**>(out), size,
-                                            reinterpret_cast<const unsigned char*>(ours.data()),
-                                            static_cast<unsigned>(ours.size()), in, in_size);
+  const auto chosen =
+      SSL_select_next_proto(const_cast<unsigned char**>(out), size, reinterpret_cast<const unsigned char*>(ours.data()),
+                            static_cast<unsigned>(ours.size()), in, in_size);
   return chosen == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
@@ -87,9 +89,10 @@ int choose_if_known(SSL* ssl, const unsigned char** out, unsigned char* size, co
 }
 
 int protocols_index() {
-  static const int index = SSL_CTX_get_ex_new_index(
-      0, nullptr, nullptr, nullptr,
-      [](void*, void* owned, CRYPTO_EX_DATA*, int, long, void*) { delete static_cast<std::string*>(owned); });
+  static const int index =
+      SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, [](void*, void* owned, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<std::string*>(owned);
+      });
   return index;
 }
 
@@ -160,8 +163,10 @@ error_or<context> context::client(const client_options& options) {
   if (!options.certificate_pem.empty())
     if (auto ok = use_identity(ctx.get(), options.certificate_pem, options.key_pem); !ok) return failure(ok.error());
   if (options.verify) {
-    if (options.ca_pem.empty()) trust_system(ctx.get());
-    else if (auto ok = trust(ctx.get(), options.ca_pem, false); !ok) return failure(ok.error());
+    if (options.ca_pem.empty())
+      trust_system(ctx.get());
+    else if (auto ok = trust(ctx.get(), options.ca_pem, false); !ok)
+      return failure(ok.error());
     SSL_CTX_set_verify(ctx.get(), SSL_VERIFY_PEER, nullptr);
   }
   offer(ctx.get(), options.alpn);
@@ -183,5 +188,16 @@ error_or<context> context::mutual(const mutual_options& options) {
 }
 
 void set_verification_clock(std::time_t (*now)()) { verification_clock = now; }
+
+std::string system_authorities_file(const std::string& root) {
+  if (const char* named = std::getenv("SSL_CERT_FILE"); named != nullptr && *named != '\0') return named;
+  for (const char* usual : {"/etc/ssl/certs/ca-certificates.crt",                // Debian, Ubuntu, Alpine, Arch, NixOS
+                            "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", // RHEL, Fedora
+                            "/etc/pki/tls/certs/ca-bundle.crt",                  // Amazon Linux, Photon OS
+                            "/etc/ssl/ca-bundle.pem",                            // SUSE
+                            "/etc/ssl/cert.pem"})                                // OpenWrt, Void
+    if (auto path = root + usual; ::access(path.c_str(), F_OK) == 0) return path;
+  return std::getenv("SSL_CERT_DIR") != nullptr ? "" : process::bundled("share/ca-certificates.crt");
+}
 
 } // namespace troupe::net::tls

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include <cstdint>
 #include <string>
 
 namespace troupe::api {
@@ -20,5 +21,9 @@ void append_json(std::string& to, const json::value& value);
 
 /// Turns the texts in `metadata.managedFields` into objects, for who has to look into them.
 void unfold_managed_fields(json::object& document);
+
+/// Returns about the length of the document as JSON without escapes, which Kubernetes does not store either.
+[[nodiscard]] std::int64_t document_size(const json::object& document) noexcept;
+[[nodiscard]] std::int64_t value_size(const json::value& value) noexcept;
 
 } // namespace troupe::api

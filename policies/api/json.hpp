@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/text/json_equality.hpp"
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
 #include <initializer_list>
@@ -78,5 +79,15 @@ bool erase_at(json::object& root, path where) noexcept;
 
 /// Whether two values have the same JSON text: unlike `==`, this compares the order of members.
 [[nodiscard]] bool identical(const json::value& a, const json::value& b) noexcept;
+
+/// Whether the list there has that string.
+template <class Json> [[nodiscard]] bool has_text(const Json& root, path where, std::string_view text) noexcept {
+  return std::ranges::any_of(list_at(root, where),
+                             [text](const json::value& each) { return each.is_string() && each.get_string() == text; });
+}
+
+[[nodiscard]] inline bool has_finalizer(const json::object& metadata, std::string_view name) noexcept {
+  return has_text(metadata, {"finalizers"}, name);
+}
 
 } // namespace troupe::api

@@ -1,5 +1,4 @@
 #include "policies/api/node_features.hpp"
-#include "policies/api/first_release.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 

@@ -23,4 +23,15 @@ using feature_names = std::vector<std::string_view>;
 /// Returns the features that a node needs to apply a resize.
 [[nodiscard]] feature_names features_to_resize(corev1::pod_spec before, corev1::pod_spec after);
 
+/// This release declares no features, so only its version identifies it.
+inline constexpr std::string_view first_release = "0.1.0";
+
+/// Returns the Troupe version of a node, or an empty string for a stock kubelet.
+[[nodiscard]] inline std::string_view troupe_version_of(corev1::node node) {
+  constexpr std::string_view marker = "+troupe-";
+  const auto version = node.status().node_info().kubelet_version();
+  const auto at = version.find(marker);
+  return at == std::string_view::npos ? std::string_view() : version.substr(at + marker.size());
+}
+
 } // namespace troupe::api

@@ -2,7 +2,6 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/services/balanced_service.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/cloud_controller/instance.hpp"
 #include "policies/framework/controller/condition.hpp"

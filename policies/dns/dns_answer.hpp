@@ -1,8 +1,65 @@
 #pragma once
-#include "policies/dns/dns_index.hpp"
+#include "policies/api/object_table.hpp"
+#include "policies/api/services/custom_dns.hpp"
+#include "policies/text/address.hpp"
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
 
-/// What names of a cluster mean: the Kubernetes DNS specification, version 1.1.0.
 namespace troupe::policies::services {
+
+/// A named port of a service or endpoint; `key` is "_name._protocol" in lower case.
+struct dns_port {
+  std::string key;
+  std::uint16_t number = 0;
+};
+
+struct dns_endpoint {
+  std::string host; ///< its hostname, or its address with dashes
+  ip_address address;
+  std::shared_ptr<const std::vector<dns_port>> ports; ///< sorted by key; shared by the endpoints of one slice
+};
+
+/// What the DNS knows of one service.
+struct dns_service {
+  std::vector<ip_address> cluster_ips; ///< none: headless
+  std::string external_name;           ///< of type ExternalName, without a last dot
+  std::vector<dns_port> ports;
+  std::vector<dns_endpoint> endpoints; ///< of headless services, sorted by host
+};
+
+/// The cluster's names as one immutable value: readers on other threads hold a pointer to it while the next one is
+/// made.
+struct dns_index {
+  std::string domain = "cluster.local"; ///< lower case
+  std::map<std::string, std::map<std::string, std::shared_ptr<const dns_service>>, std::less<>>
+      services;                                  ///< namespace, name
+  std::set<std::string, std::less<>> namespaces; ///< those that exist
+  std::map<ip_address, std::string> names;       ///< of addresses of services and headless endpoints
+  custom_dns custom;
+};
+
+/// The service as the DNS sees it: headless endpoints are those that are ready, or all that are published.
+[[nodiscard]] std::shared_ptr<const dns_service> dns_service_of(const api::object& service,
+                                                                const std::vector<api::object_ptr>& slices);
+
+/// The addresses that the names of Nodes resolve to.
+using node_hosts = std::map<std::string, std::vector<any_ip>>;
+/// Uses the internal addresses. It ignores the Hostname address, with which a node could claim any name.
+[[nodiscard]] node_hosts node_hosts_of(const api::object_table& nodes);
+
+/// All names of the cluster. A namespace without services exists all the same: pod names in it are answered.
+[[nodiscard]] std::shared_ptr<const dns_index> make_dns_index(std::string_view domain,
+                                                              const api::object_table& services,
+                                                              const api::object_table& slices,
+                                                              const api::object_table& namespaces,
+                                                              const node_hosts& nodes = {});
+
+// What names of a cluster mean: the Kubernetes DNS specification, version 1.1.0.
 
 enum class dns_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, txt = 16, aaaa = 28, srv = 33, any = 255 };
 

@@ -1,6 +1,6 @@
 #pragma once
+#include "policies/dns/dns_answer.hpp"
 #include "policies/dns/dns_clients.hpp"
-#include "policies/dns/dns_index.hpp"
 #include <iosfwd>
 
 namespace troupe::policies::services {

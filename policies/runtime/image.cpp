@@ -1,10 +1,14 @@
 #include "policies/runtime/image.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
-#include "policies/runtime/layer.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
-#include <algorithm>
+#include <fmt/format.h>
+#include <map>
+#include <utility>
+#include <vector>
 
 namespace troupe::policies::oci {
 
@@ -74,8 +78,7 @@ error_or<manifest_document> parse_manifest(std::string_view text) {
   auto* layers = api::array_at(*doc, {"layers"});
   if (!config || !layers) return failure("the image manifest has no config or no layers");
   constexpr std::size_t layers_max = 2000; // An overlay has at most 500, but a manifest can repeat a layer.
-  if (layers->size() > layers_max)
-    return failure("the image has more than " + std::to_string(layers_max) + " layers");
+  if (layers->size() > layers_max) return failure("the image has more than " + std::to_string(layers_max) + " layers");
   auto c = read_descriptor(*config);
   if (!c) return tl::unexpected(c.error());
   out.config = std::move(*c);
@@ -103,7 +106,8 @@ error_or<config_document> parse_config(std::string_view text) {
   run.user = api::string_at(member_in_any_case(config, "User"), {});
   run.stop_signal = api::string_at(member_in_any_case(config, "StopSignal"), {});
   if (auto* volumes = member_in_any_case(config, "Volumes").if_object())
-    for (auto& [path, unused] : *volumes) run.volumes.emplace_back(path);
+    for (auto& [path, unused] : *volumes)
+      run.volumes.emplace_back(path);
   return out;
 }
 
@@ -116,13 +120,11 @@ error_or<std::vector<saved_image>> parse_saved(std::string_view text) {
     image.config = api::string_at(v, {"Config"});
     image.tags = api::strings_at(v, {"RepoTags"});
     image.layers = api::strings_at(v, {"Layers"});
-    if (image.config.empty())
-      return failure("manifest.json of the archive does not list a configuration");
+    if (image.config.empty()) return failure("manifest.json of the archive does not list a configuration");
     if (!safe_path(image.config))
       return failure("the archive's manifest refers to a path outside the archive: " + image.config);
     for (auto& path : image.layers)
-      if (!safe_path(path))
-        return failure("the archive's manifest refers to a path outside the archive: " + path);
+      if (!safe_path(path)) return failure("the archive's manifest refers to a path outside the archive: " + path);
     out.push_back(std::move(image));
   }
   return out;
@@ -131,6 +133,122 @@ error_or<std::vector<saved_image>> parse_saved(std::string_view text) {
 std::string name_of_annotation(std::string_view text) {
   auto ref = parse_reference(text);
   return ref ? ref->text() : std::string();
+}
+
+std::optional<std::string> safe_path(std::string_view path) {
+  if (path.find('\0') != std::string_view::npos) return std::nullopt;
+  auto parts = text::split(path, '/');
+  if (std::ranges::count(parts, "..") > 0) return std::nullopt;
+  std::erase_if(parts, [](std::string_view part) { return part.empty() || part == "."; });
+  return text::join(parts, "/");
+}
+
+layer_entry classify(std::string_view safe) {
+  auto slash = safe.rfind('/');
+  auto dir = slash == std::string_view::npos ? std::string_view{} : safe.substr(0, slash);
+  auto name = slash == std::string_view::npos ? safe : safe.substr(slash + 1);
+  if (!name.starts_with(".wh.")) return {entry_kind::plain, std::string(safe)};
+  if (name == ".wh..wh..opq") return {entry_kind::opaque, std::string(dir)};
+  if (name.starts_with(".wh..wh.")) return {entry_kind::reserved, std::string(safe)};
+  auto gone = name.substr(4);
+  if (gone.empty() || gone == "." || gone == "..") return {entry_kind::reserved, std::string(safe)};
+  std::string path(dir);
+  if (!path.empty()) path += '/';
+  path += gone;
+  return {entry_kind::whiteout, std::move(path)};
+}
+
+namespace {
+
+constexpr std::pair<std::string_view, std::string_view> names_of_architectures[] = {
+    {"x86_64", "amd64"},      {"x86-64", "amd64"},       {"i386", "386"},      {"i486", "386"},
+    {"i586", "386"},          {"i686", "386"},           {"aarch64", "arm64"}, {"ppc64el", "ppc64le"},
+    {"mips64el", "mips64le"}, {"loongarch64", "loong64"}};
+
+/// One name for each platform: images and kernels have several.
+platform normal(platform p) {
+  for (auto& [other, name] : names_of_architectures)
+    if (p.architecture == other) p.architecture = name;
+  if (p.os.empty()) p.os = "linux";
+  if (!p.variant.empty() && p.variant[0] >= '0' && p.variant[0] <= '9') p.variant.insert(0, "v");
+  if (p.architecture == "armhf") p = {p.os, "arm", "v7"};
+  if (p.architecture == "armel") p = {p.os, "arm", "v6"};
+  if (p.architecture == "arm" && p.variant.empty()) p.variant = "v7";
+  if ((p.architecture == "arm64" && p.variant == "v8") || (p.architecture == "amd64" && p.variant == "v1"))
+    p.variant.clear();
+  return p;
+}
+
+/// What a node runs, the best first: older variants too, and programs of 32 bits.
+std::vector<platform> runnable(const platform& node) {
+  std::vector<platform> out{node};
+  auto add = [&](std::string_view architecture, int variant) {
+    for (; variant >= 5; --variant)
+      out.push_back({node.os, std::string(architecture), fmt::format("v{}", variant)});
+  };
+  if (node.architecture == "arm") add("arm", node.variant.size() == 2 ? node.variant[1] - '0' - 1 : 0);
+  if (node.architecture == "arm64") add("arm", 8);
+  if (node.architecture == "amd64") out.push_back({node.os, "386", ""});
+  return out;
+}
+
+} // namespace
+
+platform platform_of_machine(std::string_view machine) {
+  if (machine.starts_with("armv") && machine.size() > 4)
+    return normal({"linux", "arm", fmt::format("v{}", machine[4])});
+  return normal({"linux", std::string(machine), ""});
+}
+
+std::string platform_text(const platform& p) {
+  return fmt::format("{}/{}{}{}", p.os, p.architecture, p.variant.empty() ? "" : "/", p.variant);
+}
+
+std::optional<unsigned> platform_distance(const platform& node, const platform& image) {
+  auto all = runnable(normal(node));
+  auto found = std::find(all.begin(), all.end(), normal(image));
+  if (found == all.end()) return std::nullopt;
+  return static_cast<unsigned>(found - all.begin());
+}
+
+error_or<descriptor> manifest_for(const platform& node, const index_document& index) {
+  constexpr unsigned unnamed = 1000;
+  const descriptor* best = nullptr;
+  unsigned least = unnamed + 1;
+  std::string others;
+  for (auto& d : index.manifests) {
+    platform p{d.os, d.architecture, d.variant};
+    auto distance = d.architecture.empty() ? std::optional(unnamed) : platform_distance(node, p);
+    // What describes an image instead of being one is for the platform unknown/unknown.
+    if (d.architecture != "unknown") others += (others.empty() ? "" : ", ") + platform_text(normal(std::move(p)));
+    if (!distance || *distance >= least) continue;
+    least = *distance;
+    best = &d;
+  }
+  if (best) return *best;
+  return failure(fmt::format("no match for platform in manifest: the node is {}, the image is for {}",
+                             platform_text(node), others.empty() ? "none" : others));
+}
+
+error_or<std::vector<descriptor>> images_for(const platform& node, const index_document& index) {
+  std::vector<descriptor> out;
+  std::map<std::string, index_document> variants; // By name, in the place of the first.
+  for (auto& d : index.manifests) {
+    if (d.architecture.empty()) {
+      out.push_back(d);
+      continue;
+    }
+    auto& same = variants[d.name].manifests;
+    if (same.empty()) out.push_back(d);
+    same.push_back(d);
+  }
+  for (auto& d : out) {
+    if (d.architecture.empty()) continue;
+    auto best = manifest_for(node, variants[d.name]);
+    if (!best) return tl::unexpected(best.error());
+    d = *best;
+  }
+  return out;
 }
 
 } // namespace troupe::policies::oci

@@ -1,14 +1,27 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "policies/runtime/identity.hpp"
 #include "policies/runtime/interface/config.hpp"
 #include "policies/runtime/mounts.hpp"
 #include "policies/text/error.hpp"
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::policies::oci {
+
+/// As whom a process runs.
+struct identity {
+  std::uint32_t uid = 0, gid = 0;
+  std::vector<std::uint32_t> groups; ///< supplementary and primary, without duplicates, sorted
+};
+
+/// Works out the user: the security context goes before the image's `user` ("name", "uid", either with ":group").
+/// `passwd` and `group` are the contents of the image's files, empty where there are none. Groups that the image lists
+/// for the user are added unless the security context forbids it. Fails for a name that the files do not have.
+[[nodiscard]] error_or<identity> resolve_identity(std::string_view image_user, const security& secure,
+                                                  std::string_view passwd, std::string_view group);
 
 /// A device node as the kernel describes it.
 struct device_node {
@@ -73,5 +86,21 @@ struct spec_input {
 
 /// Content of /etc/resolv.conf; the node's own is passed on where the configuration is empty.
 [[nodiscard]] std::string resolv_conf(const dns_config& dns);
+
+/// "CAP_CHOWN" and so on, in the kernel's order (bit n of a capability mask is entry n).
+[[nodiscard]] const std::vector<std::string>& capability_names();
+
+/// What a container has that asks for nothing: docker's fourteen.
+[[nodiscard]] const std::vector<std::string>& default_capabilities();
+
+/// The names of a mask as in /proc/self/status `CapBnd`.
+[[nodiscard]] std::vector<std::string> capabilities_of_mask(std::uint64_t mask);
+
+/// The rule of container runtimes: "ALL" in `add` gives all, "ALL" in `drop` takes all, also those; then single names
+/// of `add` are given, at last those of `drop` taken. Unknown ones and those outside of `available` are left out: the
+/// kernel would refuse the whole container.
+[[nodiscard]] std::vector<std::string> effective_capabilities(const std::vector<std::string>& add,
+                                                              const std::vector<std::string>& drop,
+                                                              const std::vector<std::string>& available);
 
 } // namespace troupe::policies::oci

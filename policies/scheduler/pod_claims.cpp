@@ -1,6 +1,5 @@
 #include "policies/scheduler/pod_claims.hpp"
-#include "policies/api/storage/match.hpp"
-#include "policies/api/storage/storage_room.hpp"
+#include "policies/api/storage/storage.hpp"
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/framework/events/causes.hpp"
 #include <algorithm>

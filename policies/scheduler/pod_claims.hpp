@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/storage/storage_room.hpp"
+#include "policies/api/storage/storage.hpp"
 #include "policies/scheduler/framework.hpp"
 
 /// The claims of a pod as the scheduler's volume plugins see them.

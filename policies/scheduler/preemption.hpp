@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/scheduler/algorithm.hpp"
+#include "policies/scheduler/cluster.hpp"
 
 namespace troupe::policies::scheduling {
 
@@ -21,5 +22,12 @@ struct preemption_result {
 /// highest priority. On a node, pods for which a budget has no room go only if the others do not make enough room.
 [[nodiscard]] preemption_result preempt(const algorithm& how, const pod_info& pod, const cluster& all,
                                         const diagnosis& why, std::mt19937_64& chance);
+
+/// Whether the kubelet has deferred the pod's latest resize, and the pod may preempt others.
+[[nodiscard]] bool may_preempt_for_resize(const pod_info& pod);
+
+/// Returns the pods of lower priority that must be deleted from the pod's node for its resize. The result is empty if
+/// the node forbids that, if it would not be enough, or if terminating pods will free enough.
+[[nodiscard]] std::vector<pod_ptr> resize_victims(const pod_info& pod, const cluster& all);
 
 } // namespace troupe::policies::scheduling

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/framework/queueing/delaying_queue.hpp"
+#include "policies/framework/queueing/work_queue.hpp"
 #include "policies/scheduler/registry.hpp"
 #include <set>
 #include <tuple>

@@ -38,4 +38,11 @@ void append_utf8(std::string& out, char32_t character);
 /// Puts a backslash before each character that is in `special`.
 [[nodiscard]] std::string escape_characters(std::string_view input, std::string_view special);
 
+/// Escapes a path for a command that the user will paste into a shell. It uses backslashes, because messages put
+/// quotes around whole commands.
+[[nodiscard]] inline std::string shell_word(std::string_view text) {
+  constexpr std::string_view special = " \t\\'\"`$&|;<>()[]{}*?!#~";
+  return text::escape_characters(text, special);
+}
+
 } // namespace troupe::text

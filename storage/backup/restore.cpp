@@ -1,7 +1,7 @@
 #include "storage/backup/restore.hpp"
 #include "storage/mvcc/codec.hpp"
-#include "storage/mvcc/families.hpp"
-#include "storage/mvcc/mark.hpp"
+#include "storage/mvcc/keys.hpp"
+#include "storage/mvcc/state.hpp"
 #include <limits>
 
 namespace troupe::storage::backup {

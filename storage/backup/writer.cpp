@@ -1,7 +1,9 @@
 #include "storage/backup/writer.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
-#include "storage/snapshot/chunk.hpp"
+#include "storage/mvcc/keys.hpp"
+#include "storage/mvcc/walk.hpp"
+#include "storage/snapshot/snapshot.hpp"
 
 namespace troupe::storage::backup {
 
@@ -71,5 +73,67 @@ void writer::emit(std::string_view bytes) {
 }
 
 std::string writer::take() { return std::exchange(ready_, {}); }
+
+exporter::exporter(const header& h, std::vector<source> shards, std::size_t piece_bytes)
+    : piece_bytes_(piece_bytes), shards_(std::move(shards)), out_(h, piece_bytes) {}
+
+result<std::optional<std::string>> exporter::next() {
+  while (out_.pending_bytes() < piece_bytes_ && at_ < shards_.size()) {
+    auto& from = shards_[at_];
+    if (!std::exchange(begun_, true)) {
+      out_.add(from.which);
+      const auto leases = read_leases(from);
+      if (!leases) return tl::unexpected(leases.error());
+      for (const auto& each : *leases) out_.add(each);
+      next_.clear();
+    }
+    auto done = read_keys(from, next_, [this](const mvcc::key_value& kv) {
+      out_.add(kv);
+      return out_.pending_bytes() < piece_bytes_;
+    });
+    if (!done) return tl::unexpected(done.error());
+    if (!*done) break;
+    from.state.reset(); // What it keeps from being cleared away can go.
+    ++at_;
+    begun_ = false;
+  }
+  if (at_ == shards_.size() && !std::exchange(ended_, true)) out_.end();
+  if (out_.pending_bytes() == 0) return std::optional<std::string>();
+  return out_.take();
+}
+
+/// The family has an entry for each lease, and behind it one for each key that the lease holds.
+result<std::vector<lease>> read_leases(const source& from) {
+  constexpr std::size_t id_bytes = 8;
+  std::vector<lease> out;
+  auto cursor = from.state->scan(mvcc::lease_family, {});
+  for (cursor->seek({}); cursor->valid();) {
+    if (cursor->key().size() != id_bytes)
+      return failure(error{errc::damaged, "a key is attached to a lease that does not exist"});
+    mvcc::reader in(cursor->value());
+    lease l{mvcc::parse_lease(cursor->key()), in.signed_number()};
+    if (!in.done()) return failure(error{errc::damaged, "a lease cannot be decoded"});
+    out.push_back(l);
+    auto following = static_cast<std::uint64_t>(l.id) + 1;
+    if (following == 0) return out; // It was the last one in the order of their bytes.
+    cursor->seek(mvcc::lease_key(static_cast<mvcc::lease_id>(following)));
+  }
+  if (auto ok = cursor->status(); !ok) return failure(error{errc::io, ok.error().text()});
+  return out;
+}
+
+result<bool> read_keys(const source& from, std::string& position, const std::function<bool(mvcc::key_value)>& take) {
+  auto cursor = from.state->scan(mvcc::kv_family, {});
+  bool full = false;
+  auto ok = mvcc::walk_keys(*cursor, position, from.which.revision, [&](const mvcc::stored_version& v) {
+    auto& r = v.record;
+    full = !take(mvcc::key_value{mvcc::unescaped(v.prefix), r.create_revision, v.at.main, r.version, r.lease,
+                                 mvcc::make_bytes(std::string(r.value))});
+    if (full) position = mvcc::after_versions(v.prefix);
+    return !full;
+  });
+  if (!ok) return failure(error{errc::io, ok.error().detail});
+  return !full;
+}
 
 } // namespace troupe::storage::backup

@@ -1,8 +1,8 @@
 #pragma once
 #include "storage/log/frames.hpp"
+#include "storage/log/journal_file.hpp"
 #include "storage/log/journal_index.hpp"
 #include "storage/log/log.hpp"
-#include "storage/log/watermark.hpp"
 #include <functional>
 #include <map>
 #include <mutex>

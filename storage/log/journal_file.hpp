@@ -1,5 +1,6 @@
 #pragma once
 #include "storage/engine/error.hpp"
+#include <compare>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -13,9 +14,8 @@ class journal_file {
 public:
   /// Makes a file with this beginning and zeros behind it up to `bytes`, their space reserved where the file system
   /// can do that. After a crash it is there whole or not at all.
-  [[nodiscard]] static engine::result<std::shared_ptr<journal_file>> create(const std::string& path,
-                                                                            std::string_view beginning,
-                                                                            std::uint64_t bytes);
+  [[nodiscard]] static engine::result<std::shared_ptr<journal_file>>
+  create(const std::string& path, std::string_view beginning, std::uint64_t bytes);
   [[nodiscard]] static engine::result<std::shared_ptr<journal_file>> open(const std::string& path);
   journal_file(const journal_file&) = delete;
   ~journal_file();
@@ -44,6 +44,31 @@ private:
   int fd_;
   std::uint64_t size_;
   std::uint64_t written_ = 0; ///< what lies before it is more than reserved
+};
+
+class journal_file;
+
+struct journal_position {
+  std::uint32_t file = 0;
+  std::uint32_t offset = 0;
+  auto operator<=>(const journal_position&) const = default;
+};
+
+/// Records in a separate file how far the journal has been synced. Without it, a journal that has lost its end looks
+/// like one whose last write was interrupted. The file itself is not synced, so it is a lower bound.
+class watermark {
+public:
+  /// An empty path disables the watermark.
+  explicit watermark(std::string path) : path_(std::move(path)) {}
+
+  /// Fails if the journal, which ends at `end`, was longer before.
+  [[nodiscard]] engine::result<void> check(journal_position end);
+  /// Call this only after the journal is durable up to `end`.
+  [[nodiscard]] engine::result<void> advance(journal_position end);
+
+private:
+  std::string path_;
+  std::shared_ptr<journal_file> file_;
 };
 
 } // namespace troupe::storage::log

@@ -1,7 +1,98 @@
-#include "storage/mvcc/families.hpp"
+#include "storage/engine/checksum.hpp"
+#include "storage/mvcc/keys.hpp"
 #include "storage/mvcc/state.hpp"
+#include <algorithm>
 
 namespace troupe::storage::mvcc {
+
+namespace {
+
+struct scrubbed_change {
+  std::string_view key;
+  version_at at;
+  bool prune;        ///< Remove the version that this change replaced.
+  bool drop_removal; ///< A removal at the compacted revision stays, because a watch may still start there.
+};
+
+/// Returns the bytes that it read. Changes are scrubbed in order, so only the directly preceding version can be left.
+/// The cursor must not move past that one: RocksDB would read all deleted versions of the key to skip them.
+engine::result<std::size_t> scrub_change(const engine::engine& store, const scrubbed_change& change,
+                                         engine::batch& out) {
+  const auto prefix = version_prefix(change.key), wanted = version_key(prefix, change.at);
+  const auto cursor = store.scan(kv_family, {.lower = prefix, .one_prefix = true});
+  std::size_t bytes_read = 0;
+  cursor->seek(wanted);
+  if (cursor->valid() && cursor->key() == wanted) {
+    bytes_read += cursor->value().size();
+    const auto record = decode_record(cursor->value());
+    if (!record) return damaged("a version cannot be decoded");
+    if (record->removal && change.drop_removal) out.remove(kv_family, wanted, cursor->value().size());
+    if (!change.prune || record->version == 1) return bytes_read;
+    cursor->next();
+  }
+  if (cursor->valid() && cursor->key().starts_with(prefix)) {
+    bytes_read += cursor->value().size();
+    out.remove(kv_family, cursor->key(), cursor->value().size());
+  }
+  return cursor->status().map([&] { return bytes_read; });
+}
+
+} // namespace
+
+engine::result<bool> state::scrub(std::size_t versions_max, std::size_t bytes_max) {
+  // The mark stays at the start of the compacted revision, whose removals the next compaction drops.
+  const version_at last{mark_.compacted, 0};
+  const bool at_last = mark_.scrubbed >= last;
+  if (mark_.compacted <= 0 || (at_last && pruned_.main != mark_.compacted)) return false;
+  if (auto ok = commit(); !ok) return tl::unexpected(ok.error());
+  engine::batch out;
+  auto cursor = store_->scan(revision_family, {});
+  version_at next{mark_.compacted + 1, 0};
+  std::size_t done = 0, bytes_read = 0;
+  for (cursor->seek(revision_key(at_last ? pruned_ : mark_.scrubbed)); cursor->valid(); cursor->next(), ++done) {
+    const auto at = parse_revision(cursor->key());
+    if (!at) return damaged("a revision key cannot be decoded");
+    if (at->main > mark_.compacted) break;
+    if (done >= versions_max || bytes_read >= bytes_max) {
+      next = *at;
+      break;
+    }
+    const auto read = scrub_change(*store_, {cursor->value(), *at, *at >= pruned_, *at < last}, out);
+    if (!read) return tl::unexpected(read.error());
+    bytes_read += *read;
+    if (*at < last) out.remove(revision_family, cursor->key());
+  }
+  if (auto ok = cursor->status(); !ok) return tl::unexpected(ok.error());
+  cursor.reset(); // With an open cursor, the memory engine would copy all of its data for the write.
+  mark_.scrubbed = std::min(next, last);
+  write_mark(out);
+  if (auto ok = store_->write(out, engine::durability::deferred); !ok) return tl::unexpected(ok.error());
+  pruned_ = std::max(pruned_, next);
+  return next.main <= mark_.compacted;
+}
+
+engine::result<std::uint32_t> state_hash(const engine::view& store, revision at, revision compacted) {
+  std::uint32_t hash = 0;
+  auto cursor = store.scan(kv_family, {});
+  std::string prefix;
+  bool hidden = false; // The newest version at or below the compaction was seen: older ones do not count.
+  for (cursor->seek({}); cursor->valid(); cursor->next()) {
+    auto stored = parse_version(cursor->key());
+    if (!stored) return damaged("a version key cannot be decoded");
+    if (stored->prefix != prefix) {
+      prefix = stored->prefix;
+      hidden = false;
+    }
+    if (stored->at.main > at || hidden) continue;
+    hidden = stored->at.main <= compacted;
+    auto record = decode_record(cursor->value());
+    if (!record) return damaged("a version cannot be decoded");
+    if (record->removal && stored->at.main < compacted) continue;
+    hash = engine::crc32c(cursor->value(), engine::crc32c(cursor->key(), hash));
+  }
+  if (auto ok = cursor->status(); !ok) return tl::unexpected(ok.error());
+  return hash;
+}
 
 namespace {
 failure storage_error(std::string detail) { return failure(error{errc::storage, std::move(detail)}); }

@@ -1,5 +1,5 @@
 #include "storage/mvcc/codec.hpp"
-#include "storage/mvcc/families.hpp"
+#include "storage/mvcc/keys.hpp"
 #include "storage/mvcc/state.hpp"
 #include <algorithm>
 #include <limits>

@@ -1,15 +1,30 @@
 #pragma once
 #include "storage/engine/engine.hpp"
+#include "storage/engine/error.hpp"
 #include "storage/mvcc/command.hpp"
 #include "storage/mvcc/keys.hpp"
-#include "storage/mvcc/mark.hpp"
 #include "storage/mvcc/recent.hpp"
+#include "storage/mvcc/state_private.hpp"
 #include <deque>
 #include <functional>
 #include <map>
 #include <set>
 
 namespace troupe::storage::mvcc {
+
+inline constexpr std::string_view mark_key = "mark";
+
+/// The one record of family meta: what the versions on disk stand for. Written with every commit.
+struct mark {
+  std::uint64_t index = 0, term = 0; ///< of the last log entry applied
+  revision current = 1;
+  revision compacted = 0;
+  version_at scrubbed;               ///< versions before this place have been scrubbed
+  bool placed = false; ///< there were placement requests: a program that does not know them must not open this
+};
+[[nodiscard]] std::string encode(const mark& m);
+/// Errors: `damaged`, `newer_format`.
+[[nodiscard]] engine::result<mark> decode_mark(std::string_view stored);
 
 struct state_config {
   std::size_t operations_max = 128;          ///< per branch of a transaction
@@ -108,7 +123,6 @@ public:
   [[nodiscard]] revision readable_from(const key_range& keys) const;
 
 private:
-#include "storage/mvcc/state_private.hpp"
 };
 
 /// Refuses what no state would accept: empty or duplicate keys, too many operations, contradicting flags. Callers may

@@ -80,8 +80,8 @@ def unowned_calls():
         ("storage/engine/directory.cpp", "fs::remove_all(entry"): "cannot include net/; the store is locked and incomplete",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(path,"): "cannot include net/; the database is volatile",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(forgotten_at_end_,"): "cannot include net/; the database is volatile",
-        ("actors/runtime/images/layer_writer.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
-        ("actors/kubelet/mounts/release.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
+        ("actors/runtime/images/image_unpack.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
+        ("actors/kubelet/mounts/mounter.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
     }
     return calls_outside("net/owned/", calls, allowed)
 

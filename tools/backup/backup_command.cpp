@@ -2,8 +2,7 @@
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/backup/backup_file.hpp"
-#include "tools/backup/choose_file.hpp"
-#include "tools/backup/restore_flags.hpp"
+#include "tools/backup/snapshot.hpp"
 #include "tools/volume/command.hpp"
 #include <CLI/CLI.hpp>
 #include <ctime>

@@ -4,7 +4,10 @@
 #include "tools/bench/progress.hpp"
 #include <cstdint>
 #include <fmt/format.h>
+#include <functional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 namespace troupe::tools::backup {
 
@@ -31,5 +34,11 @@ private:
   std::string done_;
   std::uint64_t keys_ = 0;
 };
+
+/// Returns the newest cluster backup among the file `names` that `is_intact` accepts. It fails if they belong to
+/// several clusters or lineages, because the newest one may then come from a test restore. An empty `lineage` selects
+/// all.
+[[nodiscard]] error_or<std::string> choose_backup_file(const std::vector<std::string>& names, std::string_view lineage,
+                                                       const std::function<bool(const std::string&)>& is_intact);
 
 } // namespace troupe::tools::backup

@@ -1,5 +1,5 @@
-#include "tools/backup/restore_flags.hpp"
-#include "tools/bench/interrupt.hpp"
+#include "tools/backup/snapshot.hpp"
+#include "tools/bench/progress.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/subcommands.hpp"

@@ -9,7 +9,7 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/restored_store.hpp"
-#include "actors/cluster/process/store_directories.hpp"
+#include "actors/cluster/process/saved_store.hpp"
 #include "actors/framework/base/chance.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
@@ -20,13 +20,13 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/framework/node_record.hpp"
 #include "tools/backup/backup_file.hpp"
-#include "tools/backup/restore_directory.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
 #include <map>
@@ -373,6 +373,37 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
   return 0;
 } catch (const command_error& error) {
   return fail(err, error.what());
+}
+
+namespace {
+
+error_or<storage::mvcc::revision> fill_store(storage::backup::reader& from, const std::string& target,
+                                             const storage::backup::restore_config& config) {
+  auto to = actors::cluster::restored_store::create(target, config);
+  if (!to) return tl::unexpected(to.error());
+  if (auto head = from.open(); !head) return tl::make_unexpected(head.error().text());
+  for (;;) {
+    auto e = from.next();
+    if (!e) return tl::make_unexpected(e.error().text());
+    if (!*e) return (*to)->complete();
+    if (auto ok = (*to)->add(std::move(**e)); !ok) return tl::unexpected(ok.error());
+  }
+}
+
+} // namespace
+
+error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from, const std::string& target,
+                                                    const storage::backup::restore_config& config) {
+  std::error_code error;
+  bool existed = fs::exists(target, error);
+  if (existed && !fs::is_empty(target, error))
+    return failure(fmt::format("{} is not empty: restore the snapshot into a new directory", target));
+  auto done = fill_store(from, target, config);
+  if (done) return done;
+  for (auto& entry : fs::directory_iterator(target, error))
+    (void)net::owned::directory(target).remove(entry.path().filename().string());
+  if (!existed) fs::remove(target, error);
+  return done;
 }
 
 } // namespace troupe::tools::backup

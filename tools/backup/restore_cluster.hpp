@@ -4,6 +4,7 @@
 #include "policies/cluster/join/identity.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/text/error.hpp"
+#include "storage/backup/restore.hpp"
 #include "tools/backup/snapshot.hpp"
 
 namespace troupe::tools::backup {
@@ -30,5 +31,11 @@ struct restored_cluster {
 /// backup, which was verified. The directory is new, or that of a node that does not run. The error is a sentence.
 [[nodiscard]] error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const cluster_facts& known,
                                                          std::int64_t now_seconds);
+
+/// Makes the store of one member, which serves nothing but itself, from a backup that was verified. The target must not
+/// exist or be empty; after an error nothing of it is left. The answer is the newest revision.
+[[nodiscard]] error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from,
+                                                                  const std::string& target,
+                                                                  const storage::backup::restore_config& config);
 
 } // namespace troupe::tools::backup

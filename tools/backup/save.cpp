@@ -8,7 +8,6 @@
 #include "policies/text/error.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/store/pem.hpp"
 #include "tools/troupe/master.hpp"

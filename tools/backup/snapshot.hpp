@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <iosfwd>
 #include <string>
+#include <vector>
 
 /// `troupe store snapshot …`: backups of a cluster, or of a store alone (docs/guide/backup-restore.md).
 namespace troupe::tools::backup {
@@ -35,5 +36,17 @@ struct snapshot_settings {
 /// "2026-12-18T15:04:05Z"
 [[nodiscard]] std::string when(std::int64_t seconds);
 [[nodiscard]] int fail(std::ostream& err, const std::string& why);
+
+} // namespace troupe::tools::backup
+
+namespace CLI {
+class App;
+class Option;
+} // namespace CLI
+
+namespace troupe::tools::backup {
+
+/// Adds the optional flags of a cluster restore, and returns them.
+std::vector<CLI::Option*> declare_cluster_restore_flags(CLI::App& command, snapshot_settings& s);
 
 } // namespace troupe::tools::backup

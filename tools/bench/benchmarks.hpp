@@ -1,7 +1,6 @@
 #pragma once
 #include "policies/text/error.hpp"
 #include "tools/bench/closed_loop.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/api_client.hpp"

@@ -1,6 +1,6 @@
 #include "tools/bench/closed_loop.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/procfs.hpp"
+#include "tools/bench/progress.hpp"
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>

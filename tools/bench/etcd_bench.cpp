@@ -1,8 +1,8 @@
 #include "tools/bench/benchmarks.hpp"
 #include "policies/text/error.hpp"
-#include "tools/bench/etcd_requests.hpp"
-#include "tools/bench/h2_lane.hpp"
+#include "tools/bench/lane.hpp"
 #include "tools/bench/procfs.hpp"
+#include "tools/bench/request_pattern.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <thread>

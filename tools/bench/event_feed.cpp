@@ -1,7 +1,12 @@
 #include "tools/bench/event_feed.hpp"
+#include "policies/api/pod.hpp"
+#include <algorithm>
+#include <array>
 #include <condition_variable>
 #include <deque>
+#include <fmt/format.h>
 #include <mutex>
+#include <string_view>
 
 namespace troupe::tools::bench {
 
@@ -76,6 +81,28 @@ std::optional<event_feed::event> event_feed::next(clock::time_point limit) {
 std::string event_feed::refusal() const {
   const std::lock_guard lock(shared_->mutex);
   return shared_->refusal;
+}
+
+pod_phases phases_of(const api::json::object& document) {
+  const corev1::pod pod = document;
+  pod_phases out;
+  out.scheduled = !pod.spec().node_name().empty();
+  out.running = pod.status().phase() == "Running";
+  out.ready = api::is_pod_ready(pod);
+  out.over = api::is_terminal(pod);
+  if (const auto scheduled = api::find_condition(pod.status().conditions(), "PodScheduled");
+      scheduled.status() == "False")
+    out.problem = fmt::format("{}: {}", scheduled.reason(), scheduled.message());
+  constexpr std::array<std::string_view, 6> hopeless{
+      "ErrImagePull",     "ImagePullBackOff",           "ErrImageNeverPull",
+      "InvalidImageName", "CreateContainerConfigError", "CrashLoopBackOff"};
+  for (const auto container : pod.status().container_statuses()) {
+    const auto waiting = container.state().waiting();
+    if (std::ranges::find(hopeless, waiting.reason()) == hopeless.end()) continue;
+    out.over = true;
+    out.problem = fmt::format("{}: {}", waiting.reason(), waiting.message());
+  }
+  return out;
 }
 
 } // namespace troupe::tools::bench

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "tools/client/api_client.hpp"
 #include <chrono>
 #include <memory>
@@ -37,5 +38,16 @@ private:
   std::shared_ptr<shared> shared_;
   net::http::canceller cancel_watch_;
 };
+
+/// What a pod's object says about how far the pod has come.
+struct pod_phases {
+  bool scheduled = false; ///< it has a node
+  bool running = false;   ///< its containers have been started
+  bool ready = false;     ///< the Ready condition is True
+  bool over = false;      ///< it has ended, or never will start: see `problem`
+  std::string problem;    ///< reason and message of a container that can't start; empty if there is none
+};
+
+[[nodiscard]] pod_phases phases_of(const api::json::object& pod);
 
 } // namespace troupe::tools::bench

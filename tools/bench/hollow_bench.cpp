@@ -1,11 +1,12 @@
 #include "policies/api/pod.hpp"
 #include "policies/text/error.hpp"
-#include "tools/bench/api_probe.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
 #include "tools/bench/own_cluster.hpp"
 #include "tools/bench/procfs.hpp"
+#include "tools/bench/report.hpp"
+#include "tools/client/api_client.hpp"
 #include <algorithm>
 #include <atomic>
 #include <fmt/format.h>
@@ -13,6 +14,55 @@
 #include <thread>
 
 namespace troupe::tools::bench {
+
+/// Measures the latency that another client sees during a benchmark. It creates a ConfigMap and reads it back, up to
+/// ten times per second.
+class api_probe {
+public:
+  api_probe(std::unique_ptr<api_client> api, std::string name_space);
+
+  /// Stops the probe, and adds its latencies and errors.
+  void finish(section& out);
+
+private:
+  void run(const std::stop_token& stop);
+  void measure(const std::string& method, const std::string& path, std::string body);
+
+  std::unique_ptr<api_client> api_;
+  std::string name_space_;
+  histogram latencies_;
+  std::uint64_t failures_ = 0;
+  std::jthread thread_; ///< It must be the last member, because it uses the others.
+};
+
+api_probe::api_probe(std::unique_ptr<api_client> api, std::string name_space)
+    : api_(std::move(api)), name_space_(std::move(name_space)), thread_([this](const auto& stop) { run(stop); }) {}
+
+void api_probe::run(const std::stop_token& stop) {
+  constexpr std::chrono::milliseconds interval{100};
+  const auto path = collection("configmaps", name_space_);
+  for (std::uint64_t number = 0; number == 0 || !stop.stop_requested(); ++number) {
+    const auto next = std::chrono::steady_clock::now() + interval;
+    measure("POST", path, fmt::format(R"({{"metadata":{{"name":"probe-{}"}}}})", number));
+    measure("GET", fmt::format("{}/probe-{}", path, number), {});
+    std::this_thread::sleep_until(next);
+  }
+}
+
+void api_probe::measure(const std::string& method, const std::string& path, std::string body) {
+  const auto begin = std::chrono::steady_clock::now();
+  const auto response = api_->send(method, path, std::move(body));
+  latencies_.record(static_cast<std::uint64_t>((std::chrono::steady_clock::now() - begin).count()));
+  if (!response || response->status >= 300) ++failures_;
+}
+
+void api_probe::finish(section& out) {
+  thread_.request_stop();
+  thread_.join();
+  out.figures.push_back(milliseconds("api_p50_ms", "API latency p50", latencies_.at(0.5)));
+  out.figures.push_back(milliseconds("api_p99_ms", "API latency p99", latencies_.at(0.99)));
+  if (failures_ > 0) out.errors.emplace_back("API probe", failures_);
+}
 
 namespace {
 

@@ -1,8 +1,8 @@
 #include "tools/bench/own_cluster.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
-#include "tools/bench/interrupt.hpp"
-#include "tools/bench/link.hpp"
+#include "tools/bench/lane.hpp"
+#include "tools/bench/progress.hpp"
 #include "tools/bench/response_scan.hpp"
 #include "tools/options/text_file.hpp"
 #include <arpa/inet.h>

@@ -2,7 +2,6 @@
 #include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
-#include "tools/bench/pod_phases.hpp"
 #include "tools/bench/request_pattern.hpp"
 #include <fmt/format.h>
 #include <map>

@@ -1,12 +1,11 @@
 #include "tools/chaos/checks.hpp"
-#include "actors/diagnostics/simulation/informers.hpp"
 #include "actors/diagnostics/simulation/observer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/autoscaled.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/store/interface/volatile_group.hpp"
 #include "storage/mvcc/state.hpp"
-#include "tools/chaos/maintenance.hpp"
+#include "tools/chaos/administrator.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>

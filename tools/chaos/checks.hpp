@@ -1,7 +1,6 @@
 #pragma once
 #include "actors/store/interface/interface.hpp"
 #include "policies/diagnostics/chaos/objects.hpp"
-#include "policies/diagnostics/chaos/pod_effects.hpp"
 #include "tools/chaos/run_context.hpp"
 
 namespace troupe::tools::chaos {

@@ -1,5 +1,7 @@
 #include "tools/chaos/scenario_run.hpp"
+#include "policies/api/documents/document.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/options/text_file.hpp"
 #include <csignal>
 #include <fmt/format.h>
 
@@ -156,6 +158,26 @@ void scenario_run::count_response(const operation& call, int code) {
   if (call.token.empty()) return;
   if (now > last_write_ms_ + gap_min_ms) report_.gaps.push_back({last_write_ms_, now});
   last_write_ms_ = now;
+}
+
+error_or<policies::documents::document> load_document(const std::string& file) {
+  return read_bytes(file).and_then([&](const std::string& bytes) {
+    return policies::documents::document::read(bytes).map_error(
+        [&](const auto& fault) { return error(fault.text(file)); });
+  });
+}
+
+error_or<policies::chaos::scenario> load_scenario(const std::string& file) {
+  const auto document = load_document(file);
+  if (!document) return tl::make_unexpected(document.error());
+  return scenario_in(*document, file);
+}
+
+error_or<policies::chaos::scenario> scenario_in(const policies::documents::document& document,
+                                                const std::string& file) {
+  auto out = policies::chaos::read_scenario(document);
+  if (!out) return failure(fmt::format("{}", file), out.error());
+  return out;
 }
 
 } // namespace troupe::tools::chaos

@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/diagnostics/chaos/tiny_limits.hpp"
+#include "tools/chaos/administrator.hpp"
 #include "tools/chaos/disturb.hpp"
-#include "tools/chaos/maintenance.hpp"
 #include "tools/chaos/workload.hpp"
 #include <deque>
 

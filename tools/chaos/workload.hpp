@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/diagnostics/simulation/follower.hpp"
+#include "actors/diagnostics/simulation/observer.hpp"
 #include "tools/chaos/checks.hpp"
 
 namespace troupe::tools::chaos {

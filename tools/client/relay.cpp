@@ -1,5 +1,5 @@
 #include "tools/client/relay.hpp"
-#include "net/http/splice.hpp"
+#include "net/http/byte_stream.hpp"
 #include <algorithm>
 #include <array>
 

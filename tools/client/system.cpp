@@ -1,7 +1,7 @@
 #include "tools/client/system.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
-#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cstring>

@@ -2,7 +2,6 @@
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"

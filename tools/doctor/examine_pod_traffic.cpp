@@ -1,6 +1,5 @@
-#include "policies/api/list_at.hpp"
-#include "policies/runtime/platform.hpp"
-#include "tools/bench/interrupt.hpp"
+#include "policies/api/json.hpp"
+#include "policies/runtime/image.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"

@@ -1,7 +1,7 @@
 #include "policies/api/cli/portable.hpp"
 #include "policies/api/cli/yaml_output.hpp"
 #include "policies/api/storage/storage.hpp"
-#include "policies/cloud_controller/load_balancer/address_request.hpp"
+#include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/cluster/k3s/chart_versions.hpp"
 #include "policies/cluster/k3s/local_path.hpp"
 #include "policies/framework/helm_types.hpp"

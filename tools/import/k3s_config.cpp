@@ -2,10 +2,10 @@
 #include "net/user_files/text_file.hpp"
 #include "policies/api/documents/yaml_writer.hpp"
 #include "policies/cluster/k3s/registries.hpp"
-#include "policies/cluster/k3s/service.hpp"
+#include "policies/cluster/k3s/settings.hpp"
 #include "storage/files/replace.hpp"
 #include "tools/import/report.hpp"
-#include "tools/troupe/settings_file.hpp"
+#include "tools/troupe/settings.hpp"
 #include <set>
 
 namespace troupe::tools::kubectl::importing {

@@ -1,18 +1,33 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/component_tree.hpp"
+#include "policies/diagnostics/inspector/memory_report.hpp"
 #include "policies/diagnostics/inspector/placement.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/inspect/screen.hpp"
-#include "tools/inspect/settings.hpp"
 #include "tools/options/output.hpp"
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <fmt/format.h>
 #include <thread>
 
 namespace troupe::tools::inspect {
+
+int show_memory(const inspect_settings& s) {
+  const auto query = s.node.empty() ? "" : "?node=" + net::http::percent_encode(s.node);
+  const auto response = response_of(unwrap(open_inspector(s))->get("/troupe/v1/inspect/memory" + query), s);
+  const auto nodes = objects_at(response, "nodes");
+  if (s.where.format == "table" || s.where.format == "wide") {
+    const std::size_t rows = s.where.format == "wide" ? 0 : 10;
+    for (const auto& node : nodes)
+      fmt::print("{}{}", &node == nodes.data() ? "" : "\n", policies::inspection::memory_text(node, rows));
+  } else {
+    print_documents(nodes, s.where.format);
+  }
+  return std::ranges::any_of(nodes, [](const auto& node) { return node.contains("error"); }) ? 1 : 0;
+}
 
 namespace {
 
@@ -32,7 +47,8 @@ void pause(const inspect_settings& s) {
 
 template <class Row> std::vector<json::object> documents(const std::vector<Row>& rows) {
   std::vector<json::object> out;
-  for (auto& r : rows) out.push_back(document(r));
+  for (auto& r : rows)
+    out.push_back(document(r));
   return out;
 }
 
@@ -112,7 +128,8 @@ int show_tree(const inspect_settings& s) {
     fmt::print("{}", inspection::rendered(inspection::tree_table(inspection::tree_of(std::move(actors)))));
   } else {
     std::vector<inspection::actor_row> rows;
-    for (auto& r : inspection::tree_of(std::move(actors))) rows.push_back(std::move(r.row));
+    for (auto& r : inspection::tree_of(std::move(actors)))
+      rows.push_back(std::move(r.row));
     print_documents(documents(rows), s.where.format);
   }
   return tell_missing(after) ? 0 : 1;
@@ -125,8 +142,10 @@ int show_top(const inspect_settings& s) {
   bool table = s.where.format == "table";
   auto whole = table && s.rounds == 0 ? screen::open() : nullptr;
   for (std::uint32_t round = 1; s.rounds == 0 || round <= s.rounds; ++round) {
-    if (!whole) pause(s);
-    else if (ended_by_key(*whole, s, by)) return 0;
+    if (!whole)
+      pause(s);
+    else if (ended_by_key(*whole, s, by))
+      return 0;
     auto after = sample(*cluster, s);
     auto rows = inspection::rows_of(before, after);
     auto head = table ? summary(after, rows) : std::string();
@@ -135,9 +154,12 @@ int show_top(const inspect_settings& s) {
     auto cells = table ? inspection::top_table(rows) : inspection::cells();
     if (auto columns = terminal_columns(); columns > 0) inspection::fit_top(cells, columns);
     auto text = fmt::format("{}\n{}", head, inspection::rendered(cells));
-    if (whole) whole->show(key_line(by) + text);
-    else if (table) fmt::print("{}", text);
-    else print_documents(documents(rows), s.where.format);
+    if (whole)
+      whole->show(key_line(by) + text);
+    else if (table)
+      fmt::print("{}", text);
+    else
+      print_documents(documents(rows), s.where.format);
     if (!table) tell_missing(after);
     std::fflush(stdout);
     before = std::move(after);
@@ -152,7 +174,8 @@ int show_components(const inspect_settings& s) {
     fmt::print("{}", inspection::rendered(inspection::components_table(nodes)));
   } else {
     std::vector<json::object> rows;
-    for (const auto& node : nodes) rows.push_back(inspection::components_document(node));
+    for (const auto& node : nodes)
+      rows.push_back(inspection::components_document(node));
     print_documents(rows, s.where.format);
   }
   return tell_missing(nodes) ? 0 : 1;
@@ -164,8 +187,10 @@ int show_store(const inspect_settings& s) {
   if (!s.node.empty()) path += "?node=" + net::http::percent_encode(s.node);
   auto found = response_of(cluster->get(path), s);
   const auto members = inspection::members_of(found);
-  if (s.where.format == "table") fmt::print("{}", inspection::rendered(inspection::store_table(members)));
-  else print_documents(documents(members), s.where.format);
+  if (s.where.format == "table")
+    fmt::print("{}", inspection::rendered(inspection::store_table(members)));
+  else
+    print_documents(documents(members), s.where.format);
   return 0;
 }
 

@@ -1,5 +1,5 @@
 #include "policies/diagnostics/inspector/component_tree.hpp"
-#include "tools/inspect/settings.hpp"
+#include "tools/inspect/reach.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"

@@ -3,7 +3,6 @@
 #include "policies/diagnostics/inspector/store.hpp"
 #include "tools/inspect/harvest.hpp"
 #include "tools/inspect/reach.hpp"
-#include "tools/inspect/settings.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/run.hpp"
 #include <cerrno>

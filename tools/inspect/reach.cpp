@@ -2,7 +2,7 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "net/certificates/files.hpp"
 #include "net/http/target.hpp"
-#include "policies/diagnostics/inspector/find_actor.hpp"
+#include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/recorded_faults.hpp"

@@ -1,8 +1,56 @@
 #pragma once
 #include "policies/text/error.hpp"
-#include "tools/inspect/settings.hpp"
+#include "tools/troupe/master.hpp"
+#include <cstdint>
+#include <memory>
+#include <string>
 
 namespace troupe::tools::inspect {
+
+/// What the user has asked for. Every subcommand fills its part.
+struct inspect_settings {
+  cluster_choice where;
+  std::optional<endpoint> server; ///< in place of the kubeconfig of `where`
+  std::string direct;              ///< HOST:PORT of a node that is asked past all API servers; empty: none
+  std::string node;                ///< only this one; empty: all
+  bool all = false;                ///< also the inspectors
+  double interval_seconds = 1;     ///< between two samples
+  std::string sort = "busy";
+  std::uint32_t rows = 0;          ///< at most so many; 0: all
+  std::uint32_t rounds = 0;        ///< of `top`; 0: until it is ended
+  std::string actor;               ///< An ID or a name
+  std::string component;           ///< Of `tree`; empty: all
+  std::string object, ns;
+  std::string from, to, to_namespace, protocol = "TCP"; ///< Of a connection
+  bool all_namespaces = false, exit_code = false;
+  std::string level;               ///< of logs
+  std::string role, type;          ///< of traced messages
+  std::uint32_t limit = 1'000;     ///< of messages per second, on each node
+  double for_seconds = 0;          ///< 0: until it is interrupted
+  std::uint32_t pause_seconds = 60;
+  std::uint32_t shard = 0;
+  std::string out;                 ///< file for the messages of a mailbox
+  std::uint64_t messages_max = 1'000'000;
+};
+using settings_ptr = std::shared_ptr<inspect_settings>;
+
+// Each runs its subcommand and returns the exit status, or throws a `command_error`.
+[[nodiscard]] int show_tree(const inspect_settings& s);
+[[nodiscard]] int show_top(const inspect_settings& s);
+[[nodiscard]] int show_actor(const inspect_settings& s);
+[[nodiscard]] int restart_actor(const inspect_settings& s);
+[[nodiscard]] int pause_actor(const inspect_settings& s);
+[[nodiscard]] int resume_actor(const inspect_settings& s);
+[[nodiscard]] int drain_actor(const inspect_settings& s);
+[[nodiscard]] int show_trace(const inspect_settings& s);
+[[nodiscard]] int set_log_level(const inspect_settings& s);
+[[nodiscard]] int show_components(const inspect_settings& s);
+[[nodiscard]] int show_problems(const inspect_settings& s);
+[[nodiscard]] int show_memory(const inspect_settings& s);
+[[nodiscard]] int show_store(const inspect_settings& s);
+[[nodiscard]] int take_snapshot(const inspect_settings& s);
+[[nodiscard]] int show_why(const inspect_settings& s);
+[[nodiscard]] int show_follow(const inspect_settings& s);
 
 /// Whom to ask, and as whom, where a user wants a node itself instead of an API server: one that --direct names, or the
 /// worker whose data directory --data-dir is. Nothing where he wants an API server. The error is a sentence.

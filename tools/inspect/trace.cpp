@@ -2,7 +2,6 @@
 #include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/harvest.hpp"
 #include "tools/inspect/reach.hpp"
-#include "tools/inspect/settings.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/run.hpp"
 #include <algorithm>

@@ -1,5 +1,5 @@
-#include "policies/api/cli/preferences.hpp"
-#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/client_config.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
 #include <unistd.h>

@@ -1,4 +1,3 @@
-#include "policies/api/cli/tab_writer.hpp"
 #include "policies/api/cli/table_output.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>

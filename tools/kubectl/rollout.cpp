@@ -1,4 +1,4 @@
-#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "policies/api/cli/three_way.hpp"
 #include "tools/kubectl/describe/page.hpp"
 #include "tools/kubectl/same_template.hpp"

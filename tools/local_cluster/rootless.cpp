@@ -1,6 +1,6 @@
 #include "tools/local_cluster/rootless.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/process/error_text.hpp"
+#include "net/process/process.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/node.hpp"
 #include "tools/options/command_error.hpp"

@@ -1,5 +1,5 @@
 #include "tools/local_cluster/uplink.hpp"
-#include "net/process/error_text.hpp"
+#include "net/process/process.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/options/command_error.hpp"

@@ -1,5 +1,8 @@
 #include "tools/options/commands.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sstream>
@@ -139,6 +142,264 @@ std::vector<described_command> described_commands(const CLI::App& program) {
 void use_readable_help(CLI::App& program) {
   program.formatter(std::make_shared<readable_help>());
   program.set_help_flag("-h,--help", "Show this help");
+}
+
+namespace {
+
+/// Text as man(7) takes it: minus signs that can be copied, and no line that begins like a request.
+std::string escape(const std::string& text) {
+  std::string out;
+  bool at_begin = true;
+  for (char c : text) {
+    if (at_begin && (c == '.' || c == '\'')) out += "\\&";
+    if (c == '\\')
+      out += "\\e";
+    else if (c == '-')
+      out += "\\-";
+    else
+      out += c;
+    at_begin = c == '\n';
+  }
+  return out;
+}
+
+std::string usage(const described_command& c) {
+  auto out = "troupe" + (c.path.empty() ? "" : " " + c.path);
+  bool flags = false;
+  for (auto& o : c.options)
+    flags |= !o.is_argument;
+  if (flags) out += " [OPTION]...";
+  for (auto& o : c.options) {
+    if (!o.is_argument) continue;
+    auto name = o.names.front() + (o.repeats ? "..." : "");
+    out += o.required ? " " + name : " [" + name + "]";
+  }
+  return out;
+}
+
+std::string option_entry(const described_option& o) {
+  auto head = fmt::format(".TP\n\\fB{}\\fR", escape(fmt::format("{}", fmt::join(o.names, ", "))));
+  if (!o.value.empty() && !o.is_argument) head += fmt::format(" \\fI{}\\fR", escape(o.value));
+  return fmt::format("{}\n{}\n", head, escape(option_summary(o)));
+}
+
+std::string command_entry(const described_command& c) {
+  auto out = fmt::format(".SS \"{}\"\n{}\n", escape(usage(c)), escape(as_sentence(c.description)));
+  std::string group = "Options";
+  for (auto& o : c.options) {
+    if (o.group != group && !o.is_argument) out += fmt::format(".PP\n{}:\n", escape(o.group));
+    if (!o.is_argument) group = o.group;
+    out += option_entry(o);
+  }
+  if (!c.footer.empty()) out += fmt::format(".PP\n.EX\n{}\n.EE\n", escape(c.footer));
+  return out;
+}
+
+/// Escapes the characters that Markdown would interpret in a table cell.
+std::string markdown_cell(const std::string& text) {
+  return text::escape_characters(text::replace_all(text, "\n", " "), "|<*");
+}
+
+std::string markdown_entry(const described_command& c) {
+  auto out = fmt::format("\n## troupe {}\n\n{}\n\n```text\n{}\n```\n", c.path, as_sentence(c.description), usage(c));
+  if (!c.options.empty()) out += "\n| Option | Description |\n|---|---|\n";
+  for (auto& o : c.options)
+    out += fmt::format("| `{}` | {} |\n", option_synopsis(o), markdown_cell(option_summary(o)));
+  return c.footer.empty() ? out : out + fmt::format("\n```text\n{}\n```\n", c.footer);
+}
+
+constexpr auto end_of_page = R"(.SH FILES
+.TP
+.I /var/lib/troupe
+The node's data directory: its store, images, volumes and logs, and the administrator's
+.IR kubeconfig .
+.TP
+.I /etc/default/troupe
+Environment variables for
+.BR troupe.service ,
+such as TROUPE_API_PORT=6443.
+.SH SEE ALSO
+.BR kubectl (1),
+.BR systemctl (1),
+.BR journalctl (1)
+)";
+
+} // namespace
+
+std::string manual_page(const std::vector<described_command>& commands, const std::string& version) {
+  auto& program = commands.front();
+  // Without a date: the same program has the same page.
+  auto out = fmt::format(".TH TROUPE 1 \"\" \"troupe {}\" \"User Commands\"\n.SH NAME\ntroupe \\- "
+                         "Kubernetes\\-compatible cluster in one binary\n.SH SYNOPSIS\n.B troupe\n.I COMMAND\n"
+                         "[\\fIOPTION\\fR]...\n.SH DESCRIPTION\n{}\n",
+                         escape(version), escape(as_sentence(program.description)));
+  out += ".PP\nEvery command takes \\fB\\-h\\fR and \\fB\\-\\-help\\fR. Flags override environment variables.\n";
+  if (!program.footer.empty()) out += fmt::format(".PP\n.EX\n{}\n.EE\n", escape(program.footer));
+  out += ".SH COMMANDS\n";
+  for (auto& c : commands)
+    if (!c.path.empty()) out += command_entry(c);
+  return out + end_of_page;
+}
+
+std::string markdown_reference(const std::vector<described_command>& commands) {
+  std::string out = "# Commands and flags\n\nThis page is the output of `troupe manual --markdown`. Every command also "
+                    "accepts `--help`.\n";
+  for (auto& c : commands)
+    if (!c.path.empty()) out += markdown_entry(c);
+  return out;
+}
+
+namespace {
+
+/// In single quotes, which these shells end, escape and begin again for a quote.
+std::string shell_quote(const std::string& text) { return fmt::format("'{}'", text::replace_all(text, "'", "'\\''")); }
+
+/// The first line says enough.
+std::string brief(const std::string& text) { return text.substr(0, text.find('\n')); }
+
+const described_command& at_path(const std::vector<described_command>& all, const std::string& path) {
+  return *std::find_if(all.begin(), all.end(), [&](auto& c) { return c.path == path; });
+}
+
+std::string below(const std::string& path, const std::string& name) { return path.empty() ? name : path + " " + name; }
+
+bool takes_arguments(const described_command& c) {
+  return std::any_of(c.options.begin(), c.options.end(), [](auto& o) { return o.is_argument; });
+}
+
+constexpr auto bash_functions = R"sh(
+_troupe() {
+  local current=${COMP_WORDS[COMP_CWORD]} path='' option='' word i
+  local commands flags valued
+  _troupe_at ''
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    word=${COMP_WORDS[i]}
+    if [[ $word == '=' ]]; then continue
+    elif [[ -n $option ]]; then option=''
+    elif [[ " $valued " == *" $word "* ]]; then option=$word
+    elif [[ " $commands " == *" $word "* ]]; then
+      path="${path:+$path }$word"
+      _troupe_at "$path"
+    fi
+  done
+  [[ $current == '=' ]] && current=''
+  COMPREPLY=()
+  if [[ -n $option ]]; then
+    mapfile -t COMPREPLY < <(compgen -W "$(_troupe_choices "$path" "$option")" -- "$current")
+  elif [[ $current == -* ]]; then
+    mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$current")
+  elif [[ -n $commands ]]; then
+    mapfile -t COMPREPLY < <(compgen -W "$commands" -- "$current")
+  fi
+}
+complete -o default -F _troupe troupe
+)sh";
+
+} // namespace
+
+std::string bash_completion(const std::vector<described_command>& commands) {
+  std::string places, choices;
+  for (auto& c : commands) {
+    std::vector<std::string> flags{"-h", "--help"}, valued;
+    for (auto& o : c.options) {
+      if (o.is_argument) continue;
+      flags.insert(flags.end(), o.names.begin(), o.names.end());
+      if (!o.value.empty()) valued.insert(valued.end(), o.names.begin(), o.names.end());
+      for (auto& name : o.names)
+        if (!o.choices.empty())
+          choices += fmt::format("    {}) echo {} ;;\n", shell_quote(c.path + ":" + name),
+                                 shell_quote(fmt::format("{}", fmt::join(o.choices, " "))));
+    }
+    places += fmt::format("    '{}') commands='{}' flags='{}' valued='{}' ;;\n", c.path, fmt::join(c.commands, " "),
+                          fmt::join(flags, " "), fmt::join(valued, " "));
+  }
+  return fmt::format("# Completion of troupe for bash\n_troupe_at() {{\n  case $1 in\n{}  esac\n}}\n"
+                     "_troupe_choices() {{\n  case $1:$2 in\n{}  esac\n}}{}",
+                     places, choices, bash_functions);
+}
+
+namespace {
+
+/// Of _arguments, where brackets and colons have a meaning.
+std::string zsh_text(const std::string& text) { return text::escape_characters(brief(text), "[]:\\"); }
+
+std::string zsh_function(const std::string& path) {
+  auto out = "_troupe" + (path.empty() ? "" : "_" + path);
+  std::replace(out.begin(), out.end(), ' ', '_');
+  return out;
+}
+
+std::string zsh_action(const described_option& o) {
+  return o.choices.empty() ? "_files" : fmt::format("({})", fmt::join(o.choices, " "));
+}
+
+std::string zsh_command(const std::vector<described_command>& all, const described_command& c) {
+  std::string out = fmt::format("{}() {{\n  local state\n  _arguments -C", zsh_function(c.path));
+  out += " \\\n    '(-h --help)'{-h,--help}'[show the help]'";
+  for (auto& o : c.options) {
+    if (o.is_argument) continue;
+    for (auto& name : o.names) {
+      auto value = o.value.empty() ? "" : fmt::format(":{}:{}", zsh_text(o.value), zsh_action(o));
+      out += " \\\n    " +
+             shell_quote(fmt::format("{}{}[{}]{}", o.repeats ? "*" : "", name, zsh_text(o.description), value));
+    }
+  }
+  if (c.commands.empty()) return out + (takes_arguments(c) ? " \\\n    '*:argument:_files'\n}\n" : "\n}\n");
+  out += " \\\n    '1:command:->command' \\\n    '*::argument:->below'\n  case $state in\n    command)\n      local -a "
+         "commands=(";
+  std::string cases;
+  for (auto& name : c.commands) {
+    auto& next = at_path(all, below(c.path, name));
+    out += "\n        " + shell_quote(name + ":" + zsh_text(next.description));
+    cases += fmt::format("        {}) {} ;;\n", name, zsh_function(next.path));
+  }
+  return out + ")\n      _describe command commands ;;\n    below)\n      case $words[1] in\n" + cases +
+         "      esac ;;\n  esac\n}\n";
+}
+
+} // namespace
+
+std::string zsh_completion(const std::vector<described_command>& commands) {
+  std::string out = "#compdef troupe\n# Completion of troupe for zsh\n";
+  for (auto& c : commands)
+    out += zsh_command(commands, c);
+  // The file is the body of _troupe when it is loaded for the first time.
+  return out + "[ \"$funcstack[1]\" = _troupe ] && _troupe \"$@\" || compdef _troupe troupe\n";
+}
+
+std::string fish_completion(const std::vector<described_command>& commands) {
+  std::string names, rules;
+  for (auto& c : commands) {
+    auto here = fmt::format("complete -c troupe -n \"__troupe_at '{}'\"", c.path);
+    if (!c.path.empty()) names += " " + shell_quote(c.path);
+    if (!takes_arguments(c)) rules += here + " -f\n";
+    for (auto& name : c.commands)
+      rules += fmt::format("{} -a {} -d {}\n", here, name,
+                           shell_quote(brief(at_path(commands, below(c.path, name)).description)));
+    for (auto& o : c.options) {
+      if (o.is_argument) continue;
+      rules += here;
+      for (auto& name : o.names)
+        rules += name.starts_with("--") ? " -l " + name.substr(2) : " -s " + name.substr(1);
+      if (!o.choices.empty())
+        rules += fmt::format(" -x -a '{}'", fmt::join(o.choices, " "));
+      else if (!o.value.empty())
+        rules += " -r -F";
+      rules += " -d " + shell_quote(brief(o.description)) + "\n";
+    }
+  }
+  return fmt::format(R"fish(# Completion of troupe for fish
+set -g __troupe_commands{}
+function __troupe_at
+    set -l path ''
+    for word in (commandline -opc)[2..-1]
+        set -l next (string trim -- "$path $word")
+        contains -- $next $__troupe_commands; and set path $next
+    end
+    test "$path" = "$argv[1]"
+end
+{})fish",
+                     names, rules);
 }
 
 } // namespace troupe::tools

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/text/shell_word.hpp"
+#include "policies/text/encoding.hpp"
 
 namespace troupe::tools {
 

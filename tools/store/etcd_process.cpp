@@ -2,13 +2,14 @@
 #include "actors/framework/base/scheduling.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "actors/store/member/store.hpp"
+#include "net/certificates/certificate.hpp"
 #include "net/etcd/space_quota.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "tools/options/command_line.hpp"
-#include "tools/store/etcd_service.hpp"
 #include "tools/store/pem.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <algorithm>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
@@ -204,6 +205,27 @@ command_runner declare(CLI::App& app) {
     if (*serve) return serve_etcd(*serving);
     return std::nullopt;
   };
+}
+
+etcd_service::~etcd_service() {
+  if (server_) server_->stop(std::chrono::seconds(2));
+  for (auto& worker : workers_)
+    caf::anon_send_exit(worker, caf::exit_reason::user_shutdown);
+}
+
+error_or<std::unique_ptr<etcd_service>> etcd_service::start(caf::actor_system& system,
+                                                            const actors::store::local_store_actor& store,
+                                                            const actors::environment_ptr& environment,
+                                                            const actors::etcd::worker_config& worker,
+                                                            const net::etcd::server_config& server, unsigned workers) {
+  auto out = std::make_unique<etcd_service>();
+  for (unsigned n = 0; n < std::max(1u, workers); ++n)
+    out->workers_.push_back(system.spawn(actors::etcd::etcd_worker, store, environment, worker));
+  out->gateway_ = std::make_unique<actors::etcd::gateway>(out->workers_);
+  auto started = net::etcd::server::start(server, *out->gateway_);
+  if (!started) return tl::make_unexpected(started.error());
+  out->server_ = std::move(*started);
+  return out;
 }
 
 } // namespace troupe::tools::store

@@ -1,5 +1,5 @@
 #include "tools/troupe/background.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/cluster/process/systemd.hpp"
 #include "net/process/fd.hpp"

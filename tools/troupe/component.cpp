@@ -1,6 +1,6 @@
 #include "policies/api/documents/words.hpp"
 #include "policies/cluster/join/component_move.hpp"
-#include "policies/cluster/join/placement_warnings.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/placement_client.hpp"

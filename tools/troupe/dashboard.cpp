@@ -1,7 +1,7 @@
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"
 #include "policies/text/error.hpp"
-#include "tools/bench/interrupt.hpp"
+#include "tools/bench/progress.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/troupe/dashboard_proxy.hpp"
 #include "tools/troupe/master.hpp"

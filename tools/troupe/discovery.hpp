@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "net/discovery/search.hpp"
+#include "net/discovery/multicast.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/text/error.hpp"
 #include "tools/troupe/settings.hpp"

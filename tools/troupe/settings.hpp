@@ -1,8 +1,10 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "policies/api/documents/document.hpp"
 #include "policies/text/error.hpp"
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace CLI {
 class App;
@@ -16,19 +18,19 @@ namespace troupe::tools {
 struct start_settings {
   actors::cluster::cluster_config cluster;
   std::string config_file; ///< settings for what neither flags nor the environment say; empty: none
-  std::string kubeconfig; ///< empty: <data-dir>/kubeconfig
+  std::string kubeconfig;  ///< empty: <data-dir>/kubeconfig
   std::string log_level = "info";
   bool detach = false;
-  std::string unit; ///< of systemd, in which this program runs; empty: none
+  std::string unit;  ///< of systemd, in which this program runs; empty: none
   int ready_fd = -1; ///< where a detached program reports to the one that started it
 
   /// File with the secret by which nodes on the same LAN find the cluster; empty: none, or the environment has it.
   std::string discovery_secret_file;
-  bool discover = false;          ///< of a node that joins: find the cluster on the LAN
-  std::uint32_t discover_s = 30;  ///< how long to search; 1 to 86,400
+  bool discover = false;         ///< of a node that joins: find the cluster on the LAN
+  std::uint32_t discover_s = 30; ///< how long to search; 1 to 86,400
 
-  std::string join;             ///< of a node: the string that `troupe token create` printed; "-": on standard input
-  std::string join_file;        ///< file with that string; empty: none
+  std::string join;      ///< of a node: the string that `troupe token create` printed; "-": on standard input
+  std::string join_file; ///< file with that string; empty: none
   [[nodiscard]] bool joins() const noexcept { return !join.empty() || !join_file.empty() || discover; }
   std::string roles = "worker"; ///< of a node that joins: comma-separated "control-plane" and "worker"
   std::optional<policies::cluster::component_set> components; ///< For the first start. It overrides `roles`.
@@ -55,5 +57,12 @@ void read_settings_file(CLI::App& app, const start_settings& settings);
 [[nodiscard]] error_or<std::string> data_dir_in_file(const std::string& file);
 /// The data directory for commands without --data-dir: TROUPE_DATA_DIR, else that of TROUPE_CONFIG, else the default.
 [[nodiscard]] std::string local_data_dir();
+
+/// The value of the document is an object, or null for an empty file.
+[[nodiscard]] error_or<policies::documents::document> load_settings_file(const std::string& file);
+/// Returns the keys that a node's configuration file can have.
+[[nodiscard]] std::vector<std::string> node_setting_names();
+/// Fails if a node would reject this line of its configuration file.
+[[nodiscard]] error_or<> check_node_setting(const std::string& name, const std::string& value);
 
 } // namespace troupe::tools

@@ -1,4 +1,4 @@
-#include "actors/cluster/lifecycle/catch_up.hpp"
+#include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
@@ -7,7 +7,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_join.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/servers.hpp"

@@ -1,9 +1,11 @@
 #include "actors/apiserver/admission/webhook_calls.hpp"
-#include "actors/apiserver/admission/access_checks.hpp"
 #include "actors/apiserver/interface/injected_faults.hpp"
 #include "actors/apiserver/watch_cache/complete_sender.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "net/certificates/digest.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
+#include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
 #include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
@@ -12,6 +14,65 @@
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
+
+const policies::schema::descriptor* admitter::wanted_version(const policies::webhooks::subject& of,
+                                                             const policies::schema::registry& types) const {
+  if (!is_static) return hook ? hook->wanted_version(of, types) : policy->wanted_version(of, types);
+  if (hook) return hook->match().wanted_version(of, types);
+  return policy->match.wanted_version(of, types) ? policy->rules->match.wanted_version(of, types) : nullptr;
+}
+
+bool admitter::selects(const policies::webhooks::subject& of, const api::object* object, const api::object* old,
+                       const api::object* home) const {
+  return hook ? hook->selects(of, object, old, home) : policy->selects(of, object, old, home);
+}
+
+bool admitter::reinvoked() const {
+  return api::string_at(hook ? hook->declared() : policy->rules->spec, {"reinvocationPolicy"}) == "IfNeeded";
+}
+
+/// Policies, their bindings and webhooks: first the mutating ones.
+const std::vector<api::group_resource>& admitter_view::types() {
+  namespace policy = policies::admission_policy;
+  static const std::vector<api::group_resource> all{
+      policy::mutating_type,   policy::mutating_bindings_type,   policies::webhooks::mutating_type,
+      policy::validating_type, policy::validating_bindings_type, policies::webhooks::validating_type};
+  return all;
+}
+
+void admitter_view::add_static(const std::vector<api::object_ptr>& manifests) {
+  std::map<std::string, api::object_table> by_kind;
+  for (const auto& object : manifests)
+    by_kind[std::string(object->kind())].put(object);
+  const auto add = [&](std::vector<admitter>& all, const std::string& phase) {
+    for (auto& each : policies::admission_policy::bind_policies(by_kind[phase + "AdmissionPolicy"],
+                                                                by_kind[phase + "AdmissionPolicyBinding"]))
+      all.push_back({nullptr, each, true});
+    for (auto& each : policies::webhooks::webhooks_of(by_kind[phase + "WebhookConfiguration"]))
+      all.push_back({each, nullptr, true});
+  };
+  add(mutating, "Mutating");
+  add(validating, "Validating");
+}
+
+void admitter_view::apply(const informer::update& update) {
+  informer::apply(brought[update.type], update);
+  const bool mutates = update.type.resource.starts_with("mutating");
+  auto table = [&](std::size_t place) {
+    const auto found = brought.find(types()[place + (mutates ? 0 : types().size() / 2)]);
+    return found == brought.end() ? api::object_table() : found->second;
+  };
+  auto& all = mutates ? mutating : validating;
+  std::vector<policies::admission_policy::bound_policy_ptr> before;
+  for (auto& each : all)
+    if (each.policy) before.push_back(each.policy);
+  std::erase_if(all, [](const admitter& each) { return !each.is_static; });
+  for (auto& each : policies::admission_policy::bind_policies(table(0), table(1), before))
+    all.push_back({nullptr, each});
+  for (auto& each : policies::webhooks::webhooks_of(table(2)))
+    all.push_back({each, nullptr});
+  std::stable_partition(all.begin(), all.end(), [](const admitter& each) { return !each.hook; });
+}
 
 namespace {
 
@@ -298,6 +359,36 @@ api::result<void> dynamic_admission::check_parameter_access(const write& x) cons
                                policies::authorization::forbidden_text(*wanted)};
   return api::failure(api::invalid(admission_policy::group, x.op->type->gvk.kind,
                                    api::string_at(*x.body, {"metadata", "name"}), {error}));
+}
+
+api::json::object access_checks::review(const api::json::object& spec) {
+  // The cost budget of a policy allows 28 checks for each parameter object.
+  constexpr std::size_t webhook_checks_max = 32;
+  const auto verdict =
+      authorization::authorize(authorization::asked_by(spec, authorization::subject_of(spec)), authorizer_.rules());
+  auto status = authorization::review_status(verdict);
+  if (verdict.outcome == authorization::decision::allow || !authorizer_.has_webhook() || pending()) return status;
+  const auto known = statuses_.find(net::certificates::sha256(api::json::serialize(spec)));
+  if (known != statuses_.end()) return known->second;
+  if (statuses_.size() < webhook_checks_max)
+    pending_ = spec;
+  else
+    status["evaluationError"] = "too many checks need the authorization webhook";
+  return status;
+}
+
+task<> access_checks::resolve() {
+  const auto wanted = authorization::asked_by(pending_, authorization::subject_of(pending_));
+  user subject;
+  // A check for a ServiceAccount must not carry the extras of the request's user.
+  const auto& sender = op_->what->who;
+  if (wanted.who.name == sender.name && wanted.who.groups == sender.groups) subject = sender;
+  op_->queue->yield_turn(op_);
+  const auto verdict = co_await authorizer_.ask_webhook(wanted, subject);
+  auto status = authorization::review_status(verdict);
+  if (verdict.outcome == authorization::decision::no_opinion) status["evaluationError"] = verdict.reason;
+  statuses_[net::certificates::sha256(api::json::serialize(pending_))] = std::move(status);
+  pending_.clear();
 }
 
 } // namespace troupe::actors::apiserver

@@ -1,13 +1,49 @@
 #pragma once
-#include "actors/apiserver/admission/admitters.hpp"
 #include "actors/apiserver/auth/authorizer.hpp"
 #include "actors/apiserver/handlers/read.hpp"
 #include "actors/apiserver/handlers/write.hpp"
-#include "policies/apiserver/admission_policy/parameters.hpp"
+#include "actors/apiserver/operation.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "policies/api/cel/cel.hpp"
+#include "policies/apiserver/admission_policy/policy.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
+#include "policies/apiserver/webhooks/webhook.hpp"
 #include "policies/text/error.hpp"
+#include <map>
 
 namespace troupe::actors::apiserver {
+
+/// What a cluster has added to admission: a webhook, or else a policy with its binding.
+struct admitter {
+  policies::webhooks::webhook_ptr hook;
+  policies::admission_policy::bound_policy_ptr policy;
+  bool is_static = false; ///< It comes from a manifest, and also applies to admission policies and webhooks.
+
+  /// As those of `request_match`.
+  [[nodiscard]] const policies::schema::descriptor* wanted_version(const policies::webhooks::subject& of,
+                                                                   const policies::schema::registry& types) const;
+  [[nodiscard]] bool selects(const policies::webhooks::subject& of, const api::object* object, const api::object* old,
+                             const api::object* home) const;
+  /// It runs once more if the object changes after it.
+  [[nodiscard]] bool reinvoked() const;
+};
+
+/// A worker's copy of them, kept by the informers of their objects.
+struct admitter_view {
+  /// The types whose informers feed it.
+  [[nodiscard]] static const std::vector<api::group_resource>& types();
+  [[nodiscard]] static bool takes(const api::group_resource& type) { return type.group == types().front().group; }
+
+  /// Call this once, before the first update.
+  void add_static(const std::vector<api::object_ptr>& manifests);
+  void apply(const informer::update& update);
+  /// Before, a write could pass one by.
+  [[nodiscard]] bool complete() const { return brought.size() == types().size(); }
+  [[nodiscard]] bool empty() const noexcept { return mutating.empty() && validating.empty(); }
+
+  std::vector<admitter> mutating, validating; ///< Policies come before webhooks, and static ones first among each.
+  std::map<api::group_resource, api::object_table> brought;
+};
 
 /// The input of admission webhooks. The objects have the version or subresource kind of the request, and may be null.
 struct admission_input {
@@ -61,6 +97,28 @@ private:
   const authorizer& authorizer_;
   admission_view& view_;
   admitter_view admitters_;
+};
+
+/// Serves the CEL `authorizer` for one policy or webhook. An expression cannot wait for the authorization webhook, so
+/// the caller discards its result while a check is `pending`, awaits `resolve`, and evaluates it again.
+class access_checks {
+public:
+  access_checks(const authorizer& access, operation_ptr op) : authorizer_(access), op_(std::move(op)) {}
+
+  [[nodiscard]] policies::cel::access_review reviewer() {
+    return [this](const api::json::object& spec) { return review(spec); };
+  }
+  [[nodiscard]] bool pending() const { return !pending_.empty(); }
+  /// Sends the pending check to the webhook. The operation gives up its turn.
+  task<> resolve();
+
+private:
+  api::json::object review(const api::json::object& spec);
+
+  const authorizer& authorizer_;
+  operation_ptr op_;
+  api::json::object pending_;
+  std::map<std::string, api::json::object> statuses_; ///< By the digest of the review's spec
 };
 
 } // namespace troupe::actors::apiserver

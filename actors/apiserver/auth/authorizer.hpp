@@ -2,7 +2,7 @@
 #include "actors/apiserver/auth/access.hpp"
 #include "actors/apiserver/auth/authorize.hpp"
 #include "actors/apiserver/auth/providers.hpp"
-#include "actors/apiserver/worker_env.hpp"
+#include "actors/apiserver/worker.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/dated.hpp"
 

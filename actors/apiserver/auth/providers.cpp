@@ -1,7 +1,7 @@
 #include "actors/apiserver/auth/providers.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "net/certificates/digest.hpp"
-#include "policies/apiserver/authentication/issuer_claim.hpp"
+#include "policies/apiserver/authentication/issuer.hpp"
 #include "policies/apiserver/authentication/reviews.hpp"
 #include <spdlog/spdlog.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/apiserver/remote.hpp"
 #include "actors/framework/api_client/interface.hpp"
-#include "net/certificates/published_keys.hpp"
+#include "net/certificates/jwt.hpp"
 #include "policies/apiserver/authentication/providers.hpp"
 #include "policies/apiserver/authorization/attributes.hpp"
 #include "policies/text/error.hpp"

@@ -4,6 +4,25 @@
 
 namespace troupe::actors::apiserver {
 
+token_verifier::claims_ptr token_verifier::verify(std::string_view token) {
+  std::string key(token);
+  {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = verified_.find(key); found != verified_.end()) return found->second;
+  }
+  auto verified = keys_.verify_token(token);
+  if (!verified) return nullptr;
+  auto claims = std::make_shared<const boost::json::object>(std::move(*verified));
+  const std::lock_guard lock(mutex_);
+  // Emptying the cache costs each active client one verification, so the order of use is not worth tracking.
+  if (token_bytes_ + token.size() > token_bytes_max) {
+    verified_.clear();
+    token_bytes_ = 0;
+  }
+  if (verified_.emplace(std::move(key), claims).second) token_bytes_ += token.size();
+  return claims;
+}
+
 namespace {
 
 namespace certificates = net::certificates;
@@ -72,8 +91,8 @@ void service_tokens::reload(const certificates::key& signer, std::vector<certifi
 }
 
 token_authority::grant service_tokens::issue(const api::object& account, const std::vector<std::string>& audiences,
-                                             std::int64_t seconds, const json::object* bound,
-                                             node_claim node, api::time_point now) const {
+                                             std::int64_t seconds, const json::object* bound, node_claim node,
+                                             api::time_point now) const {
   json::object private_claims{{"namespace", account.ns()},
                               {"serviceaccount", {{"name", account.name()}, {"uid", account.uid()}}}};
   if (bound) {
@@ -102,12 +121,10 @@ token_authority::grant service_tokens::issue(const api::object& account, const s
 }
 
 std::string service_tokens::keep(const api::object& account, std::string_view secret) const {
-  json::object claims{{"iss", kept_issuer},
-                      {namespace_claim, account.ns()},
-                      {secret_claim, secret},
-                      {account_claim, account.name()},
-                      {uid_claim, account.uid()},
-                      {"sub", fmt::format("{}{}:{}", subject_prefix, account.ns(), account.name())}};
+  json::object claims{
+      {"iss", kept_issuer},       {namespace_claim, account.ns()},
+      {secret_claim, secret},     {account_claim, account.name()},
+      {uid_claim, account.uid()}, {"sub", fmt::format("{}{}:{}", subject_prefix, account.ns(), account.name())}};
   return certificates::sign_token(claims, signer_.get()).value_or(std::string());
 }
 

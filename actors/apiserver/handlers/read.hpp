@@ -4,7 +4,7 @@
 #include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/store_client.hpp"
-#include "policies/apiserver/managed_fields/conversion_cache.hpp"
+#include "policies/apiserver/managed_fields/versions.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
 #include <span>
 

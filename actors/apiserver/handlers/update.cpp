@@ -3,7 +3,6 @@
 #include "policies/api/document_memory.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/custom_resources/version_conversion.hpp"
-#include "policies/apiserver/pipeline/applied.hpp"
 #include "policies/apiserver/pipeline/patched.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/strategy/scale.hpp"

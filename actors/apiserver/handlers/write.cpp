@@ -1,6 +1,6 @@
 #include "actors/apiserver/handlers/write.hpp"
 #include "actors/framework/base/time_zones.hpp"
-#include "net/certificates/key_pair.hpp"
+#include "net/certificates/certificate.hpp"
 #include "policies/text/base64.hpp"
 #include <filesystem>
 

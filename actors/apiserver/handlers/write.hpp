@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/apiserver/handlers/view.hpp"
 #include "actors/apiserver/operation.hpp"
-#include "actors/apiserver/worker_env.hpp"
+#include "actors/apiserver/worker.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
 #include <memory>
 #include <vector>

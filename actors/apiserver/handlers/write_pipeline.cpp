@@ -5,7 +5,7 @@
 #include "policies/apiserver/authorization/escalation.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
-#include "policies/apiserver/pod_security/existing.hpp"
+#include "policies/apiserver/pod_security/evaluate.hpp"
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/framework/settings_objects.hpp"
 #include <set>

@@ -1,5 +1,4 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
-#include "actors/apiserver/node_api/retained_certificates.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -7,8 +6,10 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "actors/framework/watch/body_client.hpp"
 #include "actors/proxy/interface/gateways.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <algorithm>
@@ -16,6 +17,47 @@
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::node_api {
+
+/// Keeps the certificate and key of a Secret that has left the informer until its deletion is confirmed, because the
+/// informer also omits unreadable Secrets. Passwords and CAs are not kept: an unreadable version may revoke access.
+class retained_certificates {
+public:
+  /// Applies an update of Secrets, and returns the keys that are newly retained.
+  [[nodiscard]] std::vector<api::object_key> apply(const informer::update& update);
+  [[nodiscard]] api::object_ptr find(const api::object_key& key) const { return retained_.find(key); }
+  void release(const api::object_key& key) { retained_.erase(key); }
+  /// Returns the informer's Secrets together with the retained ones.
+  [[nodiscard]] api::object_table secrets() const;
+
+private:
+  api::object_table readable_, retained_;
+};
+
+std::vector<api::object_key> retained_certificates::apply(const informer::update& update) {
+  const auto unlisted = update.replace ? informer::removals(readable_, update) : std::vector<informer::change>();
+  informer::apply(readable_, update);
+  for (const auto& change : update.changes)
+    if (change.after) release(change.after->key());
+  std::vector<api::object_key> added;
+  for (const auto& change : update.replace ? unlisted : update.changes) {
+    if (change.after || !change.before || readable_.find(change.before->key())) continue;
+    if (change.before->is_partial()) continue; // A Secret with a certificate is complete.
+    const auto data = corev1::secret(*change.before).data();
+    if (data["tls.key"].empty()) continue;
+    api::json::object body(change.before->body(), api::json::storage_ptr());
+    body["data"] = api::json::object{{"tls.crt", data["tls.crt"]}, {"tls.key", data["tls.key"]}};
+    retained_.put(api::object::make(std::move(body)));
+    added.push_back(change.before->key());
+  }
+  return added;
+}
+
+api::object_table retained_certificates::secrets() const {
+  auto out = readable_;
+  for (const auto& each : retained_)
+    out.put(each);
+  return out;
+}
 
 namespace {
 

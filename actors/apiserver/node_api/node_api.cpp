@@ -4,7 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "policies/framework/grants.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>

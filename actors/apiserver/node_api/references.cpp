@@ -6,7 +6,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/dated.hpp"
-#include "actors/framework/informer/difference.hpp"
 #include <algorithm>
 #include <chrono>
 #include <memory>

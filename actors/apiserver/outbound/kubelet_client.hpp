@@ -3,7 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/streams/interface.hpp"
 #include "net/http/client.hpp"
-#include "policies/apiserver/routing/kubelet_endpoint.hpp"
+#include "policies/apiserver/routing/proxy_target.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/error.hpp>
 

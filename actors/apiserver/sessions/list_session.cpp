@@ -1,7 +1,7 @@
 #include "actors/apiserver/sessions/list_session.hpp"
 #include "actors/apiserver/http.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "policies/apiserver/interface/response_text.hpp"
+#include "policies/apiserver/interface/negotiation.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::apiserver {

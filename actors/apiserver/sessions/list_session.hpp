@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/apiserver/object_source.hpp"
-#include "actors/apiserver/sessions/client_end.hpp"
+#include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "policies/apiserver/routing/list_encoder.hpp"
 #include "policies/text/gzip.hpp"

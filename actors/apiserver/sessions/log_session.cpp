@@ -1,5 +1,5 @@
 #include "actors/apiserver/sessions/log_session.hpp"
-#include "actors/apiserver/sessions/node_limits.hpp"
+#include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/inspect.hpp"
 
 namespace troupe::actors::apiserver {

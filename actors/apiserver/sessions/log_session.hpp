@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_link.hpp"
+#include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "net/streams/long_answer.hpp"
 

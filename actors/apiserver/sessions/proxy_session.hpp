@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_link.hpp"
+#include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/framework/streams/outgoing.hpp"
+#include "actors/framework/streams/interface.hpp"
 #include "net/http/h1_body.hpp"
 #include "net/tls/carried.hpp"
 #include "policies/apiserver/routing/proxy_links.hpp"

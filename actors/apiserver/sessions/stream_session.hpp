@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/apiserver/sessions/client_end.hpp"
 #include "actors/apiserver/sessions/node_link.hpp"
+#include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/framework/streams/outgoing.hpp"
+#include "actors/framework/streams/interface.hpp"
 #include "net/streams/port_forward.hpp"
 #include "net/streams/remote_streams.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>

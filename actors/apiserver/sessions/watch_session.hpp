@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
 #include "actors/apiserver/outbound/messages.hpp"
-#include "actors/apiserver/sessions/client_end.hpp"
+#include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/watch/interface.hpp"

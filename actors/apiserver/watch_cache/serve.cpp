@@ -1,6 +1,6 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
-#include "policies/api/encoding_cache.hpp"
+#include "policies/api/object.hpp"
 #include "policies/apiserver/interface/unreadable.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

@@ -1,7 +1,7 @@
 #include "actors/apiserver/watch_cache/watch_set.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/watch/checksum.hpp"
+#include "actors/framework/watch/interface.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
@@ -65,6 +66,17 @@ struct speaker_state {
 /// answers for those that it wins. Without such Services it has neither a socket, nor a thread, nor a timer.
 speaker_actor::behavior_type speaker(speaker_state::self_pointer self, directory::directory_actor directory,
                                      speaker_config config);
+
+struct vip_config {
+  std::string cluster_id, node_name;
+  policies::services::any_ip address{};
+  presence_maker open;
+};
+
+/// Starts the actor that takes part in the election of the API's virtual IP while this host's API server can read from
+/// the store. It releases the address when it stops.
+[[nodiscard]] caf::actor spawn_vip_speaker(caf::actor_system& system, const environment_ptr& env,
+                                           const directory::directory_actor& directory, vip_config config);
 
 } // namespace troupe::actors::load_balancer
 

@@ -6,7 +6,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/apiserver/authorization/default_roles.hpp"
-#include "policies/apiserver/authorization/reconciliation.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {

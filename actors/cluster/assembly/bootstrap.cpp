@@ -1,10 +1,16 @@
 #include "actors/cluster/assembly/bootstrap.hpp"
 #include "actors/cluster/assembly/default_object_problem.hpp"
-#include "actors/cluster/assembly/new_store.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/store/interface/client.hpp"
+#include "actors/store/interface/shards.hpp"
+#include "actors/store/interface/stores.hpp"
+#include "actors/store/interface/values.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/api_servers.hpp"
@@ -12,10 +18,113 @@
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/strings.hpp"
+#include "storage/encryption/cipher.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <functional>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
+
+/// Decides on encryption for a new cluster, before anything can be in it: Secrets are encrypted from the first one on.
+/// A store with a namespace stays as it is. Ends when the API server's process knows what holds.
+struct new_store_state {
+  static inline const char* name = "new_store";
+  using self_pointer = stateful<new_store_state, task_actor::base>*;
+  explicit new_store_state(self_pointer s) : self(s) {}
+  task<> run();
+  [[nodiscard]] store::client store_client() const;
+  void again();
+  void finish();
+
+  self_pointer self;
+  store::store_actor store;
+  shards::shards_actor shards;
+  random_source random;
+  shards::cipher_ptr cipher;
+  bool busy = false;
+  std::function<void()> done;
+};
+
+task_actor::behavior_type new_store(new_store_state::self_pointer self, const environment_ptr& env,
+                                    const directory::directory_actor& directory, shards::cipher_ptr cipher,
+                                    std::function<void()> done);
+
+namespace {
+
+namespace mvcc = store::mvcc;
+
+constexpr auto new_store_timeout = caf::timespan{std::chrono::seconds(5)};
+constexpr auto new_store_retry_delay = caf::timespan{std::chrono::milliseconds(50)};
+
+} // namespace
+
+store::client new_store_state::store_client() const { return {self->core(), store, new_store_timeout}; }
+
+void new_store_state::again() {
+  busy = false;
+  self->after("retry", new_store_retry_delay, [this] { start_task(run()); });
+}
+
+void new_store_state::finish() {
+  done();
+  self->quit();
+}
+
+task<> new_store_state::run() {
+  if (!store || !shards || std::exchange(busy, true)) co_return;
+  try {
+    // A store without a Namespace is new, because no other object can be written before the first one.
+    mvcc::range_request namespaces;
+    namespaces.keys = mvcc::key_range::prefix(api::storage_prefix({"", "namespaces"}));
+    namespaces.limit = 1;
+    namespaces.keys_only = true;
+    const auto found = co_await store_client().range(std::move(namespaces));
+    if (!found->kvs.empty()) co_return finish();
+
+    const auto response = co_await store_client().range(shards::map_range());
+    const auto stored = shards::stored_map_in(*response);
+    if (!stored) {
+      default_object_failed(*self, "store/0", "cannot read the shard map: " + stored.error().message());
+      co_return again();
+    }
+    if (!stored->map.encrypted) {
+      const std::set<std::string> types{"secrets"};
+      const auto key = cipher->new_key_id(random());
+      const auto next = policies::cluster::with_encryption(stored->map, key, types, cipher->is_independent(key));
+      const auto written = co_await store_client().txn(shards::map_update(next, stored->revision));
+      if (!written->succeeded) co_return again();
+      spdlog::info("cluster: secrets_encrypted");
+    }
+    // The shards actor notifies this process's API server of the new map before it responds.
+    co_await shards::client(self->core(), shards, new_store_timeout).current_map();
+    finish();
+  } catch (const request_error& error) {
+    default_object_failed(*self, "store/0", error.what());
+    again();
+  }
+}
+
+namespace {
+
+api::json::object describe(const new_store_state& s) {
+  return {{"store", bool(s.store)}, {"shards", bool(s.shards)}, {"busy", s.busy}};
+}
+
+} // namespace
+
+task_actor::behavior_type new_store(new_store_state::self_pointer self, const environment_ptr& env,
+                                    const directory::directory_actor& directory, shards::cipher_ptr cipher,
+                                    std::function<void()> done) {
+  self->state.cipher = std::move(cipher);
+  self->state.random = env->random();
+  self->state.done = std::move(done);
+  const dependencies needs(self, directory);
+  needs.bind(roles::store_shard(0), self->state.store, [self] { start_task(self->state.run()); });
+  needs.bind(roles::shard_manager, self->state.shards, [self] { start_task(self->state.run()); });
+  tell_state(self, [self] { return describe(self->state); });
+  return no_messages();
+}
 
 namespace {
 
@@ -42,7 +151,10 @@ std::string first_address(std::string_view cidr) {
 }
 
 json::object priority_class(std::string_view name, std::int64_t value, std::string_view description) {
-  return {{"apiVersion", "scheduling.k8s.io/v1"}, {"kind", "PriorityClass"}, {"metadata", meta(name)}, {"value", value},
+  return {{"apiVersion", "scheduling.k8s.io/v1"},
+          {"kind", "PriorityClass"},
+          {"metadata", meta(name)},
+          {"value", value},
           {"description", description}};
 }
 
@@ -50,28 +162,35 @@ json::object priority_class(std::string_view name, std::int64_t value, std::stri
 json::object local_class() {
   auto metadata = meta("local");
   metadata["annotations"] = {{"storageclass.kubernetes.io/is-default-class", "true"}};
-  return {{"apiVersion", "storage.k8s.io/v1"}, {"kind", "StorageClass"}, {"metadata", std::move(metadata)},
-          {"provisioner", policies::volumes::local_provisioner}, {"reclaimPolicy", "Delete"},
-          {"volumeBindingMode", "WaitForFirstConsumer"}, {"allowVolumeExpansion", true}};
+  return {{"apiVersion", "storage.k8s.io/v1"}, {"kind", "StorageClass"},
+          {"metadata", std::move(metadata)},   {"provisioner", policies::volumes::local_provisioner},
+          {"reclaimPolicy", "Delete"},         {"volumeBindingMode", "WaitForFirstConsumer"},
+          {"allowVolumeExpansion", true}};
 }
 
 json::object service_range(const cluster_config& c) {
   json::array cidrs;
-  for (const auto cidr : text::split(c.service_cidr, ',')) cidrs.emplace_back(cidr);
-  return {{"apiVersion", "networking.k8s.io/v1"}, {"kind", "ServiceCIDR"}, {"metadata", meta("kubernetes")},
+  for (const auto cidr : text::split(c.service_cidr, ','))
+    cidrs.emplace_back(cidr);
+  return {{"apiVersion", "networking.k8s.io/v1"},
+          {"kind", "ServiceCIDR"},
+          {"metadata", meta("kubernetes")},
           {"spec", {{"cidrs", std::move(cidrs)}}}};
 }
 
 /// From which the servers of API services learn whom to believe.
 json::object extension_authentication(const trusted_authorities& trusted) {
-  return {{"apiVersion", "v1"}, {"kind", "ConfigMap"},
+  return {{"apiVersion", "v1"},
+          {"kind", "ConfigMap"},
           {"metadata", meta("extension-apiserver-authentication", "kube-system")},
-          {"data", {{"client-ca-file", trusted.clients}, {"requestheader-client-ca-file", trusted.front_proxy},
-                    {"requestheader-allowed-names", R"(["front-proxy-client"])"},
-                    {"requestheader-username-headers", R"(["X-Remote-User"])"},
-                    {"requestheader-uid-headers", R"(["X-Remote-Uid"])"},
-                    {"requestheader-group-headers", R"(["X-Remote-Group"])"},
-                    {"requestheader-extra-headers-prefix", R"(["X-Remote-Extra-"])"}}}};
+          {"data",
+           {{"client-ca-file", trusted.clients},
+            {"requestheader-client-ca-file", trusted.front_proxy},
+            {"requestheader-allowed-names", R"(["front-proxy-client"])"},
+            {"requestheader-username-headers", R"(["X-Remote-User"])"},
+            {"requestheader-uid-headers", R"(["X-Remote-Uid"])"},
+            {"requestheader-group-headers", R"(["X-Remote-Group"])"},
+            {"requestheader-extra-headers-prefix", R"(["X-Remote-Extra-"])"}}}};
 }
 
 /// Whether a rotation has changed the CAs in the ConfigMap of `extension_authentication`.
@@ -90,10 +209,11 @@ std::optional<json::object> with_second_cidr(const api::object& stored, const ap
 }
 
 const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", "v1", "services"},
-  endpoints{"", "v1", "endpoints"}, endpoint_slices{"discovery.k8s.io", "v1", "endpointslices"},
-  priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
-  service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"},
-  ingress_classes{"networking.k8s.io", "v1", "ingressclasses"}, config_maps{"", "v1", "configmaps"};
+    endpoints{"", "v1", "endpoints"}, endpoint_slices{"discovery.k8s.io", "v1", "endpointslices"},
+    priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
+    service_ranges{"networking.k8s.io", "v1", "servicecidrs"},
+    storage_classes{"storage.k8s.io", "v1", "storageclasses"},
+    ingress_classes{"networking.k8s.io", "v1", "ingressclasses"}, config_maps{"", "v1", "configmaps"};
 
 std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trusted_authorities& trusted) {
   using apiserver::create;
@@ -101,17 +221,20 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
   std::deque<shared<apiserver::call>> out;
   for (auto ns : {"kube-system", "kube-public", "kube-node-lease", "default"})
     out.push_back(create(who, namespaces, namespace_named(ns)));
-  out.push_back(create(who, priority_classes, priority_class("system-node-critical", 2000001000,
-    "Used for system critical pods that must not be moved from their current node.")));
-  out.push_back(create(who, priority_classes, priority_class("system-cluster-critical", 2000000000,
-    "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.")));
+  out.push_back(
+      create(who, priority_classes,
+             priority_class("system-node-critical", 2000001000,
+                            "Used for system critical pods that must not be moved from their current node.")));
+  out.push_back(create(who, priority_classes,
+                       priority_class("system-cluster-critical", 2000000000,
+                                      "Used for system critical pods that must run in the cluster, but can be moved to "
+                                      "another node if necessary.")));
   out.push_back(create(who, service_ranges, service_range(c)));
   if (!c.disables(component::local_storage)) out.push_back(create(who, storage_classes, local_class()));
   if (!c.disables(component::ingress)) out.push_back(create(who, ingress_classes, policies::ingress::own_class(true)));
   out.push_back(create(who, services, kubernetes_service(c)));
   if (!c.disables(component::dns)) out.push_back(create(who, services, policies::traffic::dns_service(c.dns_address)));
-  if (!trusted.front_proxy.empty())
-    out.push_back(create(who, config_maps, extension_authentication(trusted)));
+  if (!trusted.front_proxy.empty()) out.push_back(create(who, config_maps, extension_authentication(trusted)));
   if (!policies::trust::parse_pem(trusted.clients).empty())
     out.push_back(create(who, {"certificates.k8s.io", "v1beta1", "clustertrustbundles"},
                          policies::trust::serving_bundle(trusted.clients)));
@@ -148,9 +271,14 @@ bool is_settled(bootstrap_state& s, const apiserver::reply& reply, bool retries)
 json::object kubernetes_service(const cluster_config& c) {
   auto metadata = meta("kubernetes", "default");
   metadata["labels"] = {{"component", "apiserver"}, {"provider", "kubernetes"}};
-  return {{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", std::move(metadata)},
-          {"spec", {{"type", "ClusterIP"}, {"clusterIP", first_address(c.service_cidr)}, {"sessionAffinity", "None"},
-                    {"ports", {{{"name", "https"}, {"port", 443}, {"protocol", "TCP"}, {"targetPort", c.api_port}}}}}}};
+  return {{"apiVersion", "v1"},
+          {"kind", "Service"},
+          {"metadata", std::move(metadata)},
+          {"spec",
+           {{"type", "ClusterIP"},
+            {"clusterIP", first_address(c.service_cidr)},
+            {"sessionAffinity", "None"},
+            {"ports", {{{"name", "https"}, {"port", 443}, {"protocol", "TCP"}, {"targetPort", c.api_port}}}}}}};
 }
 
 /// Ensures that the first object in `calls` exists. Returns false if that must be retried.
@@ -183,7 +311,8 @@ task<bool> bootstrap_state::ensure_first() {
       calls.front() = apiserver::create(apiserver::admin(), ingress_classes, policies::ingress::own_class(first));
     } else {
       api::object_table present;
-      for (auto& each : classes->items) present.put(each.pointer());
+      for (auto& each : classes->items)
+        present.put(each.pointer());
       if (policies::volumes::default_class(present)) co_return true;
     }
   }
@@ -217,8 +346,8 @@ namespace {
 
 json::object describe(const bootstrap_state& s) {
   return {{"apiServer", bool(s.api)}, {"left", listed(s.calls, [](auto& c) {
-             return json::object{{"type", c->type().text()}, {"name", c->object->name()}};
-           })}};
+                                         return json::object{{"type", c->type().text()}, {"name", c->object->name()}};
+                                       })}};
 }
 
 } // namespace
@@ -239,10 +368,10 @@ bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, clu
   if (cipher) self->spawn<caf::linked>(new_store, env, directory, cipher, begin);
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](start_atom) {
-      self->state.started = true;
-      start_task(self->state.run());
-    },
+      [=](start_atom) {
+        self->state.started = true;
+        start_task(self->state.run());
+      },
   };
 }
 

@@ -4,7 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/settings/component.hpp"
-#include "actors/kubelet/volumes/hollow_volumes.hpp"
+#include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include <functional>
 #include <memory>

@@ -1,15 +1,38 @@
 #pragma once
-#include "actors/cluster/backup/outlet.hpp"
+#include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/store/interface/backup.hpp"
 #include "actors/store/interface/shards.hpp"
+#include "policies/api/status.hpp"
 #include "storage/backup/writer.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/event_based_actor.hpp>
+#include <functional>
+#include <memory>
+#include <string>
 
 namespace troupe::actors::backup {
+
+/// Where a backup goes. The last one who holds it cuts the backup off unless it was finished or refused.
+class outlet {
+public:
+  virtual ~outlet() = default;
+  virtual void refuse(const api::status& why) = 0;
+  /// From now on it is written. Both may be called from any thread: when the client has gone, and whenever all that
+  /// was written is on its way.
+  virtual void begin(std::function<void()> on_closed, std::function<void()> on_drained) = 0;
+  /// False if the client has gone.
+  [[nodiscard]] virtual bool write(std::string piece) = 0;
+  /// How many bytes are not on their way yet.
+  [[nodiscard]] virtual std::size_t pending() const = 0;
+  virtual void finish() = 0;
+};
+using outlet_ptr = std::shared_ptr<outlet>;
+
+/// The answer to an HTTP request.
+[[nodiscard]] outlet_ptr answer_to(const apiserver::http_exchange_ptr& exchange);
 
 struct session_config {
   std::string about;                                ///< `storage::backup::header::about`

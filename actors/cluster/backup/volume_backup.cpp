@@ -2,7 +2,6 @@
 #include "actors/cluster/backup/interface.hpp"
 #include "actors/cluster/backup/node_session.hpp"
 #include "actors/cluster/backup/operations.hpp"
-#include "actors/cluster/backup/round.hpp"
 #include "actors/cluster/backup/volume_catalog.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"

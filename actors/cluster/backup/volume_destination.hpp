@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/backup/object_store.hpp"
+#include "actors/cluster/backup/archive.hpp"
 #include "policies/api/json.hpp"
 #include "policies/cluster/backup_history.hpp"
 #include <functional>

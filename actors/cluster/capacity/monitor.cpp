@@ -8,7 +8,7 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/framework/capacity/controller_pause.hpp"
+#include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>

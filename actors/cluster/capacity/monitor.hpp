@@ -4,7 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/directory/role.hpp"
-#include "policies/framework/capacity/restriction.hpp"
+#include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/error.hpp"
 #include <caf/typed_actor.hpp>
 

@@ -1,5 +1,7 @@
 #pragma once
+#include "actors/cluster/join/messages.hpp"
 #include "actors/cluster/join/services.hpp"
+#include "policies/api/status.hpp"
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::actors::join {
@@ -25,5 +27,9 @@ struct registrar_state {
 registrar_actor::behavior_type registrar(registrar_state::self_pointer self, environment_ptr env,
                                          directory::directory_actor directory, registrar_config config,
                                          net::certificates::random_source random);
+
+/// What an HTTP request asks; 400 for a path that cannot be decoded, 413 for a body above 64 KiB.
+[[nodiscard]] api::result<question> question_of(apiserver::http_exchange& exchange);
+void respond(const apiserver::http_exchange& exchange, const answer& a);
 
 } // namespace troupe::actors::join

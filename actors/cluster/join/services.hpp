@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/cluster/join/context.hpp"
-#include "policies/cluster/join/failures.hpp"
+#include "policies/cluster/join/admission.hpp"
 #include "policies/text/error.hpp"
 
 // The registrar has one service per subject and one coroutine per operation. An operation that fails throws

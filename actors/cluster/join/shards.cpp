@@ -1,7 +1,7 @@
 #include "actors/cluster/join/services.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
-#include "policies/store/interface/shard_map_format.hpp"
+#include "policies/store/interface/shard_map.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <array>

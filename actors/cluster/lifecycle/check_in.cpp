@@ -2,7 +2,7 @@
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "net/certificates/files.hpp"

@@ -3,14 +3,13 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/pki_check.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/transport.hpp"
-#include "actors/store/interface/replica_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include "policies/text/base64.hpp"
-#include "policies/text/shell_word.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 

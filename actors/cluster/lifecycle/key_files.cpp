@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/saved_files.hpp"
-#include "net/certificates/succession.hpp"
+#include "net/certificates/certificate.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 #include "net/certificates/certificate.hpp"
-#include "net/certificates/disk.hpp"
-#include "policies/cluster/join/keyring.hpp"
+#include "net/certificates/files.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include "storage/encryption/cipher.hpp"
 #include <filesystem>
 #include <string>

@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/node_join.hpp"
-#include "actors/cluster/lifecycle/cluster_client.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"

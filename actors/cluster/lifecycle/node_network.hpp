@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/cluster/lifecycle/step.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/text/error.hpp"
@@ -35,5 +36,12 @@ inline constexpr const char* no_address = "127.0.0.1";
 
 /// The address at which this host reaches its own server that listens on `listen_address`.
 [[nodiscard]] std::string local_address(const std::string& listen_address);
+
+/// Reports a node address that the host does not have, and restarts the node when it must switch to another one.
+[[nodiscard]] step_ptr address_step();
+
+/// On a control-plane node, reports the linked nodes that do not respond at their own addresses. A link does not prove
+/// that they do, because the other node opens it.
+[[nodiscard]] step_ptr peer_address_step();
 
 } // namespace troupe::actors::cluster

@@ -3,7 +3,7 @@
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/cluster/file_repair.hpp"
-#include "policies/cluster/join/keyring.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"

@@ -58,4 +58,102 @@ std::vector<file_damage> saved_files::take_noted_repairs() const {
   return repairs;
 }
 
+std::shared_ptr<void> guarded_disk::guard(const path& data_dir) {
+  const std::scoped_lock lock(mutex_);
+  auto all = std::make_shared<entries>();
+  const auto add = [&](const char* name, bool is_copy) {
+    auto& added = (*all)[data_dir / name];
+    added.name = name;
+    if (!disk_->exists(data_dir / name)) return;
+    const auto loaded = disk_->load(data_dir / name);
+    if (loaded || !is_copy) added.content = unwrap(loaded);
+  };
+  for (const auto* name : {"cluster.json", "roster.json"})
+    add(name, false);
+  for (const auto* name : pki_files)
+    add(name, false);
+  for (const auto* name : recovery_file::all)
+    add(name, true);
+  data_dir_ = data_dir;
+  entries_ = all;
+  ++revision_;
+  return all;
+}
+
+void guarded_disk::release() {
+  const std::scoped_lock lock(mutex_);
+  entries_.reset();
+}
+
+void guarded_disk::repair(bool scrub, const std::function<void(const file_damage&)>& repaired) {
+  const std::scoped_lock lock(mutex_);
+  const auto all = entries_.lock();
+  if (!all) return;
+  const saved_files files{data_dir_, *disk_};
+  for (auto& [file, known] : *all) {
+    if (!known.content) continue;
+    const auto current = disk_->stamp(file);
+    if (!scrub && current && current == known.verified_at) continue;
+    const bool is_equal = files.content(known.name) == known.content;
+    // An equal copy that another process has put in place is rewritten too, because it may not be synced.
+    if (is_equal && (!known.verified_at || current == known.verified_at)) {
+      known.verified_at = current;
+      continue;
+    }
+    known.verified_at.reset();
+    const auto found = files.damage(known.name);
+    try {
+      // This fails for cluster.json first if the whole directory is gone, so no keys are written to another disk.
+      files.restore(known.name, known.content.value());
+    } catch (const command_error& error) {
+      throw command_error(
+          file.string().append(" ").append(found.cause).append("; cannot repair it: ").append(error.what()));
+    }
+    if (!is_equal) repaired(found);
+  }
+}
+
+std::uint64_t guarded_disk::revision() {
+  const std::scoped_lock lock(mutex_);
+  return revision_;
+}
+
+std::optional<std::string> guarded_disk::remembered(const path& file) {
+  const std::scoped_lock lock(mutex_);
+  const auto all = entries_.lock();
+  return all && all->contains(file) ? all->at(file).content : std::nullopt;
+}
+
+guarded_disk::outcome guarded_disk::remember(const path& file, std::optional<std::string_view> content,
+                                             outcome written) {
+  if (const auto all = entries_.lock(); written && all && all->contains(file)) {
+    all->at(file).content = content;
+    all->at(file).verified_at.reset();
+    ++revision_;
+  }
+  return written;
+}
+
+bool guarded_disk::exists(const path& file) { return remembered(file) || disk_->exists(file); }
+
+net::certificates::result<std::string> guarded_disk::load(const path& file) {
+  if (auto content = remembered(file)) return std::move(*content);
+  return disk_->load(file);
+}
+
+guarded_disk::outcome guarded_disk::save_private(const path& file, std::string_view content) {
+  const std::scoped_lock lock(mutex_);
+  return remember(file, content, disk_->save_private(file, content));
+}
+
+guarded_disk::outcome guarded_disk::save_public(const path& file, std::string_view content) {
+  const std::scoped_lock lock(mutex_);
+  return remember(file, content, disk_->save_public(file, content));
+}
+
+guarded_disk::outcome guarded_disk::remove(const path& file) {
+  const std::scoped_lock lock(mutex_);
+  return remember(file, std::nullopt, disk_->remove(file));
+}
+
 } // namespace troupe::actors::cluster

@@ -7,6 +7,7 @@
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/api/documents/document.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -211,5 +212,234 @@ bool revert_settings(const cluster_config& config, node_host& host, const std::s
   if (saved && restarts) spdlog::warn("troupe: settings_reverted why=\"{}\"", cause);
   return saved && restarts;
 }
+
+namespace {
+
+/// A host passes its trial when it has been healthy for the first duration. It fails if it has a new problem after the
+/// second, or has not reported after the third.
+constexpr std::chrono::milliseconds trial_healthy_for{1'500}, trial_problem_timeout{20'000}, trial_timeout{60'000};
+/// The cause of a failure, such as a missing directory, can go away without a change of the settings.
+constexpr std::chrono::minutes failed_settings_retry{5};
+constexpr std::chrono::seconds settings_backoff_max{4}, settings_file_check_interval{10};
+
+/// Returns the cause of one problem for each reason.
+stored_settings::value_map ongoing_problems(const running_node& node) {
+  stored_settings::value_map out;
+  for (const auto& each : health::problems_of(node.context.actor->self().system()))
+    if (each.ongoing && !each.warning && !each.reason.starts_with("Settings")) out[each.reason] = each.cause;
+  // These do not depend on this host's settings, so they must not fail a trial.
+  for (const auto* reason :
+       {health::node_unreachable.reason, health::component_unavailable.reason, health::clock_implausible.reason})
+    out.erase(reason);
+  return out;
+}
+
+/// The result changes whenever this host's values may have changed.
+std::string settings_trigger(const running_node& node) {
+  auto out = to_text(node.config.components());
+  // A restore changes the generation, and its backup may lack this host's report.
+  if (const auto* own = node.own_record(); own && own->placed) out += std::to_string(own->placed->generation);
+  for (const auto& record : node.records)
+    if (record.settings_stamp != 0) out += fmt::format(" {}:{}", record.id, record.settings_stamp);
+  return out;
+}
+
+/// A member of the store that has just stalled looks reachable until its link times out. The cluster then takes the
+/// turn back.
+std::chrono::milliseconds turn_confirmation_time(const running_node& node) {
+  constexpr std::chrono::milliseconds margin{500}, limit{20'000};
+  const auto members = std::ranges::count_if(node.records, [](const auto& each) { return each.has(component::store); });
+  if (members < 3 || !node.config.runs(component::store)) return {};
+  return std::min(std::chrono::milliseconds(node.config.link_listener().silence_ms) + margin, limit);
+}
+
+class settings_follower final : public lifecycle_step {
+public:
+  settings_follower() : lifecycle_step(health::settings_not_saved) {}
+  task<> run(running_node& node) override;
+
+private:
+  using time_point = std::chrono::steady_clock::time_point;
+  using optional_response = std::optional<stored_settings::sync_response>;
+
+  bool passes_trial(running_node& node);
+  void check_files(const running_node& node);
+  void report_missing(const running_node& node) const;
+  void report_differences(const running_node& node, stored_settings::value_map differences);
+  task<> synchronize(running_node& node);
+  task<optional_response> send(running_node& node);
+  bool apply(running_node& node, const stored_settings::sync_response& response);
+
+  host_settings_ptr state_;
+  std::string synced_; ///< The trigger at the last complete exchange
+  std::string sync_error_;
+  stored_settings::value_map differences_;
+  bool wants_turn_ = false;
+  std::chrono::seconds backoff_{0};
+  time_point began_, failed_at_, retry_at_, checked_at_;
+  std::optional<time_point> healthy_since_, turn_since_;
+};
+
+/// Restarts with the previous values if the trial has failed.
+bool settings_follower::passes_trial(running_node& node) {
+  const auto now = node.context.steady_now();
+  const auto problems = stored_settings::without(ongoing_problems(node), state_->copy.known_problems);
+  std::string cause;
+  if (!problems.empty() && node.serving && now - began_ > trial_problem_timeout)
+    cause = fmt::format("{}: {}", problems.begin()->first, problems.begin()->second);
+  else if (now - began_ > trial_timeout)
+    cause = sync_error_.empty() ? "the node did not become ready" : sync_error_;
+  if (!cause.empty()) {
+    if (!revert_settings(node.config, node.context.host, cause)) throw command_error("cannot revert the settings");
+    node.restart("the new settings do not work");
+    return false;
+  }
+  if (!problems.empty() || !node.serving)
+    healthy_since_.reset();
+  else if (!healthy_since_)
+    healthy_since_ = now;
+  return now - healthy_since_.value_or(now) >= trial_healthy_for;
+}
+
+/// Components read some of the files at each use, and the next start needs stored-settings.json.
+void settings_follower::check_files(const running_node& node) {
+  const auto now = node.context.steady_now();
+  if (state_->copy.serial == 0) return;
+  if (!state_->damage.empty()) node.problems.record(health::settings_restored, "", std::exchange(state_->damage, {}));
+  if (now - checked_at_ < settings_file_check_interval) return;
+  auto& disk = node.context.host.disk();
+  const auto file = settings_file(node.config), content = encode(state_->copy);
+  const bool is_damaged = disk.load(file).value_or("") != content;
+  if (is_damaged) unwrap(disk.save_private(file, content));
+  if (write_settings_files(node.config, disk, state_->current().values) || is_damaged)
+    node.problems.record(health::settings_restored, "", "a file of the settings had changed and was written again");
+  checked_at_ = now;
+}
+
+void settings_follower::report_missing(const running_node& node) const {
+  const auto withheld = withheld_components(node.config);
+  auto cause = state_->failure.cause;
+  if (cause.empty()) cause = state_->damage.empty() ? sync_error_ : state_->damage;
+  if (withheld.empty() || cause.empty()) return node.problems.set(health::settings_missing, "", "");
+  node.problems.set(health::settings_missing, "",
+                    fmt::format("{} cannot serve without the cluster's settings: {}", to_text(withheld), cause));
+}
+
+void settings_follower::report_differences(const running_node& node, stored_settings::value_map differences) {
+  for (const auto& [name, error] : state_->flag_errors)
+    if (differences.contains(name)) differences[name] = error;
+  for (const auto& each : stored_settings::without(differences_, differences))
+    node.problems.set(health::settings_differ, each.first, "");
+  for (const auto& [name, cause] : differences)
+    node.problems.set(health::settings_differ, name, cause);
+  differences_ = std::move(differences);
+}
+
+/// Returns whether the cluster must get another request.
+bool settings_follower::apply(running_node& node, const stored_settings::sync_response& response) {
+  const auto current = state_->current();
+  auto next = state_->copy;
+  // The request has told the cluster the result of the trial.
+  if (next.trial) next.applied = std::exchange(next.trial, std::nullopt).value();
+  next.failure = {};
+  next.known_problems.clear();
+  save_settings(node.config, node.context.host, next);
+  report_differences(node, response.differences);
+  if (!response.has_turn) turn_since_.reset();
+  const bool wanted_turn = std::exchange(wants_turn_, false);
+  if (response.revision == 0 && next.serial == 0 && withheld_components(node.config).empty()) return false;
+  if (response.components != node.config.components()) return true; // The placement is applied first.
+
+  const stored_settings::host_values wanted{response.values, response.components};
+  const auto used = stored_settings::without(wanted.values, state_->overrides);
+  if (state_->failure.digest == stored_settings::digest_of(used)) return wanted_turn;
+  const bool had_failed = !std::exchange(state_->failure, {}).digest.empty();
+  auto changed = node.config;
+  if (auto error = apply_settings(changed, used); !error.empty()) {
+    state_->failure = {stored_settings::digest_of(used), std::move(error)};
+    failed_at_ = node.context.steady_now();
+    return true;
+  }
+  next = state_->copy;
+  if (!needs_restart(settings_catalog(), current, wanted, state_->overrides, node.config.running())) {
+    next.applied = wanted;
+    save_settings(node.config, node.context.host, next);
+    write_settings_files(node.config, node.context.host.disk(), wanted.values);
+    state_->set_current(wanted);
+    return wanted_turn || had_failed || used != stored_settings::without(current.values, state_->overrides);
+  }
+  wants_turn_ = true;
+  if (!response.has_turn) return true;
+  if (!turn_since_) turn_since_ = node.context.steady_now();
+  if (node.context.steady_now() - turn_since_.value() < turn_confirmation_time(node)) return true;
+  next.applied = current;
+  next.trial = wanted;
+  next.trial_starts = 0;
+  for (const auto& each : ongoing_problems(node))
+    next.known_problems[each.first] = "";
+  save_settings(node.config, node.context.host, next);
+  node.restart("the cluster's settings changed");
+  return false;
+}
+
+task<settings_follower::optional_response> settings_follower::send(running_node& node) {
+  auto request = settings_request(node.config);
+  request.wants_turn = wants_turn_;
+  optional_response response;
+  try {
+    response = co_await request_settings(node.context, node.config, request);
+    sync_error_.clear();
+  } catch (const command_error& error) {
+    sync_error_ = error.what();
+  }
+  node.problems.set(health::settings_not_synced, "", sync_error_);
+  co_return response;
+}
+
+task<> settings_follower::synchronize(running_node& node) {
+  const auto trigger = settings_trigger(node);
+  if (trigger == synced_ || node.context.steady_now() < retry_at_) co_return;
+  synced_.clear();
+  // The second request asks for a turn, or reports the result of the first.
+  for (int requests = wants_turn_ ? 1 : 2; requests > 0; --requests) {
+    const auto response = co_await send(node);
+    if (!response) {
+      // A control plane without stored settings has no others to offer.
+      const stored_settings::sync_response unchanged{0, state_->current().values, node.config.components(), true};
+      if (sync_error_.empty()) apply(node, unchanged);
+      retry_at_ = node.context.steady_now() + backoff_;
+      backoff_ = std::min(backoff_ + std::chrono::seconds(1), settings_backoff_max);
+      co_return;
+    }
+    backoff_ = std::chrono::seconds(0);
+    if (apply(node, *response)) continue;
+    synced_ = trigger;
+    co_return;
+  }
+  // All waiting hosts together send at most 20 requests per second.
+  retry_at_ = node.context.steady_now() + std::chrono::milliseconds(50) * std::ssize(node.records);
+}
+
+task<> settings_follower::run(running_node& node) {
+  const auto now = node.context.steady_now();
+  if (!state_) {
+    state_ = node.config.options.get<host_settings_ptr>();
+    began_ = failed_at_ = checked_at_ = now;
+    if (!state_) co_return;
+  }
+  check_files(node);
+  if (state_->copy.trial && !passes_trial(node)) co_return;
+  if (!state_->failure.digest.empty() && !synced_.empty() && now - failed_at_ > failed_settings_retry) {
+    state_->failure = {};
+    synced_.clear();
+  }
+  // A new store must turn on its encryption before it receives credentials.
+  if (node.serving || !withheld_components(node.config).empty()) co_await synchronize(node);
+  report_missing(node);
+}
+
+} // namespace
+
+step_ptr settings_step() { return std::make_unique<settings_follower>(); }
 
 } // namespace troupe::actors::cluster

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/cluster/lifecycle/step.hpp"
 #include "actors/cluster/settings/host_settings.hpp"
 
 /// A host's copy of the stored settings. Failures throw a `command_error`.
@@ -23,5 +24,9 @@ bool write_settings_files(const cluster_config& config, node_disk& disk, const s
 /// Returns nothing if all API servers run a release without stored settings.
 task<std::optional<stored_settings::sync_response>> request_settings(node_context context, const cluster_config& config,
                                                                      stored_settings::sync_request request);
+
+/// The node's part in a rollout of settings: it requests its values, restarts in its turn, and returns to the previous
+/// values if it is not healthy afterwards.
+[[nodiscard]] step_ptr settings_step();
 
 } // namespace troupe::actors::cluster

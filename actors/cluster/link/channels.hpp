@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/base/handle.hpp"
-#include "actors/store/interface/channels.hpp"
+#include "actors/store/interface/peer.hpp"
 #include "net/link/connection.hpp"
 #include <caf/node_id.hpp>
 #include <map>

@@ -27,7 +27,9 @@ using policies::cluster::node_record;
 constexpr auto handshake_limit = std::chrono::seconds(3);
 
 /// Does nothing but live: its end tells others that this process has ended.
-struct presence_state { static inline const char* name = "presence"; };
+struct presence_state {
+  static inline const char* name = "presence";
+};
 presence_actor::behavior_type presence(stateful<presence_state, presence_actor::base>*) {
   return {[](status_atom) { return true; }};
 }
@@ -67,7 +69,8 @@ void links_state::nodes_changed(const shared<node_list>& received) {
     self->after("drop_removed", config.farewell, [this] { drop_removed(); });
   for (auto& r : *nodes)
     if (!r.removed && policies::cluster::dials(config.self, identity_of(r))) dial(r.id);
-  for (auto& subscriber : subscribers) actors::notify(subscriber, nodes_atom::value, nodes);
+  for (auto& subscriber : subscribers)
+    actors::notify(subscriber, nodes_atom::value, nodes);
   for (auto& [number, l] : links) {
     if (!l.other) continue;
     apply_record(l);
@@ -88,8 +91,10 @@ void links_state::save_roster() {
 
 /// A control-plane node follows the store, but may have left it before it saw its own new placement.
 void links_state::peer_reported(const shared<node_list>& reported) {
-  if (!config.self.control_plane) nodes_changed(reported);
-  else if (nodes) nodes_changed(share(policies::cluster::with_newest_placements(*nodes, *reported)));
+  if (!config.self.control_plane)
+    nodes_changed(reported);
+  else if (nodes)
+    nodes_changed(share(policies::cluster::with_newest_placements(*nodes, *reported)));
 }
 
 void links_state::subscribe(const caf::actor& subscriber) {
@@ -102,7 +107,8 @@ void links_state::drop_removed() {
   std::vector<std::uint64_t> strangers;
   for (auto& [number, l] : links)
     if (is_removed(l.peer.id)) strangers.push_back(number);
-  for (auto number : strangers) drop(number, "the node was removed");
+  for (auto number : strangers)
+    drop(number, "the node was removed");
 }
 
 void links_state::dial(std::uint64_t node) {
@@ -140,11 +146,16 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   auto peer = policies::cluster::identity_of({subject.common_name, subject.organizations, subject.dns_names});
   auto* record = peer ? record_of(peer->id) : nullptr;
   std::string_view wrong;
-  if (!peer) wrong = "the peer's certificate is not a node certificate";
-  else if (peer->id == config.self.id) wrong = "the peer has the same ID as this node";
-  else if (record && record->removed) wrong = "the peer was removed from the cluster";
-  else if (record && record->name != peer->name) wrong = "the peer's ID belongs to another node";
-  else if (dialed != 0 && peer->id != dialed) wrong = "a different node responded at that address";
+  if (!peer)
+    wrong = "the peer's certificate is not a node certificate";
+  else if (peer->id == config.self.id)
+    wrong = "the peer has the same ID as this node";
+  else if (record && record->removed)
+    wrong = "the peer was removed from the cluster";
+  else if (record && record->name != peer->name)
+    wrong = "the peer's ID belongs to another node";
+  else if (dialed != 0 && peer->id != dialed)
+    wrong = "a different node responded at that address";
   else if (dialed == 0 && !policies::cluster::dials(*peer, config.self))
     wrong = "the peer is not the side that opens this link";
   if (!wrong.empty()) {
@@ -153,8 +164,10 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
     if (dialed != 0) dial_failed(std::string(wrong), dialed);
     return;
   }
-  if (dialed == 0 && link_to(peer->id)) start_task(resolve_duplicate(c, *peer));
-  else add_link(c, *peer, dialed != 0);
+  if (dialed == 0 && link_to(peer->id))
+    start_task(resolve_duplicate(c, *peer));
+  else
+    add_link(c, *peer, dialed != 0);
 }
 
 /// A second connection comes from a copy of the node, or from a node whose first link is dead but still open.
@@ -162,8 +175,10 @@ task<> links_state::resolve_duplicate(net::link::channel_ptr c, node_identity pe
   const std::string any_process;
   const bool is_clone = co_await has_other_process(self->core(), directory, peer.id, any_process);
   if (is_clone) health::reporter(*self).record(policies::cluster::clone_incident(peer.name, c->address()));
-  if (is_clone || is_removed(peer.id)) c->close();
-  else add_link(c, peer, false);
+  if (is_clone || is_removed(peer.id))
+    c->close();
+  else
+    add_link(c, peer, false);
 }
 
 void links_state::add_link(const net::link::channel_ptr& c, const node_identity& peer, bool dialed) {
@@ -181,8 +196,10 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   auto fd = c->attach(judge_for(peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
   if (!fd) return drop(number, fd.error().message());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
-  if (dialed) connect(l, std::move(scribe));
-  else publish(l, std::move(scribe));
+  if (dialed)
+    connect(l, std::move(scribe));
+  else
+    publish(l, std::move(scribe));
 }
 
 void links_state::publish(peer_link& l, caf::io::scribe_ptr scribe) {
@@ -193,21 +210,22 @@ void links_state::publish(peer_link& l, caf::io::scribe_ptr scribe) {
 
 void links_state::connect(peer_link& l, caf::io::scribe_ptr scribe) {
   self->request(basp, caf::timespan{handshake_limit}, caf::connect_atom::value, std::move(scribe), std::uint16_t{1})
-    .then(
-      [this, number = l.number](const caf::node_id&, const caf::strong_actor_ptr& other, const std::set<std::string>&) {
-        auto found = links.find(number);
-        if (found == links.end()) return;
-        if (!other) return drop(number, "the peer has no gateway");
-        auto theirs = caf::actor_cast<caf::actor>(other);
-        caf::send_as(found->second.gateway, theirs, hello_atom::value, link_protocol, found->second.gateway);
-        met(number, theirs);
-      },
-      [this, number = l.number](caf::error& e) {
-        auto found = links.find(number);
-        if (found == links.end()) return;
-        dials[found->second.peer.id].error = text_of(e);
-        drop(number, text_of(e));
-      });
+      .then(
+          [this, number = l.number](const caf::node_id&, const caf::strong_actor_ptr& other,
+                                    const std::set<std::string>&) {
+            auto found = links.find(number);
+            if (found == links.end()) return;
+            if (!other) return drop(number, "the peer has no gateway");
+            auto theirs = caf::actor_cast<caf::actor>(other);
+            caf::send_as(found->second.gateway, theirs, hello_atom::value, link_protocol, found->second.gateway);
+            met(number, theirs);
+          },
+          [this, number = l.number](caf::error& e) {
+            auto found = links.find(number);
+            if (found == links.end()) return;
+            dials[found->second.peer.id].error = text_of(e);
+            drop(number, text_of(e));
+          });
 }
 
 void links_state::met(std::uint64_t link, const caf::actor& other) {
@@ -343,15 +361,18 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   self->send(s.directory, watch_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
   directory::offer(s.directory, roles::saved_roster, self);
-  if (s.config.self.control_plane) needs.subscribe(roles::membership);
-  else directory::offer(s.directory, roles::membership, self);
+  if (s.config.self.control_plane)
+    needs.subscribe(roles::membership);
+  else
+    directory::offer(s.directory, roles::membership, self);
   needs.bind(roles::service_proxy, s.service_proxy, [&s] {
     if (s.nodes) actors::notify(s.service_proxy, nodes_atom::value, s.nodes);
   });
   s.outside->set(links_actor(self));
   if (!s.config.nodes_file.empty()) {
     auto known = load_nodes(s.config.nodes_file, *s.config.disk);
-    if (!known) spdlog::warn("link: roster_not_read why=\"{}\"", known.error());
+    if (!known)
+      spdlog::warn("link: roster_not_read why=\"{}\"", known.error());
     else if (!known->empty())
       s.nodes_changed(share(std::move(*known)));
   }
@@ -372,6 +393,102 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
           [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.own_role(role, player);
           }};
+}
+
+// What crosses a link: roles in both directions, and the node records.
+
+/// A peer gets no node API before its record is known, because its certificate does not name its components.
+void links_state::apply_record(peer_link& l) {
+  const auto* record = record_of(l.peer.id);
+  if (record == nullptr) return;
+  const auto components = record->components();
+  if (l.components == components && l.knows_placement == record->placed.has_value()) return;
+  l.components = components;
+  l.knows_placement = record->placed.has_value();
+  for (const auto& [role, player] : own)
+    if (is_for(l, role) && !policies::cluster::may_reach(config.self, l.peer, role)) offer(l, role, player);
+  admit_offers(l);
+  // A node that is about to restart as an API server keeps what it has until then.
+  if (!config.make_node_api || components.has(policies::cluster::component::apiserver)) return;
+  const weak_handle<links_actor> me(self);
+  const auto on_offer = [me, number = l.number](const std::string& role, const caf::strong_actor_ptr& provider) {
+    me.notify(api_offer_atom::value, number, role, provider);
+  };
+  if (!l.api) l.api = config.make_node_api(self->system(), l.peer, on_offer);
+  actors::notify(l.api, changed_atom::value, to_text(components));
+}
+
+void links_state::send_nodes(const peer_link& l, const std::string& encoded) {
+  if (!config.self.control_plane) return;
+  if (l.knows_placement)
+    caf::send_as(l.gateway, l.other, nodes_atom::value, encoded);
+  else if (!l.peer.control_plane)
+    caf::send_as(l.gateway, l.other, nodes_atom::value, nodes);
+}
+
+bool links_state::send_nodes_to(const std::function<bool(const peer_link&)>& selected) {
+  std::string encoded;
+  for (auto& [number, l] : links) {
+    if (!l.needs_nodes || !selected(l)) continue;
+    if (encoded.empty()) encoded = policies::cluster::encode(*nodes);
+    send_nodes(l, encoded);
+    l.needs_nodes = false;
+  }
+  return !encoded.empty();
+}
+
+/// The first change after a quiet period is sent at once.
+task<> links_state::pace_nodes() {
+  paces_nodes = true;
+  const std::function<bool(const peer_link&)> all = [](const peer_link&) { return true; };
+  while (send_nodes_to(all)) {
+    const caf::timespan interval = policies::cluster::roster_update_interval(nodes->size());
+    if (interval == caf::timespan::zero()) break;
+    co_await wait_for(self->core(), interval);
+  }
+  paces_nodes = false;
+}
+
+bool links_state::is_for(const peer_link& l, std::string_view role) const {
+  if (policies::cluster::may_reach(config.self, l.peer, role)) return true;
+  return l.peer.control_plane && l.knows_placement && l.components &&
+         policies::cluster::is_needed_by(*l.components, role);
+}
+
+void links_state::offer_all(peer_link& l) {
+  for (const auto& [role, player] : own)
+    if (is_for(l, role)) offer(l, role, player);
+}
+
+void links_state::offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player) {
+  if (player) l.ids->allow(player->id());
+  caf::send_as(l.gateway, l.other, offer_atom::value, role, player);
+}
+
+void links_state::own_role(const std::string& role, const caf::strong_actor_ptr& player) {
+  own[role] = player;
+  for (auto& [number, l] : links)
+    if (l.other && is_for(l, role)) offer(l, role, player);
+  if (!player) own.erase(role);
+}
+
+void links_state::api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+  if (const auto found = links.find(link); found != links.end()) offer(found->second, role, player);
+}
+
+void links_state::peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+  const auto found = links.find(link);
+  if (found == links.end()) return;
+  found->second.conditional[role] = player;
+  admit_offers(found->second);
+}
+
+void links_state::admit_offers(const peer_link& l) {
+  for (const auto& [role, player] : l.conditional) {
+    const auto needed = policies::cluster::component_providing(role);
+    const bool is_assigned = needed && l.components && l.components->has(*needed);
+    self->send(directory, offer_atom::value, role, is_assigned ? player : caf::strong_actor_ptr{}, l.peer.id);
+  }
 }
 
 } // namespace troupe::actors::link

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/cluster/link/messages.hpp"
-#include "net/certificates/disk.hpp"
+#include "net/certificates/files.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/text/error.hpp"
 #include <functional>

@@ -8,7 +8,7 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/interface/client.hpp"
-#include "actors/store/interface/replica_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "actors/store/interface/shards.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/awaited.hpp"

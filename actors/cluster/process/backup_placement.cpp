@@ -2,7 +2,7 @@
 #include "actors/kubelet/machine.hpp"
 #include "net/http/target.hpp"
 #include "net/netlink/address.hpp"
-#include "policies/kubelet/volumes/mount_table.hpp"
+#include "policies/kubelet/volumes/host_mount.hpp"
 #include "policies/text/address_span.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

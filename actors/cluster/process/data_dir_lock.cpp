@@ -1,6 +1,6 @@
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "policies/framework/command_error.hpp"
-#include "policies/text/shell_word.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <cstring>
 #include <fcntl.h>

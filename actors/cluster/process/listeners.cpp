@@ -2,8 +2,8 @@
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/join/renewal.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
-#include "actors/cluster/process/access_repair.hpp"
 #include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/process_steps.hpp"
 #include "actors/store/component.hpp"
 
 namespace troupe::actors::cluster {

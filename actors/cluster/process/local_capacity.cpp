@@ -1,12 +1,13 @@
 #include "actors/cluster/process/local_capacity.hpp"
-#include "actors/cluster/process/resident.hpp"
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
+#include <cstddef>
 #include <filesystem>
 #include <fmt/format.h>
+#include <malloc.h>
 
 namespace troupe::actors::cluster {
 
@@ -60,6 +61,21 @@ private:
 
 std::shared_ptr<capacity_probe> local_capacity_probe(const std::string& data_dir) {
   return std::make_shared<local_capacity>(data_dir);
+}
+
+} // namespace troupe::actors::cluster
+
+/// jemalloc's, in programs that are linked with it (jemalloc(3)).
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old, std::size_t* old_size, void* made, std::size_t size);
+
+namespace troupe::actors::cluster {
+
+void release_free_memory() {
+  constexpr auto of_all_arenas = "arena.4096.purge";
+  if (mallctl != nullptr)
+    mallctl(of_all_arenas, nullptr, nullptr, nullptr, 0);
+  else
+    malloc_trim(0);
 }
 
 } // namespace troupe::actors::cluster

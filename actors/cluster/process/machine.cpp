@@ -1,5 +1,4 @@
 #include "actors/cluster/process/machine.hpp"
-#include "actors/cluster/process/network_listing.hpp"
 #include "net/netlink/address.hpp"
 #include "net/netlink/link.hpp"
 #include "net/netlink/route.hpp"

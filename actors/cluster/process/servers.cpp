@@ -1,5 +1,4 @@
 #include "actors/cluster/process/servers.hpp"
-#include "actors/cluster/join/answering.hpp"
 #include "actors/cluster/join/beacon.hpp"
 #include "actors/framework/base/probe.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
@@ -8,7 +7,7 @@
 #include "actors/store/etcd/listener.hpp"
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
-#include "policies/framework/capacity/restriction.hpp"
+#include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

@@ -6,7 +6,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/kubelet/port.hpp"
-#include "actors/store/etcd/entrance.hpp"
+#include "actors/store/etcd/gateway.hpp"
 #include "net/discovery/secret.hpp"
 #include "net/etcd/server.hpp"
 #include "net/http/server.hpp"

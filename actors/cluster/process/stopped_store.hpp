@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/text/error.hpp"
-#include "storage/backup/exporter.hpp"
+#include "storage/backup/writer.hpp"
 #include "storage/mvcc/state.hpp"
 #include <memory>
 #include <string>

@@ -9,7 +9,7 @@
 #include "policies/framework/node_record.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/text/base64.hpp"
-#include "storage/backup/exporter.hpp"
+#include "storage/backup/writer.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>

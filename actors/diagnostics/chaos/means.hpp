@@ -48,4 +48,15 @@ struct means {
 /// Ends what an earlier process of the instance has left.
 [[nodiscard]] means real_means(std::string instance, const std::vector<std::string>& command);
 
+// A helper process, `command disturb`, injects and undoes each fault on a pod. The node first records the fault in
+// /run, which lasts as long as the pod's processes and network, and locks the record while the fault is active. An
+// unlocked record therefore belongs to a fault that may not have been undone. These functions block.
+
+[[nodiscard]] error_or<means::end_function> start_fault_process(const std::string& instance,
+                                                                const std::vector<std::string>& command,
+                                                                const policies::chaos::app::order& fault);
+
+/// Undoes the faults of all unlocked records. After an error, the record stays for the next call.
+[[nodiscard]] error_or<> undo_abandoned_faults(const std::string& instance, const std::vector<std::string>& command);
+
 } // namespace troupe::actors::chaos

@@ -4,7 +4,7 @@
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/framework/metrics/memory_usage.hpp"
+#include "actors/framework/metrics/process.hpp"
 #include "policies/api/untrusted_json.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/text/encoding.hpp"

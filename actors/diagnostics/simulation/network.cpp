@@ -1,10 +1,32 @@
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/framework/base/send.hpp"
+#include "net/certificates/certificate.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <caf/io/scribe.hpp>
 
 namespace troupe::actors::simulation {
+
+bool tls_verifier::accepts(const std::string& trusted, const std::string& certificate, api::time_point now,
+                           net::certificates::purpose use) {
+  const auto [result, is_new] =
+      results_.try_emplace({certificate, trusted, std::chrono::floor<std::chrono::hours>(now)});
+  if (is_new) result->second = net::certificates::verify(certificate, trusted, use, now).has_value();
+  return result->second;
+}
+
+bool tls_verifier::accepts_api_server(const std::string& trusted, const cluster::pki& server, api::time_point now) {
+  return trusted.empty() || accepts(trusted, server.server.certificate_pem, now, net::certificates::purpose::server) ||
+         (!server.ring.cross_certificates.empty() &&
+          net::certificates::is_successor(server.authority.certificate_pem, policies::trust::certificates_in(trusted),
+                                          server.ring.cross_certificates));
+}
+
+const net::certificates::certificate_facts& tls_verifier::facts_of(const std::string& certificate) {
+  if (!facts_.contains(certificate)) facts_[certificate] = net::certificates::inspect(certificate).value();
+  return facts_.at(certificate);
+}
 
 using caf::io::connection_handle;
 using std::chrono::microseconds;
@@ -21,8 +43,7 @@ constexpr int tries_max = 8, lost_percent_max = 95;
 /// One end of a wire as the actors of a link hold it.
 class network::wire_channel final : public net::link::channel {
 public:
-  wire_channel(network& n, std::shared_ptr<wire> w, int side)
-      : network_(n), wire_(std::move(w)), side_(side) {
+  wire_channel(network& n, std::shared_ptr<wire> w, int side) : network_(n), wire_(std::move(w)), side_(side) {
     const auto& s = n.tls_.facts_of(wire_->ends[1 - side].certificate);
     peer_ = {s.common_name, s.organizations, s.dns_names};
   }
@@ -107,7 +128,8 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   auto w = std::make_shared<wire>();
   w->ends[0].process = from;
   w->ends[1].process = target->second;
-  for (auto& each : w->ends) each.certificate = each.process->keys->node.certificate_pem;
+  for (auto& each : w->ends)
+    each.certificate = each.process->keys->node.certificate_pem;
   wires_.push_back(w);
   note(from->node * 1'000 + to);
   if (auto m = from->minder())
@@ -145,8 +167,7 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
     if (!alive(from) || to->paused || is_cut(from->node, to->node) || is_cut(to->node, from->node)) return;
     if (!alive(to) || !to->serve) return respond(failure("connection refused"));
     const auto& [trusted, own] = request.credentials;
-    if (!tls_.accepts_api_server(trusted, *to->keys, from->now()))
-      return respond(failure("certificate verify failed"));
+    if (!tls_.accepts_api_server(trusted, *to->keys, from->now())) return respond(failure("certificate verify failed"));
     join::question received{request.method, request.path, request.body};
     received.address = from->address;
     if (own && tls_.accepts(to->keys->authority_pem, own->certificate_pem, to->now())) {
@@ -154,8 +175,10 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
       received.node = policies::cluster::identity_of({facts.common_name, facts.organizations, facts.dns_names});
     }
     to->serve(std::move(received), [respond](const join::answer* response) {
-      if (response) respond(cluster::cluster_response{response->code, response->body});
-      else respond(failure("connection closed"));
+      if (response)
+        respond(cluster::cluster_response{response->code, response->body});
+      else
+        respond(failure("connection closed"));
     });
   });
 }
@@ -228,8 +251,10 @@ bool network::collect(wire& w, int side) {
   if (any) {
     auto bytes = std::exchange(*mine.written, {});
     auto* from = reinterpret_cast<const unsigned char*>(bytes.data());
-    if (mine.filter->outbound({from, bytes.size()})) send(w, 1 - side, std::move(bytes));
-    else shut(w, side);
+    if (mine.filter->outbound({from, bytes.size()}))
+      send(w, 1 - side, std::move(bytes));
+    else
+      shut(w, side);
   }
   if (!mine.open || !*mine.given_up) return any;
   shut(w, side); // The broker gave up.
@@ -240,7 +265,8 @@ bool network::collect(moment now) {
   now_ = now;
   bool any = false;
   for (std::size_t i = 0; i < wires_.size(); ++i)
-    for (int side : {0, 1}) any |= collect(*wires_[i], side);
+    for (int side : {0, 1})
+      any |= collect(*wires_[i], side);
   std::erase_if(wires_, [](auto& w) {
     return !w->ends[0].open && !w->ends[1].open && w->ends[0].arriving.empty() && w->ends[1].arriving.empty();
   });
@@ -283,7 +309,8 @@ network::moment network::next() const {
 
 void network::deliver(moment now) {
   now_ = now;
-  while (!later_.empty() && later_.begin()->first <= now) later_.extract(later_.begin()).mapped()();
+  while (!later_.empty() && later_.begin()->first <= now)
+    later_.extract(later_.begin()).mapped()();
   for (std::size_t i = 0; i < wires_.size(); ++i) {
     auto w = wires_[i];
     for (int side : {0, 1}) {

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/cluster/join/messages.hpp"
+#include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/cluster/link/transport.hpp"
-#include "actors/diagnostics/simulation/tls.hpp"
 #include "net/link/basp_filter.hpp"
 #include "policies/diagnostics/chaos/chance.hpp"
 #include "policies/framework/identity.hpp"
@@ -17,6 +17,21 @@
 
 namespace troupe::actors::simulation {
 
+/// Verifies certificates as a TLS handshake does. It remembers the results, because parsing is slow.
+class tls_verifier {
+public:
+  [[nodiscard]] bool accepts(const std::string& trusted, const std::string& certificate, api::time_point now,
+                             net::certificates::purpose use = net::certificates::purpose::client);
+  /// An API server also presents its cross certificates. A client without a CA accepts any server.
+  [[nodiscard]] bool accepts_api_server(const std::string& trusted, const cluster::pki& server, api::time_point now);
+  /// The certificate must have been accepted.
+  [[nodiscard]] const net::certificates::certificate_facts& facts_of(const std::string& certificate);
+
+private:
+  std::map<std::tuple<std::string, std::string, api::time_point>, bool> results_;
+  std::map<std::string, net::certificates::certificate_facts> facts_;
+};
+
 /// CAF's multiplexer without sockets; the descriptor that a channel answers is the number of its end of a wire.
 class wire_multiplexer final : public caf::io::network::test_multiplexer {
 public:
@@ -31,13 +46,13 @@ public:
 struct process_port {
   std::uint64_t node = 0;
   std::string address;
-  std::shared_ptr<const cluster::pki> keys;      ///< Null until the components run
+  std::shared_ptr<const cluster::pki> keys; ///< Null until the components run
   std::function<api::time_point()> now;
   /// Passes a request to the registrar. Null while the API's port is closed.
   std::function<void(join::question, std::function<void(const join::answer*)>)> serve;
   wire_multiplexer* multiplexer = nullptr;
-  std::function<link::links_actor()> minder;     ///< who takes connections; null before it is there
-  bool paused = false;                           ///< neither reads nor writes
+  std::function<link::links_actor()> minder; ///< who takes connections; null before it is there
+  bool paused = false;                       ///< neither reads nor writes
 };
 using process_ptr = std::shared_ptr<process_port>;
 
@@ -105,7 +120,7 @@ private:
   struct end {
     process_ptr process;
     std::string certificate; ///< As the process presented it
-    int handle = 0; ///< 0: not attached yet
+    int handle = 0;          ///< 0: not attached yet
     bool open = true;
     std::unique_ptr<net::link::basp_filter> filter;
     std::function<void()> closed;

@@ -4,10 +4,10 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "net/nftables/ruleset.hpp"
-#include "policies/dns/dns_index.hpp"
+#include "policies/dns/dns_answer.hpp"
 #include "policies/proxy/interface/routing_table.hpp"
 #include "policies/proxy/interface/ruleset.hpp"
-#include "policies/proxy/wireguard/device.hpp"
+#include "policies/proxy/wireguard/mesh.hpp"
 #include <map>
 #include <memory>
 #include <set>

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <utility>
 
@@ -19,9 +20,7 @@ const api::object_table& tables::of(const api::group_resource& type) const {
   return found == all_.end() ? none : found->second;
 }
 
-void controller_state::follow(const api::group_resource& type) {
-  dependencies(self, directory).follow(type.text());
-}
+void controller_state::follow(const api::group_resource& type) { dependencies(self, directory).follow(type.text()); }
 
 /// Of types that went, the informers tell no more; what they had is gone before.
 void controller_state::types_changed(const policies::schema::registry& types) {
@@ -60,7 +59,8 @@ void controller_state::changed(const informer::update& u) {
   if (std::ranges::find(what.types, u.type) == what.types.end()) return; // The type was deleted.
   auto& table = view.of(u.type);
   if (u.replace) {
-    for (const auto& removal : informer::removals(table, u)) add_keys(u.type, removal);
+    for (const auto& removal : informer::removals(table, u))
+      add_keys(u.type, removal);
     if (what.on_replace) what.on_replace();
   }
   // What goes is told before the table forgets it, what comes after the table knows it: plans look things up.
@@ -161,7 +161,8 @@ void controller_state::begin(const api::object_key& key) {
   j.round = ++rounds;
   env->note(what.key_type(), key, policies::inspection::stage::reconciled, what.name + " controller",
             intent_of(j.plan));
-  for (auto& e : j.plan.events) record(e, {}, {});
+  for (auto& e : j.plan.events)
+    record(e, {}, {});
   if (!j.plan.batches.empty())
     spdlog::debug("controller: plan name={} key={} reason=\"{}\"", what.name, key.text(), j.plan.reason);
   jobs[key] = std::move(j);
@@ -177,12 +178,15 @@ api::json::object describe(const controller_state& s) {
           {"apiServer", bool(s.api)},
           {"synced", s.synced()},
           {"ready", s.queue.ready()},
-          {"inWork", listed(s.jobs, [](auto& each) {
-             auto& [key, job] = each;
-             return json::object{{"key", key.text()},       {"reason", job.plan.reason},
-                                 {"stepsOpen", job.open},   {"error", job.error},
-                                 {"unseenWrites", job.echoes.size()}};
-           })},
+          {"inWork", listed(s.jobs,
+                            [](auto& each) {
+                              auto& [key, job] = each;
+                              return json::object{{"key", key.text()},
+                                                  {"reason", job.plan.reason},
+                                                  {"stepsOpen", job.open},
+                                                  {"error", job.error},
+                                                  {"unseenWrites", job.echoes.size()}};
+                            })},
           {"later", listed(s.queue.later(), [&](auto& each) {
              return json::object{{"key", each.second.text()},
                                  {"failures", s.queue.failures(each.second)},
@@ -207,7 +211,8 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
   needs.bind(roles::api_server, s.api, [&s] { s.pump(); });
   needs.bind(roles::event_recorder, s.recorder);
   s.directory = directory;
-  for (auto& type : s.what.types) s.follow(type);
+  for (auto& type : s.what.types)
+    s.follow(type);
   if (s.what.more_types) {
     s.types_changed(*s.env->types());
     needs.subscribe(roles::resource_types);
@@ -222,6 +227,39 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
       [=](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
   };
+}
+
+// Reports the keys that make no progress: those that keep failing, and those that run in a loop.
+
+std::string controller_state::subject_of(const api::object_key& key) const {
+  return what.key_type().text() + "/" + key.text();
+}
+
+void controller_state::report_result(const api::object_key& key, const std::string& error) const {
+  if (error.empty()) return problems.clear(health::reconcile_failing, subject_of(key));
+  problems.raise(health::reconcile_failing, subject_of(key),
+                 fmt::format("the {} controller keeps failing: {}", what.name, error), failure_grace);
+}
+
+void controller_state::report_exception(const std::string& subject, const std::exception& error) const {
+  problems.record(health::object_skipped, subject,
+                  fmt::format("the {} controller cannot process the object: {}", what.name, error.what()));
+}
+
+void controller_state::throttle(const api::object_key& key, job& j) {
+  for (auto& steps : j.plan.batches)
+    for (auto& each : steps)
+      if (each.what == controllers::action::update) each.before = std::as_const(view).of(each.type).find(each.key);
+  const auto found = j.owner ? loops.throttle(*j.owner, j.plan, j.begun) : std::nullopt;
+  const auto known = looping.find(key);
+  if (known != looping.end() && (!found || found->reason != known->second.reason)) {
+    problems.clear(known->second, subject_of(key));
+    looping.erase(known);
+  }
+  if (!found) return;
+  problems.raise(found->kind, subject_of(key), found->cause);
+  if (looping.try_emplace(key, found->kind).second)
+    j.plan.events.push_back({j.owner, true, found->reason, found->cause});
 }
 
 } // namespace troupe::actors::controller

@@ -7,18 +7,44 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/backlog.hpp"
-#include "actors/framework/metrics/queue_meter.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/types/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include "policies/framework/controller/unconfirmed_pods.hpp"
-#include "policies/framework/queueing/retry_queue.hpp"
+#include "policies/framework/queueing/work_queue.hpp"
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
+
+namespace troupe::actors::metrics {
+
+/// Counts the work of a controller under the names of client-go's queues.
+struct queue_meter {
+  explicit queue_meter(const std::string& name)
+      : depth(instruments::instance().count({"workqueue_depth", "gauge", "[ALPHA] Current depth of workqueue"},
+                                            {{"name", name}})),
+        adds(instruments::instance().count(
+            {"workqueue_adds_total", "counter", "[ALPHA] Total number of adds handled by workqueue"},
+            {{"name", name}})),
+        retries(instruments::instance().count(
+            {"workqueue_retries_total", "counter", "[ALPHA] Total number of retries handled by workqueue"},
+            {{"name", name}})),
+        work(instruments::instance().measure({"workqueue_work_duration_seconds", "histogram",
+                                              "[ALPHA] How long in seconds processing an item from workqueue takes."},
+                                             {{"name", name}}, {1e-4, 1e-3, 1e-2, 0.1, 1, 10})),
+        waited(instruments::instance().measure(
+            {"workqueue_queue_duration_seconds", "histogram",
+             "[ALPHA] How long in seconds an item stays in workqueue before being requested."},
+            {{"name", name}}, {1e-4, 1e-3, 1e-2, 0.1, 1, 10})) {}
+  std::shared_ptr<cell> depth, adds, retries;
+  std::shared_ptr<histogram> work, waited;
+};
+
+} // namespace troupe::actors::metrics
 
 namespace troupe::actors::controller {
 
@@ -51,8 +77,8 @@ struct binding {
   std::function<controllers::plan(const tables&, const api::object_key&, api::time_point now)> plan;
   /// Types that it follows besides, chosen from those that the server has.
   std::function<std::vector<api::group_resource>(const policies::schema::registry&)> more_types = nullptr;
-  std::size_t in_work_max = 16;           ///< keys worked on at a time
-  api::group_resource keys_of{};          ///< type whose keys they are; unnamed: the first of `types`
+  std::size_t in_work_max = 16;  ///< keys worked on at a time
+  api::group_resource keys_of{}; ///< type whose keys they are; unnamed: the first of `types`
   /// If set, the controller also follows the node records. It names the keys that a change of them concerns.
   std::function<void(const tables&, const enqueue&)> member_keys = nullptr;
   /// Called when a complete list replaces a type's objects. `keys` has seen the removals by then, and afterwards
@@ -91,8 +117,8 @@ struct controller_state {
   struct echo {
     api::group_resource type;
     api::object_key key;
-    std::string uid;             ///< of a removal: gone or being deleted is enough
-    std::int64_t revision = 0;   ///< of any other write
+    std::string uid;           ///< of a removal: gone or being deleted is enough
+    std::int64_t revision = 0; ///< of any other write
     bool created = false;
   };
   /// The API server had no memory or storage for a pod of this owner.
@@ -103,13 +129,13 @@ struct controller_state {
   /// One key in work.
   struct job {
     controllers::plan plan;
-    api::object_ptr owner;       ///< The object of the key; null if there is none.
-    std::size_t open = 0;        ///< steps under way
-    std::string error;           ///< of the first failed step
+    api::object_ptr owner; ///< The object of the key; null if there is none.
+    std::size_t open = 0;  ///< steps under way
+    std::string error;     ///< of the first failed step
     /// The rest of the batch is not sent, because each step would probably wait for its timeout too.
     bool api_unreachable = false;
     std::vector<echo> echoes;
-    std::uint64_t round = 0;     ///< dates the timer of the echoes
+    std::uint64_t round = 0; ///< dates the timer of the echoes
     policies::queueing::instant begun{};
   };
 
@@ -174,9 +200,9 @@ struct controller_state {
   std::map<api::object_key, job> jobs;
   std::optional<metrics::queue_meter> meter;
   std::uint64_t rounds = 0;
-  std::optional<policies::queueing::instant> armed;    ///< when the queue's timer fires
-  bool pumping = false;                                ///< keys are being taken from the queue
-  bool continuing = false;                             ///< a message to go on with the queue is under way
+  std::optional<policies::queueing::instant> armed; ///< when the queue's timer fires
+  bool pumping = false;                             ///< keys are being taken from the queue
+  bool continuing = false;                          ///< a message to go on with the queue is under way
 };
 
 /// `controller(self, binding, environment, directory, config)`: level-driven; works off a deduplicating queue of keys,

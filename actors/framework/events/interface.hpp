@@ -3,7 +3,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/directory/role.hpp"
-#include "policies/framework/events/event.hpp"
+#include "policies/framework/events/event_correlator.hpp"
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
 #include <string>

@@ -6,15 +6,16 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/framework/events/event_correlator.hpp"
+#include <caf/timespan.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <deque>
 
 namespace troupe::actors::events {
 
 struct recorder_config {
-  std::size_t in_flight_max = 16;  ///< writes that wait for the API server
-  std::size_t waiting_max = 1000;  ///< reports that wait to be written; more are dropped
-  int tries_max = 12;              ///< of one write, as client-go; audits are tried until they are written
+  std::size_t in_flight_max = 16; ///< writes that wait for the API server
+  std::size_t waiting_max = 1000; ///< reports that wait to be written; more are dropped
+  int tries_max = 12;             ///< of one write, as client-go; audits are tried until they are written
   caf::timespan call_timeout = std::chrono::seconds(5);
   caf::timespan retry_after = std::chrono::seconds(10);
   std::size_t waiting_bytes_max = std::size_t{4} << 20, audit_bytes_max = std::size_t{32} << 20;
@@ -64,7 +65,7 @@ struct recorder_state {
   apiserver::apiserver_actor api; ///< null while there is no API server
   policies::node::event_correlator correlator;
   write_queue waiting;
-  write_queue audits;  ///< written one after another, so that the store has them in their order
+  write_queue audits; ///< written one after another, so that the store has them in their order
   bool audit_under_way = false;
   std::size_t in_flight = 0;
   std::uint64_t dropped = 0;
@@ -79,5 +80,20 @@ recorder_actor::behavior_type recorder(recorder_state::self_pointer self, enviro
 void record(const recorder_actor& to, const apiserver::user& who, std::string_view component, std::string_view host,
             const api::object& object, bool warning, std::string_view reason, std::string message,
             std::string_view field_path = {});
+
+/// Events expire after an hour, so an actor must repeat a warning while its cause remains.
+class reminder {
+public:
+  /// Adds the time since the last call. Returns true once every 30 minutes.
+  [[nodiscard]] bool is_due_after(caf::timespan elapsed) {
+    waited_ += elapsed;
+    if (waited_ < std::chrono::minutes(30)) return false;
+    waited_ = {};
+    return true;
+  }
+
+private:
+  caf::timespan waited_{0};
+};
 
 } // namespace troupe::actors::events

@@ -1,6 +1,6 @@
 #include "actors/framework/informer/outbox.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/informer/difference.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "policies/framework/tunable.hpp"
 
 namespace troupe::actors::informer {

@@ -1,5 +1,6 @@
 #pragma once
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -59,6 +60,21 @@ private:
   };
   mutable std::mutex mutex_;
   mutable std::map<std::string_view, group> all_;
+};
+
+/// Records its own lifetime in a histogram.
+class scoped_timer {
+public:
+  explicit scoped_timer(histogram& durations) : durations_(durations) {}
+  scoped_timer(const scoped_timer&) = delete;
+  scoped_timer& operator=(const scoped_timer&) = delete;
+  ~scoped_timer() {
+    durations_.observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count());
+  }
+
+private:
+  histogram& durations_;
+  std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
 };
 
 } // namespace troupe::actors::metrics

@@ -1,11 +1,38 @@
 #pragma once
-#include "actors/framework/settings/options.hpp"
 #include "policies/framework/components.hpp"
-#include "policies/proxy/interface/node_cidrs.hpp"
+#include "policies/proxy/interface/subnet.hpp"
+#include <any>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <typeindex>
 #include <vector>
+
+namespace troupe::actors::settings {
+
+/// The values of all settings of a process, as one struct of each type. The type is the key, so that a table can bind
+/// to an actor's own config struct, and no other component has to include or copy it.
+class options {
+public:
+  /// Returns the struct's defaults if it has never been edited.
+  template <class T> [[nodiscard]] const T& get() const {
+    static const T defaults{};
+    const auto found = structs_.find(typeid(T));
+    return found == structs_.end() ? defaults : std::any_cast<const T&>(found->second);
+  }
+
+  /// The reference is valid until this object is assigned to or destroyed.
+  template <class T> [[nodiscard]] T& edit() {
+    auto& slot = structs_[typeid(T)];
+    return slot.has_value() ? std::any_cast<T&>(slot) : slot.emplace<T>();
+  }
+
+private:
+  std::map<std::type_index, std::any> structs_;
+};
+
+} // namespace troupe::actors::settings
 
 namespace troupe::actors {
 

@@ -3,10 +3,11 @@
 #include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/directory/role.hpp"
+#include <atomic>
 #include <caf/actor.hpp>
 #include <caf/typed_actor.hpp>
-#include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,7 @@ class cached_event {
 public:
   cached_event() = default;
   cached_event(event_type t, object_handle b, object_handle a, std::int64_t r)
-    : type(t), before(std::move(b)), after(std::move(a)), revision(r) {}
+      : type(t), before(std::move(b)), after(std::move(a)), revision(r) {}
   event_type type = event_type::added;
   object_handle before; ///< null for an addition
   object_handle after;
@@ -81,9 +82,9 @@ struct list_result {
 };
 
 struct watch_query {
-  std::uint64_t id = 0;   ///< unique among the watches of the subscriber
+  std::uint64_t id = 0; ///< unique among the watches of the subscriber
   scope where;
-  std::int64_t after = 0; ///< events with higher revisions follow
+  std::int64_t after = 0;    ///< events with higher revisions follow
   std::uint32_t credit = 64; ///< batches under way before the subscriber grants more
   bool for_client = false;   ///< The watch ends when the host loses the quorum. Not sent between hosts.
   /// The events may have partial objects. Otherwise, they suit an informer: an event of such an object has no `before`,
@@ -93,25 +94,26 @@ struct watch_query {
 
 /// All objects of one resource type in memory, with a window of their history. Directory role: "watch_cache/" + type.
 using watch_cache_actor = caf::typed_actor<
-  /// One object, null if there is none; `at_least` as in `list_query`. Fails with `future_revision` if that is not
-  /// reached in three seconds, `unavailable` while the store is away, and CAF's `request_timeout` if the store does not
-  /// say what is newest. A read or list that includes an unreadable object fails with `storage_failed`.
-  caf::replies_to<read_atom, std::string, std::string, std::int64_t>::with<object_handle>,
-  caf::replies_to<list_atom, shared<list_query>>::with<shared<list_result>>,
-  /// Subscribes the actor; answers the oldest revision that can be resumed. Fails with `compacted` if `after` is older.
-  caf::replies_to<watch_atom, shared<watch_query>, caf::actor>::with<std::int64_t>,
-  /// Ends the watch of that number of that subscriber.
-  caf::reacts_to<cancel_atom, std::uint64_t, caf::actor>,
-  /// Grants the watch of that subscriber more batches; 0 asks for a batch that tells the revision.
-  caf::reacts_to<credit_atom, std::uint64_t, caf::actor, std::uint32_t>,
-  /// From the store.
-  caf::reacts_to<event_atom, shared<store::event_batch>>>;
+    /// One object, null if there is none; `at_least` as in `list_query`. Fails with `future_revision` if that is not
+    /// reached in three seconds, `unavailable` while the store is away, and CAF's `request_timeout` if the store does
+    /// not say what is newest. A read or list that includes an unreadable object fails with `storage_failed`.
+    caf::replies_to<read_atom, std::string, std::string, std::int64_t>::with<object_handle>,
+    caf::replies_to<list_atom, shared<list_query>>::with<shared<list_result>>,
+    /// Subscribes the actor; answers the oldest revision that can be resumed. Fails with `compacted` if `after` is
+    /// older.
+    caf::replies_to<watch_atom, shared<watch_query>, caf::actor>::with<std::int64_t>,
+    /// Ends the watch of that number of that subscriber.
+    caf::reacts_to<cancel_atom, std::uint64_t, caf::actor>,
+    /// Grants the watch of that subscriber more batches; 0 asks for a batch that tells the revision.
+    caf::reacts_to<credit_atom, std::uint64_t, caf::actor, std::uint32_t>,
+    /// From the store.
+    caf::reacts_to<event_atom, shared<store::event_batch>>>;
 
 /// A cache on another host, whose list may be too large for one message.
 using paged_cache_actor = watch_cache_actor::extend<
-  /// Returns the next part of a consistent list of all objects, starting at that position. Position 0 begins a new
-  /// list, and an empty page ends it.
-  caf::replies_to<list_atom, std::uint64_t>::with<shared<list_result>>>;
+    /// Returns the next part of a consistent list of all objects, starting at that position. Position 0 begins a new
+    /// list, and an empty page ends it.
+    caf::replies_to<list_atom, std::uint64_t>::with<shared<list_result>>>;
 
 /// One event as it travels between hosts.
 struct wire_event {
@@ -165,3 +167,21 @@ inline auto watch_cache_of(std::string_view type) {
   return typed_role<watch_cache::watch_cache_actor>("watch_cache/" + std::string(type));
 }
 } // namespace troupe::actors::roles
+
+// A cache periodically sends its informers the checksum that their objects must have after all earlier batches. The
+// checksum travels as the revision of a batch with a marked watch ID. Other subscribers and the informers of older
+// releases ignore that ID. The batch costs no credit.
+namespace troupe::actors::watch_cache {
+
+inline constexpr std::uint64_t checksum_mark = std::uint64_t{1} << 63;
+
+[[nodiscard]] inline event_batch checksum_batch(std::uint64_t watch, std::uint64_t checksum) {
+  return {watch | checksum_mark, static_cast<std::int64_t>(checksum), {}};
+}
+
+[[nodiscard]] inline std::optional<std::uint64_t> checksum_in(const event_batch& batch, std::uint64_t watch) {
+  if (batch.id != (watch | checksum_mark)) return std::nullopt;
+  return static_cast<std::uint64_t>(batch.revision);
+}
+
+} // namespace troupe::actors::watch_cache

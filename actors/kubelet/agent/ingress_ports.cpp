@@ -1,6 +1,6 @@
 #include "actors/kubelet/agent/ingress_ports.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include <fmt/format.h>
 

@@ -4,8 +4,7 @@
 #include "actors/framework/events/recorder.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
-#include "policies/kubelet/node/extended_resources.hpp"
-#include "policies/kubelet/node/node_addresses.hpp"
+#include "policies/kubelet/node/node_object.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::kubelet {

@@ -1,10 +1,59 @@
 #pragma once
+#include "actors/framework/base/memory.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/kubelet/backup/channel.hpp"
-#include "actors/kubelet/backup/hook.hpp"
+#include "actors/kubelet/context.hpp"
 #include "actors/kubelet/volumes/volume_agents.hpp"
+#include "net/http/message.hpp"
+#include "net/http/responder.hpp"
+#include "policies/api/json.hpp"
+#include "policies/framework/command_error.hpp"
+#include <atomic>
+#include <deque>
+#include <mutex>
 
 namespace troupe::actors::kubelet {
+
+struct backup_hook {
+  std::string label{}, container{}; ///< A name for errors, and the container's ID
+  std::vector<std::string> command{};
+  std::chrono::milliseconds timeout{};
+};
+
+/// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
+using backup_hook_actor = caf::typed_actor<
+    /// Responds when the command has ended. A failed command is `runtime_failed` with a text for the user.
+    caf::reacts_to<run_atom>>;
+
+/// The command waits until `previous` has exited, which keeps a post hook behind the pre hook that it undoes.
+/// `previous` may be null.
+[[nodiscard]] backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
+                                                  backup_hook_actor previous);
+
+inline constexpr const char* backup_memory_owner = "volume_backup";
+/// The control plane stores no larger file.
+inline constexpr std::size_t repository_file_bytes_max = std::size_t{64} << 20;
+
+struct repository_request {
+  net::http::request request{};
+  net::http::responder responder{};
+  memory_account memory{};
+};
+
+/// Connects the thread of a backup job and restic's HTTP server with the agent.
+struct backup_channel {
+  void report(std::string_view field, std::string_view value) {
+    const std::lock_guard guard(mutex);
+    status[field] = value;
+  }
+  void throw_if_canceled() const {
+    if (canceled) throw command_error("the operation was canceled");
+  }
+
+  std::atomic<bool> canceled{false};
+  std::mutex mutex; ///< Guards the members below
+  api::json::object status;
+  std::deque<repository_request> requests; ///< At most one for each of restic's connections
+};
 
 /// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
 inline constexpr const char* backup_journal_name = ".backup-journal";

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/kubelet/images/provider_runner.hpp"
+#include "actors/kubelet/images/registry_access.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_access.hpp"
 #include <caf/typed_event_based_actor.hpp>

@@ -5,7 +5,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/credential_providers.hpp"
 #include "actors/runtime/interface/messages.hpp"
-#include "policies/kubelet/images/pull_secret.hpp"
+#include "policies/kubelet/images/image_access.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <string>
@@ -66,6 +66,16 @@ struct registry_access_state {
 /// `spawn_blocking(system, *env, registry_access, config)`.
 registry_access_actor::behavior_type registry_access(stateful<registry_access_state, registry_access_actor::base>* self,
                                                      registry_access_config config);
+
+/// Runs one credential provider on its own thread, so that a slow provider delays only the images that it matches.
+/// It reports the cause of a failure as a health problem.
+using provider_runner_actor =
+    caf::typed_actor<caf::replies_to<read_atom, shared<pull_order>>::with<shared<found_logins>>>;
+
+/// `directory` has the provider's binary.
+[[nodiscard]] provider_runner_actor spawn_provider_runner(caf::actor_system& system, const environment_ptr& env,
+                                                          const policies::oci::credential_provider& provider,
+                                                          const std::string& directory);
 
 } // namespace troupe::actors::kubelet
 

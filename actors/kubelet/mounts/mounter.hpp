@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/kubelet/mounts/iscsi.hpp"
 #include "actors/kubelet/volumes/volume_workers.hpp"
-#include "policies/kubelet/volumes/mount_table.hpp"
+#include "policies/kubelet/volumes/host_mount.hpp"
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::actors::mounts {

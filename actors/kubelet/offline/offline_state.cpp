@@ -8,8 +8,6 @@
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
-#include "policies/kubelet/offline/local_addresses.hpp"
-#include "policies/kubelet/offline/saved_objects.hpp"
 #include "policies/kubelet/offline/state_file.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>

@@ -1,12 +1,53 @@
 #pragma once
 #include "actors/framework/base/task.hpp"
-#include "actors/kubelet/pod/pull_identity.hpp"
+#include "actors/kubelet/images/registry_access.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "actors/runtime/interface/interface.hpp"
 #include <map>
 #include <string>
 
 namespace troupe::actors::kubelet {
+
+class pod_context;
+
+struct pull_token {
+  std::string token{}, account_uid{};
+  api::time_point refresh{};
+};
+/// One pod's tokens for credential providers, by audience.
+using pull_tokens = std::map<std::string, pull_token>;
+
+/// Gets a pod's ServiceAccount and tokens for the credential providers of one image. If an API request fails, the pull
+/// continues without those providers.
+class pull_identity {
+public:
+  pull_identity(pod_context& context, pull_tokens& tokens) : context_(context), tokens_(tokens) {}
+
+  /// Reads the ServiceAccount if a provider needs it. Throws `request_error` if the puller does not respond.
+  task<> read_account(std::string image);
+  task<> fetch_tokens();
+  /// Call this after a failed pull, because the tokens may have caused it.
+  void discard_tokens() const { tokens_.clear(); }
+
+  [[nodiscard]] bool is_needed() const { return !account_.name.empty(); }
+  [[nodiscard]] bool is_api_unavailable() const { return is_api_unavailable_; }
+  [[nodiscard]] shared<pull_order> added_to(pull_order order) const;
+  /// Says why providers were skipped, as a suffix for the error of a failed pull.
+  [[nodiscard]] const std::string& skip_reasons() const { return skip_reasons_; }
+
+private:
+  /// Returns an empty string after reporting a failure.
+  task<std::string> fetch_token(std::string audience);
+  void report(const std::string& message);
+
+  pod_context& context_;
+  pull_tokens& tokens_;
+  shared<token_providers> providers_;
+  api::object_ptr service_account_;
+  policies::oci::pull_account account_;
+  std::string skip_reasons_;
+  bool is_api_unavailable_ = false;
+};
 
 class pod_context;
 

@@ -9,7 +9,6 @@
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/kubelet/pod/preemption.hpp"
-#include "policies/kubelet/pod/restart_all.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
 #include <fmt/format.h>

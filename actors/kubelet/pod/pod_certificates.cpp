@@ -2,7 +2,6 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 #include <fmt/format.h>

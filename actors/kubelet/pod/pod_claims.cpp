@@ -2,7 +2,6 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"

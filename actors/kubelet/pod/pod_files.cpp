@@ -3,7 +3,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/fd.hpp"
-#include "policies/kubelet/volumes/atomic_layout.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
 #include "policies/text/error.hpp"
 #include "storage/files/replace.hpp"

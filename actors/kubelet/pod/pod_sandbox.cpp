@@ -2,8 +2,8 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "policies/api/views/node_v1.hpp"
+#include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
-#include "policies/kubelet/pod/sandbox_config.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {

@@ -2,7 +2,6 @@
 #include "actors/framework/base/task.hpp"
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include <string>
 #include <vector>
 

@@ -5,10 +5,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
-#include "policies/framework/controller/change_fingerprint.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
-#include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -2,7 +2,6 @@
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "policies/framework/queueing/backoff.hpp"
-#include "policies/framework/queueing/loop_backoff.hpp"
 #include <functional>
 
 namespace troupe::actors::kubelet {

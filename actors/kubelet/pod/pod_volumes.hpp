@@ -5,7 +5,6 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/volumes/volume.hpp"

@@ -1,11 +1,14 @@
 #pragma once
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <netdb.h>
 #include <openssl/ssl.h>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::actors::kubelet {
 
@@ -42,5 +45,17 @@ private:
   std::unique_ptr<SSL_CTX, free_context> context_;
   std::unique_ptr<SSL, free_ssl> ssl_;
 };
+
+using header_list = std::vector<std::pair<std::string, std::string>>;
+
+struct http2_response {
+  std::map<std::string, std::string, std::less<>> fields; ///< Headers and trailers
+  std::string body;                                       ///< Only the start of a long one
+};
+
+/// Sends one request on a new connection. `headers` starts with the pseudo-headers. Returns nothing if the server does
+/// not speak HTTP/2, resets the stream or does not respond in time.
+[[nodiscard]] std::optional<http2_response> call_http2(check_connection& wire, const header_list& headers,
+                                                       std::string_view body = {});
 
 } // namespace troupe::actors::kubelet

@@ -3,6 +3,9 @@
 #include "actors/kubelet/volumes/volume_plugin.hpp"
 #include "actors/kubelet/volumes/volume_workers.hpp"
 #include <caf/typed_event_based_actor.hpp>
+#include <memory>
+#include <set>
+#include <string>
 
 namespace troupe::actors::kubelet {
 
@@ -42,5 +45,15 @@ using directory_volumes_inside = directory_volumes_actor::extend<volume_work_don
 directory_volumes_inside::behavior_type
 directory_volumes(stateful<directory_volumes_state, directory_volumes_inside::base>* self, const environment_ptr& env,
                   std::string home);
+
+/// The names of the volumes that a simulated node has been told to make; they outlive its process.
+using volume_names = std::shared_ptr<std::set<std::string>>;
+
+struct hollow_volumes_state {
+  static inline const char* name = "hollow_volumes";
+};
+/// Volumes without data.
+directory_volumes_actor::behavior_type hollow_volumes(stateful<hollow_volumes_state, directory_volumes_actor::base>*,
+                                                      const volume_names& names);
 
 } // namespace troupe::actors::kubelet

@@ -2,9 +2,11 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/client.hpp"
 #include "actors/framework/base/message.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "policies/kubelet/volumes/claimed_volume.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 #include <string>
 
 namespace troupe::actors::kubelet {
@@ -52,5 +54,13 @@ public:
   auto unpublish(const std::string& pod_directory) const { return request(unpublish_atom::value, pod_directory); }
   auto expand(const shared<volume_use>& use) const { return request(grow_atom::value, use); }
 };
+
+struct volume_plugins_state {
+  static inline const char* name = "volume_plugins";
+};
+
+/// One plugin that stands for two: volumes of drivers, and those that programs of the host mount.
+volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state, volume_plugin_actor::base>* self,
+                                                  const volume_plugin_actor& drivers, const volume_plugin_actor& host);
 
 } // namespace troupe::actors::kubelet

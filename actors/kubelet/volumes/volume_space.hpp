@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/framework/command_error.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 
 /// The disk space and memory that backups, restores and moves use. These functions block, and throw on failure.
 namespace troupe::actors::kubelet {

@@ -1,5 +1,4 @@
 #include "actors/proxy/hosts/serving_hosts.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"

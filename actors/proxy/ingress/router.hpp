@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
-#include "actors/proxy/ingress/messages.hpp"
+#include "actors/proxy/ingress/driver.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
 

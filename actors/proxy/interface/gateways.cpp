@@ -1,6 +1,6 @@
 #include "actors/proxy/interface/gateways.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "net/certificates/key_pair.hpp"
+#include "net/certificates/certificate.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"

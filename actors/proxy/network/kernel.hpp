@@ -1,7 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/proxy/network/config.hpp"
 #include "actors/proxy/network/messages.hpp"
 #include "net/nftables/firewall.hpp"
 #include <caf/typed_event_based_actor.hpp>

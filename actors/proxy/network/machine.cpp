@@ -1,9 +1,8 @@
 #include "actors/proxy/network/machine.hpp"
 #include "net/netlink/address.hpp"
 #include "net/netlink/forwarding.hpp"
-#include "net/netlink/neighbour.hpp"
 #include "net/netlink/route.hpp"
-#include "net/nftables/bridge_filter.hpp"
+#include "net/nftables/firewall.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>

@@ -5,7 +5,6 @@
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
-#include "actors/proxy/network/config.hpp"
 #include "actors/proxy/network/messages.hpp"
 #include "actors/proxy/sync_loop.hpp"
 #include "policies/api/object_table.hpp"

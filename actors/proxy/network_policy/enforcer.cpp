@@ -6,7 +6,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
-#include "actors/framework/events/reminder.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/sync_loop.hpp"

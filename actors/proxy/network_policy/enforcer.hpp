@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
-#include "actors/proxy/network_policy/messages.hpp"
+#include "actors/proxy/network_policy/kernel.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
 #include <string>

@@ -6,7 +6,6 @@
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/netlink/packet_log.hpp"
 #include "net/nftables/client.hpp"
-#include "net/nftables/generation.hpp"
 #include "net/policy_table/commands.hpp"
 #include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>

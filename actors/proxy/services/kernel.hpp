@@ -1,7 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/proxy/services/config.hpp"
 #include "actors/proxy/services/messages.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/conntrack.hpp"

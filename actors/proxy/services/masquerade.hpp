@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/handle.hpp"
-#include "actors/proxy/services/config.hpp"
+#include "actors/proxy/services/messages.hpp"
 #include "net/nftables/client.hpp"
 
 namespace troupe::actors::proxy {

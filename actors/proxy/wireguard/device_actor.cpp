@@ -9,7 +9,7 @@
 #include "net/netlink/route.hpp"
 #include "net/netlink/socket_address.hpp"
 #include "net/process/process.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
-#include "policies/proxy/wireguard/device.hpp"
+#include "policies/proxy/wireguard/mesh.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 

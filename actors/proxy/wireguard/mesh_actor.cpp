@@ -8,7 +8,7 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/cri.hpp"
-#include "actors/runtime/cri/image_volume.hpp"
+#include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/machine.hpp"

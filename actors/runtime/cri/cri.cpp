@@ -2,7 +2,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/image_calls.hpp"
-#include "actors/runtime/cri/image_import.hpp"
 #include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/cri/network_file.hpp"
 #include "actors/runtime/cri/remote_session.hpp"

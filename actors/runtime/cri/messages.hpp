@@ -1,7 +1,9 @@
 #pragma once
 #include "actors/runtime/interface/messages.hpp"
 #include "net/cri/runtime.pb.h"
+#include "policies/text/error.hpp"
 #include <string>
+#include <string_view>
 
 /// What a runtime is told and says, between its messages and ours. Pure.
 namespace troupe::actors::cri {
@@ -48,5 +50,9 @@ void take_status(const v1::ContainerStatus& from, runtime::container_status& to)
 
 /// "rpc error: code = NotFound desc = …", as Go prints a failed call.
 [[nodiscard]] std::string error_text(int code, const std::string& message);
+
+/// Fails if the runtime is too old for the container's `image` volumes. It would create the container without them.
+[[nodiscard]] error_or<> check_image_volumes(const runtime::container_config& c, std::string_view runtime,
+                                             std::string_view version);
 
 } // namespace troupe::actors::cri

@@ -1,5 +1,5 @@
 #include "actors/runtime/cri/remote_session.hpp"
-#include "actors/runtime/session.hpp"
+#include "actors/runtime/sessions.hpp"
 #include <charconv>
 #include <fmt/format.h>
 

@@ -1,10 +1,10 @@
 #include "actors/runtime/embedded/cgroups.hpp"
-#include "actors/framework/metrics/scoped_timer.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/user_namespace.hpp"
-#include "policies/runtime/interface/control_group.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include "policies/runtime/slice.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

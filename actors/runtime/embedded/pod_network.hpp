@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/runtime/interface/embedded.hpp"
-#include "net/cni/config.hpp"
+#include "net/cni/plugin.hpp"
 #include "policies/text/error.hpp"
 #include <mutex>
 #include <string>

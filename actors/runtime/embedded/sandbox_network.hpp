@@ -1,12 +1,79 @@
 #pragma once
-#include "actors/runtime/embedded/external_network.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/runtime/backend.hpp"
 #include "actors/runtime/embedded/pod_network.hpp"
-#include "actors/runtime/embedded/published_network.hpp"
+#include "actors/runtime/interface/embedded.hpp"
+#include "actors/runtime/interface/layout.hpp"
 #include "actors/runtime/network_monitor.hpp"
+#include "net/cni/network.hpp"
 #include "net/cni/plugin.hpp"
+#include "net/process/fd.hpp"
 #include "policies/text/error.hpp"
+#include <map>
+#include <mutex>
 
 namespace troupe::actors::runtime {
+
+/// Attaches pods to the network in the CNI configuration directory. All calls block.
+///
+/// Each attachment is saved in the data directory before ADD and deleted after DEL. DEL therefore gets the
+/// configuration of its ADD, even after a crash, a reboot or a change of the directory.
+class external_network {
+public:
+  explicit external_network(const embedded_config& config);
+
+  /// Returns why pods cannot be attached, or an empty string.
+  [[nodiscard]] std::string problem() const;
+  /// Returns the pod's addresses. Call `detach` after a failure too.
+  [[nodiscard]] error_or<std::vector<std::string>> attach(const sandbox_record& sandbox,
+                                                          const std::string& netns) const;
+  /// As above, with the given plugins.
+  [[nodiscard]] error_or<net::cni::result> attach(const sandbox_record& sandbox, const std::string& netns,
+                                                  net::cni::plugin_chain chain) const;
+  /// Deletes the record of an attachment without DEL.
+  [[nodiscard]] error_or<> forget(const std::string& id) const;
+  /// Succeeds if the sandbox is not attached. `netns` is empty if the namespace is gone.
+  [[nodiscard]] error_or<> detach(const std::string& id, const std::string& netns) const;
+  /// Detaches sandboxes that no longer exist, because the host rebooted or DEL failed. Returns the errors. Only one
+  /// thread may call this. With `last_attempt`, a failed DEL after an unfinished ADD is only logged and not retried.
+  [[nodiscard]] std::vector<std::string> detach_orphans(bool last_attempt = false);
+
+private:
+  [[nodiscard]] error_or<net::cni::plugin_chain> load() const;
+
+  std::string conf_dir_, bin_path_;
+  layout where_;
+  std::map<std::string, int> failures_; ///< of DEL, for orphans whose ADD did not finish
+};
+
+/// The built-in network as a file in the CNI configuration directory. A service mesh appends its plugin to that file,
+/// and Multus refers to it from a file that sorts earlier. All calls block, and any thread can make them.
+class published_network {
+public:
+  struct extension {
+    std::string file;
+    net::cni::plugin_chain chain; ///< Empty if no add-on extends the network
+  };
+
+  explicit published_network(embedded_config config) : config_(std::move(config)) {}
+
+  /// Updates the file, and returns the configuration for new pods. A damaged configuration is an error, because a pod
+  /// that starts without its mesh plugin would bypass the mesh.
+  [[nodiscard]] error_or<extension> sync(const net::cni::bridge_network& network, const health::reporter& problems);
+  /// Removes the file and the copies of plugins, if they belong to this node.
+  [[nodiscard]] error_or<> withdraw(bool even_if_extended) const;
+
+private:
+  [[nodiscard]] std::string path() const;
+  [[nodiscard]] bool claim(bool has_own_file);
+  [[nodiscard]] std::string find_wrapper(const net::cni::bridge_network& network,
+                                         const health::reporter& problems) const;
+
+  embedded_config config_;
+  std::mutex mutex_;
+  net::process::fd lock_; ///< Keeps other nodes of this machine from replacing the file.
+  bool has_tried_ = false, is_owner_ = false;
+};
 
 /// Connects sandboxes to the built-in bridge or to an external network. Calls block, and can run concurrently for
 /// different sandboxes.

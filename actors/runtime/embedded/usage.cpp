@@ -1,7 +1,7 @@
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "policies/runtime/interface/control_group.hpp"
 #include "policies/runtime/interface/listeners.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <ctime>
 #include <fmt/format.h>
 #include <map>

@@ -4,7 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/runtime/description.hpp"
-#include "net/cni/config.hpp"
+#include "net/cni/plugin.hpp"
 #include "policies/api/quantity.hpp"
 #include <charconv>
 #include <csignal>

@@ -5,7 +5,6 @@
 #include "policies/api/image_reference.hpp"
 #include "policies/runtime/image.hpp"
 #include "policies/runtime/interface/config.hpp"
-#include "policies/runtime/platform.hpp"
 #include "policies/text/error.hpp"
 #include <atomic>
 #include <map>

@@ -1,6 +1,6 @@
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/embedded/root_path.hpp"
-#include "actors/runtime/images/overlay_attributes.hpp"
+#include "actors/runtime/images/layer_store.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <cstring>

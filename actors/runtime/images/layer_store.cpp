@@ -2,7 +2,7 @@
 #include "actors/runtime/embedded/work_directory.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "policies/runtime/layer.hpp"
+#include "policies/runtime/image.hpp"
 #include "storage/files/replace.hpp"
 #include <charconv>
 #include <fcntl.h>

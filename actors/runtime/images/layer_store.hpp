@@ -1,10 +1,12 @@
 #pragma once
 #include "actors/runtime/images/byte_blocks.hpp"
 #include "net/process/fd.hpp"
+#include "net/process/user_namespace.hpp"
 #include "policies/text/error.hpp"
 #include <functional>
 #include <set>
 #include <string>
+#include <string_view>
 
 namespace troupe::actors::runtime {
 
@@ -46,5 +48,16 @@ private:
   [[nodiscard]] error_or<> record_implied(const std::string& name, const implied_directories& implied) const;
   std::string directory_;
 };
+
+// In a user namespace, an overlay is mounted with `userxattr` and reads its instructions from `user.overlay.`.
+
+[[nodiscard]] inline const char* opaque_attribute() {
+  return net::process::in_user_namespace() ? "user.overlay.opaque" : "trusted.overlay.opaque";
+}
+
+/// An image must not set these attributes.
+[[nodiscard]] inline bool is_reserved_attribute(std::string_view key) {
+  return key.starts_with("trusted.") || (net::process::in_user_namespace() && key.starts_with("user.overlay."));
+}
 
 } // namespace troupe::actors::runtime

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "policies/api/time.hpp"
-#include "policies/runtime/interface/credential_provider.hpp"
+#include "policies/runtime/interface/registry_login.hpp"
 #include "policies/text/error.hpp"
 #include <tuple>
 

@@ -2,7 +2,6 @@
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/embedded/machine.hpp"
-#include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/images.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/registry_settings.hpp"

@@ -1,4 +1,5 @@
 #pragma once
+#include "net/etcd/handler.hpp"
 #include "storage/mvcc/types.hpp"
 #include <string>
 #include <string_view>
@@ -29,5 +30,20 @@ private:
 
 /// That of a cluster, in shard 0: beside the API's objects (`/registry/`) and the cluster's own records (`/troupe/`).
 inline constexpr std::string_view cluster_prefix = "/etcd/";
+
+// The parts of etcd's Range that its server, too, does after the read: order other than by key, and filters by
+// revision.
+
+namespace pb = net::etcd::pb;
+
+/// The whole range must be read to know which entries come first.
+[[nodiscard]] bool needs_all(const pb::RangeRequest& r);
+
+struct selection {
+  std::vector<mvcc::key_value_ptr> kvs;
+  bool more = false;
+};
+/// Filters, sorts and cuts what was read for `r`.
+[[nodiscard]] selection select(const pb::RangeRequest& r, const mvcc::range_response& read);
 
 } // namespace troupe::actors::etcd

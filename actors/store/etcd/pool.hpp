@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
-#include "actors/store/etcd/entrance.hpp"
+#include "actors/store/etcd/gateway.hpp"
 #include "actors/store/etcd/worker.hpp"
 
 namespace troupe::actors::etcd {

@@ -1,6 +1,6 @@
 #include "actors/store/etcd/requests.hpp"
-#include "actors/store/etcd/ranges.hpp"
-#include "actors/store/etcd/status.hpp"
+#include "actors/store/etcd/keyspace.hpp"
+#include "actors/store/etcd/responses.hpp"
 #include <algorithm>
 
 namespace troupe::actors::etcd {

@@ -1,7 +1,6 @@
 #include "actors/framework/base/inspect.hpp"
-#include "actors/store/etcd/fragments.hpp"
+#include "actors/store/etcd/responses.hpp"
 #include "actors/store/etcd/sessions.hpp"
-#include "actors/store/etcd/status.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
 #include "actors/store/member/slab.hpp"

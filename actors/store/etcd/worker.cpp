@@ -3,8 +3,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/store/etcd/members.hpp"
 #include "actors/store/etcd/requests.hpp"
+#include "actors/store/etcd/responses.hpp"
 #include "actors/store/etcd/sessions.hpp"
-#include "actors/store/etcd/status.hpp"
 #include "actors/store/interface/group.hpp"
 #include <algorithm>
 #include <caf/sec.hpp>

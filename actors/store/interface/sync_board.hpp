@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/time.hpp"
-#include "policies/framework/tracing/syncs.hpp"
+#include "policies/framework/tracing/latency.hpp"
 #include <map>
 #include <mutex>
 

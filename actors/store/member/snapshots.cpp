@@ -1,11 +1,171 @@
 #include "actors/store/member/snapshots.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/exceptions.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/member/shard_files.hpp"
+#include "policies/framework/tunable.hpp"
+#include "storage/raft/encoding.hpp"
+#include <caf/typed_event_based_actor.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
+
+namespace {
+
+constexpr std::size_t piece_bytes = 256 << 10, window = 4;
+constexpr auto answer_limit = std::chrono::seconds(5);
+constexpr auto retry_pause = std::chrono::milliseconds(300);
+constexpr std::uint32_t failures_max = 40; ///< some twelve seconds without the member
+
+} // namespace
+
+void snapshot_sender_state::fill() {
+  while (!complete && unanswered.size() < tunable("snapshot.window", window)) {
+    auto chunk = source->next();
+    if (!chunk) return finish(chunk.error().text());
+    snapshot_piece p;
+    p.stream = job.stream;
+    p.from = job.from.value;
+    p.term = job.term.value;
+    p.number = next++;
+    if (p.number == 0) p.meta = storage::raft::encode(job.meta);
+    if (*chunk) p.chunk = std::move(**chunk);
+    else p.last = complete = true;
+    unanswered.push_back(share(std::move(p)));
+    send(unanswered.back());
+  }
+}
+
+void snapshot_sender_state::send(const shared<snapshot_piece>& p) {
+  ++in_flight;
+  self->request(peer, caf::timespan{answer_limit}, data_atom::value, p)
+    .then([this](std::uint32_t wanted) { answered(wanted); }, [this](caf::error& e) { failed(std::move(e)); });
+}
+
+void snapshot_sender_state::answered(std::uint32_t wanted) {
+  --in_flight;
+  failures = 0;
+  while (!unanswered.empty() && unanswered.front()->number < wanted) unanswered.pop_front();
+  if (unanswered.empty() && complete) return finish({});
+  fill();
+  resend(); // A piece may have been lost.
+}
+
+void snapshot_sender_state::resend() {
+  if (in_flight == 0)
+    for (auto& p : unanswered) send(p);
+}
+
+void snapshot_sender_state::failed(caf::error why) {
+  --in_flight;
+  if (code_of(why) != errc::none) return finish(text_of(why)); // The member refuses it.
+  if (++failures > tunable("snapshot.retries", failures_max, 2)) return finish("the member did not respond");
+  if (in_flight == 0) self->after("resend", caf::timespan{retry_pause}, [this] { resend(); });
+}
+
+void snapshot_sender_state::finish(std::string error) {
+  self->send(shard, snapshot_sent_atom::value, snapshot_sent{job.to, std::move(error)});
+  self->quit();
+}
+
+namespace {
+
+api::json::object describe(const snapshot_sender_state& s) {
+  return {{"shard", s.job.files->shard},
+          {"to", s.job.to.value},
+          {"index", s.job.meta.index.value},
+          {"piecesRead", s.next},
+          {"allRead", s.complete},
+          {"unanswered", s.unanswered.size()},
+          {"failures", s.failures}};
+}
+
+api::json::object describe(const snapshot_receiver_state& s) {
+  return {{"shard", s.config.shard},
+          {"index", s.meta.index.value},
+          {"pieces", s.next},
+          {"open", bool(s.importer)}};
+}
+
+} // namespace
+
+snapshot_sender_actor::behavior_type snapshot_sender(snapshot_sender_state::self_pointer self, snapshot_job job,
+                                                     member_actor peer, snapshot_listener_actor shard) {
+  auto& s = self->state;
+  s.peer = std::move(peer);
+  s.shard = std::move(shard);
+  s.source = std::make_unique<storage::snapshot::exporter>(job.view, storage::mvcc::state::families(),
+                                                           storage::raft::encode(job.meta),
+                                                           tunable("snapshot.piece_bytes", piece_bytes, 4096));
+  s.job = std::move(job);
+  self->defer("send_pieces", [&s] { s.fill(); });
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+    [=](peer_atom, const member_actor& again) { self->state.peer = again; },
+  };
+}
+
+caf::error snapshot_receiver_state::begin(const snapshot_piece& p) {
+  auto described = storage::raft::decode_snapshot_meta(p.meta);
+  if (!described) return make_error(errc::invalid_argument, "the snapshot metadata is invalid");
+  importer.reset();
+  engine.reset();
+  auto made = files->make_incoming(config);
+  if (!made) return make_error(errc::storage_failed, made.error().text());
+  meta = *described;
+  stream = p.stream;
+  next = 0;
+  engine = std::move(*made);
+  importer = std::make_unique<storage::snapshot::importer>(*engine, storage::mvcc::state::families());
+  return {};
+}
+
+caf::result<std::uint32_t> snapshot_receiver_state::take(const snapshot_piece& p) {
+  if (p.stream != stream && p.number == 0)
+    if (auto bad = begin(p)) return bad;
+  if (p.stream != stream || !importer)
+    return make_error(errc::invalid_argument, "the first chunk of the snapshot was not received");
+  if (p.number != next) return next;
+  if (p.last) {
+    ++next;
+    end(p);
+    return next;
+  }
+  auto chunk = storage::snapshot::parse(p.chunk);
+  if (!chunk) return make_error(errc::invalid_argument, chunk.error().text());
+  if (auto ok = importer->accept(chunk->value); !ok) {
+    importer.reset();
+    return make_error(errc::storage_failed, ok.error().text());
+  }
+  return ++next;
+}
+
+void snapshot_receiver_state::end(const snapshot_piece& p) {
+  snapshot_received done{{p.from}, {p.term}, meta, p.stream, {}};
+  bool whole = importer->finished();
+  importer.reset();
+  engine.reset();
+  if (!whole) done.error = "the snapshot is truncated";
+  else if (auto ok = files->complete_incoming(config, meta.index.value); !ok) done.error = ok.error().text();
+  self->send(shard, snapshot_received_atom::value, std::move(done));
+}
+
+snapshot_receiver_actor::behavior_type snapshot_receiver(snapshot_receiver_state::self_pointer self,
+                                                         std::shared_ptr<shard_files> files, store_config config,
+                                                         snapshot_listener_actor shard) {
+  auto& s = self->state;
+  s.files = std::move(files);
+  s.config = std::move(config);
+  s.shard = std::move(shard);
+  tell_state(self, [self] { return describe(self->state); });
+  return {[=](data_atom, const shared<snapshot_piece>& p) -> caf::result<std::uint32_t> {
+    if (!p) return make_error(errc::invalid_argument, "the snapshot chunk is missing");
+    return self->state.take(*p);
+  }};
+}
 
 void snapshot_transfer::send(raft::server_id to) {
   if (senders_.contains(to.value)) return;

@@ -1,5 +1,5 @@
-#include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/interface/peer.hpp"
 #include "actors/store/member/queries.hpp"
 #include "actors/store/member/shard.hpp"
 #include "policies/framework/invariant.hpp"

@@ -6,7 +6,7 @@
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/member/store.hpp"
 #include "actors/store/repair/group_client.hpp"
-#include "actors/store/repair/storage_worker.hpp"
+#include "actors/store/repair/replica_storage.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/cel/checker.hpp"
 #include "policies/api/cel/estimate.hpp"
-#include "policies/api/cel/literals.hpp"
 #include "policies/api/cel/parser.hpp"
 
 namespace troupe::policies::cel {

@@ -9,4 +9,8 @@ namespace troupe::policies::cel {
 [[nodiscard]] std::vector<diagnostic> check(program::body& parsed, std::span<const variable> variables,
                                             const options& how);
 
+/// Finds mixed lists and maps, and durations, timestamps and patterns that are none, in a checked tree. Compiles
+/// patterns and makes lists of literals once, for all evaluations.
+[[nodiscard]] std::vector<diagnostic> prepare_literals(node& root, const options& how);
+
 } // namespace troupe::policies::cel

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/cli/view.hpp"
-#include "policies/api/patch/merge_rules.hpp"
+#include "policies/api/patch/strategic_merge.hpp"
 
 namespace troupe::policies::kubectl {
 

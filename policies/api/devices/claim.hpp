@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/resource_v1.hpp"
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -46,5 +47,25 @@ users_of(resourcev1::resource_claim claim) noexcept;
 /// These return a binding condition that is not true yet and a failure condition that is true, or an empty string.
 [[nodiscard]] std::string_view pending_binding_condition(resourcev1::resource_claim claim);
 [[nodiscard]] std::string_view failed_binding_condition(resourcev1::resource_claim claim);
+
+// Extended resources that a DRA driver provides through a ResourceClaim, which the scheduler creates.
+
+/// Every DeviceClass provides the resource that has this prefix and the name of the class.
+inline constexpr std::string_view class_resource_prefix = "deviceclass.resource.kubernetes.io/";
+
+using classes_by_resource = std::map<std::string, std::string, std::less<>>;
+
+struct extended_claim {
+  api::object_ptr claim;
+  json::array mappings; ///< For the pod's `status.extendedResourceClaimStatus.requestMappings`.
+};
+
+/// Builds the claim for a pod's requests of these resources. Init containers reuse the devices of later containers.
+[[nodiscard]] extended_claim make_extended_claim(corev1::pod pod, const classes_by_resource& classes);
+/// The name depends only on the pod, so that a retry cannot create a second claim.
+[[nodiscard]] std::string extended_claim_name(corev1::pod pod);
+[[nodiscard]] bool is_extended_claim(resourcev1::resource_claim claim);
+/// Whether a bound pod gets the resource from its claim, and not from the node or a device plugin.
+[[nodiscard]] bool is_provided_by_claim(corev1::pod pod, std::string_view resource);
 
 } // namespace troupe::policies::dra

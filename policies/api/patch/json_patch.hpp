@@ -1,7 +1,12 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/status.hpp"
+#include <boost/json/fwd.hpp>
 #include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
 namespace troupe::policies::patch {
 
@@ -18,5 +23,17 @@ struct json_patch_limits {
 /// 413 above `operations_max`, 422 with Kubernetes' text where an operation does not apply or a test fails.
 [[nodiscard]] api::result<json::value> apply_json_patch(const json::value& document, const json::value& operations,
                                                         const json_patch_limits& limits = {});
+
+/// Splits a JSON pointer (RFC 6901) into its tokens with `~0` and `~1` resolved; empty optional if it is malformed.
+/// The empty pointer, which means the whole document, has no tokens.
+[[nodiscard]] std::optional<std::vector<std::string>> parse_pointer(std::string_view text);
+
+/// Position of an array that a token names: digits without leading zeros, or a negative number that counts from the
+/// end as in the JSON patch library of Kubernetes. Empty if it is none or not below `bound`.
+[[nodiscard]] std::optional<std::size_t> array_position(std::string_view token, std::size_t bound) noexcept;
+
+/// The value that the tokens lead to, or null pointer.
+[[nodiscard]] json::value* resolve(json::value& root, const std::vector<std::string>& tokens,
+                                  std::size_t count) noexcept;
 
 } // namespace troupe::policies::patch

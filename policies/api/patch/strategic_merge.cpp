@@ -1,13 +1,48 @@
 #include "policies/api/patch/strategic_merge.hpp"
-#include "policies/api/patch/element_order.hpp"
 #include "policies/api/patch/go_text.hpp"
+#include "policies/api/schema/type.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <limits>
 #include <optional>
 #include <unordered_set>
 #include <vector>
 
 namespace troupe::policies::patch {
+
+namespace {
+
+merge_field of_type(const void* node, std::string_view name);
+merge_field of_map(const void* node, std::string_view name);
+
+/// Rules below a value: of the object itself, of the items of a list, of the values of a map.
+merge_rules below(const schema::value_info& value) noexcept {
+  switch (value.kind) {
+    case schema::value_kind::object: return {value.type, of_type};
+    case schema::value_kind::array: return value.element ? below(*value.element) : merge_rules{};
+    case schema::value_kind::map: return {value.element, of_map};
+    default: return {};
+  }
+}
+
+merge_field of_type(const void* node, std::string_view name) {
+  auto* field = static_cast<const schema::type_info*>(node)->find(name);
+  if (!field) return {};
+  return {field->patch.merge, field->merge_key, field->value.go_type, below(field->value)};
+}
+
+merge_field of_map(const void* node, std::string_view) {
+  auto* element = static_cast<const schema::value_info*>(node);
+  return element ? merge_field{false, {}, element->go_type, below(*element)} : merge_field{};
+}
+
+} // namespace
+
+merge_field merge_rules::field(std::string_view name) const {
+  return lookup && node ? lookup(node, name) : merge_field{};
+}
+
+merge_rules rules_of(const schema::type_info& type) noexcept { return {&type, of_type}; }
 
 namespace {
 
@@ -294,6 +329,70 @@ api::result<json::value> apply_strategic_merge(const json::value& document, cons
   if (auto error = merge_objects(out, json::object(patch.get_object(), json::storage_ptr()), rules))
     return api::failure(std::move(*error));
   return json::value(std::move(out));
+}
+
+namespace {
+
+constexpr std::size_t nowhere = std::numeric_limits<std::size_t>::max();
+
+struct placed {
+  json::value value;
+  std::size_t wanted; ///< position in the wanted order, or `nowhere`
+  std::size_t live;   ///< position in the live order, or `nowhere`
+};
+
+std::size_t position(const positions& index, const std::string& identity) {
+  auto found = index.find(identity);
+  return found == index.end() ? nowhere : found->second;
+}
+
+} // namespace
+
+std::string item_identity(const json::value& item, std::string_view merge_key) {
+  if (merge_key.empty()) return json::serialize(item);
+  auto* object = item.if_object();
+  auto* key = object ? object->if_contains(merge_key) : nullptr;
+  return key ? json::serialize(*key) : std::string();
+}
+
+positions index_of(const json::array& list, std::string_view merge_key) {
+  positions out;
+  for (std::size_t i = 0; i < list.size(); ++i) out.try_emplace(item_identity(list[i], merge_key), i);
+  return out;
+}
+
+json::array ordered(json::array merged, const json::array& wanted, const json::array& live,
+                    std::string_view merge_key) {
+  auto wanted_index = index_of(wanted, merge_key), live_index = index_of(live, merge_key);
+  std::vector<placed> asked, others;
+  for (auto& item : merged) {
+    auto identity = item_identity(item, merge_key);
+    placed p{std::move(item), position(wanted_index, identity), position(live_index, identity)};
+    (p.wanted != nowhere ? asked : others).push_back(std::move(p));
+  }
+  std::ranges::stable_sort(asked, {}, &placed::wanted);
+  std::ranges::stable_sort(others, {}, &placed::live);
+  json::array out;
+  out.reserve(merged.size());
+  std::size_t i = 0, j = 0;
+  while (i < others.size() || j < asked.size()) {
+    bool other_first = j == asked.size() ||
+                       (i < others.size() && others[i].live != nowhere && asked[j].live != nowhere &&
+                        others[i].live < asked[j].live);
+    out.push_back(std::move(other_first ? others[i++].value : asked[j++].value));
+  }
+  return out;
+}
+
+bool follows(const json::array& part, const json::array& whole, std::string_view merge_key) {
+  auto at = whole.begin();
+  for (auto& item : part) {
+    auto identity = item_identity(item, merge_key);
+    at = std::find_if(at, whole.end(), [&](auto& w) { return item_identity(w, merge_key) == identity; });
+    if (at == whole.end()) return false;
+    ++at;
+  }
+  return true;
 }
 
 } // namespace troupe::policies::patch

@@ -2,6 +2,7 @@
 #include "policies/api/json.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/schema/type.hpp"
+#include "policies/api/schema/type_loader.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/status.hpp"
 #include <cstdint>
@@ -129,5 +130,8 @@ struct descriptor {
   /// Whether an update from `before` to `after` raises the generation.
   [[nodiscard]] bool raises_generation(const json::object& before, const json::object& after) const;
 };
+
+/// The descriptors of a table in the form of `tables/resources.json`, in its order, with their types.
+[[nodiscard]] std::vector<descriptor> load_descriptors(std::string_view table, const type_tables_loaded& types);
 
 } // namespace troupe::policies::schema

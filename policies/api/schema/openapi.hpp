@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/api/schema/discovery.hpp"
 #include "policies/api/schema/registry.hpp"
 #include <atomic>
@@ -25,5 +26,11 @@ private:
   static_document_ptr index_;
   mutable std::map<std::string, slot, std::less<>> documents_;
 };
+
+inline constexpr std::string_view openapi_protobuf_type = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
+
+/// An OpenAPI v2 document of `openapi` as a message of gnostic's `openapi.v2.Document`, the only form that kubectl up
+/// to 1.28 reads. Covers what our documents hold. Any of the top-level members may be missing.
+[[nodiscard]] std::string openapi_to_protobuf(const boost::json::object& document);
 
 } // namespace troupe::policies::schema

@@ -1,6 +1,6 @@
 #include "policies/api/schema/openapi_paths.hpp"
 #include "policies/api/schema/custom_schema.hpp"
-#include "policies/api/schema/field_descriptions.hpp"
+#include "policies/api/schema/openapi_schema.hpp"
 #include <fmt/format.h>
 #include <tuple>
 #include <vector>

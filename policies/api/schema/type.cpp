@@ -1,5 +1,4 @@
 #include "policies/api/schema/type.hpp"
-#include "policies/api/schema/field_hash.hpp"
 #include <algorithm>
 
 namespace troupe::policies::schema {

@@ -1,4 +1,5 @@
 #pragma once
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -101,5 +102,12 @@ struct type_info {
   /// Open-addressed table of field numbers + 1 behind `find`; without one, the fields are sorted by name.
   std::span<const std::uint8_t> index;
 };
+
+/// Spreads the field names of one type over its index. Names differ mostly in length, ends and middle.
+[[nodiscard]] constexpr std::size_t field_hash(std::string_view name) noexcept {
+  if (name.empty()) return 0;
+  auto at = [&](std::size_t i) { return static_cast<std::size_t>(static_cast<unsigned char>(name[i])); };
+  return name.size() * 31 + at(0) * 7 + at(name.size() - 1) * 13 + at(name.size() / 2) * 3;
+}
 
 } // namespace troupe::policies::schema

@@ -1,7 +1,7 @@
 #include "policies/api/schema/type_loader.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/schema/embedded_tables.hpp"
-#include "policies/api/schema/field_hash.hpp"
+#include "policies/api/schema/type.hpp"
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>

@@ -20,4 +20,9 @@ inline constexpr std::string_view controller_name = "troupe.dev/ingress";
 /// The warning for an annotation that is not implemented.
 [[nodiscard]] std::string unimplemented_text(std::string_view name);
 
+/// The key of an annotation with which the Ingress asks another ingress controller for authentication, for a limit on
+/// client addresses, or for a plugin that may do either. Empty if it has none. With `skip_implemented`, the
+/// annotations of ingress-nginx that the built-in proxy enforces do not count.
+[[nodiscard]] std::string_view unenforced_access_annotation(const api::object& ingress, bool skip_implemented = false);
+
 } // namespace troupe::policies::ingress

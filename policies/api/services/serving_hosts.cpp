@@ -1,5 +1,7 @@
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
 
 namespace troupe::policies::services {
 
@@ -27,6 +29,49 @@ api::object_ptr node_on_machine(const api::object_table& nodes, std::string_view
   for (const auto& node : nodes)
     if (machine_address(*node) == address) return node;
   return nullptr;
+}
+
+std::set<std::uint16_t> ingress_ports_of(corev1::node node) {
+  std::set<std::uint16_t> out;
+  for (auto annotation : {ingress_ports_annotation, machine_ingress_ports_annotation})
+    for (auto word : comma_separated(node.annotations()[annotation])) {
+      auto port = text::leading_number<std::uint16_t>(word);
+      if (port != 0) out.insert(port);
+    }
+  return out;
+}
+
+std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
+  constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh = 22;
+  if (tcp ? port == cluster_dns_port : std::ranges::count(cluster_udp_ports, port) > 0)
+    return "is in use by the cluster itself";
+  if (port >= node_ports_first && port <= node_ports_last) return "is reserved for node ports";
+  if (tcp && port == ssh) return "is reserved for SSH";
+  return {};
+}
+
+void reserved_addresses::add_node(corev1::node node) {
+  const auto kubelet_port = node.status().daemon_endpoints().kubelet_endpoint().port();
+  if (kubelet_port > 0 && kubelet_port < 65536) tcp_ports.insert(static_cast<std::uint16_t>(kubelet_port));
+  const auto ports = ingress_ports_of(node);
+  for (const auto each : node.status().addresses())
+    if (auto address = parse_address(each.address())) {
+      nodes.insert(*address);
+      if (!ports.empty()) ingress_ports[*address].insert(ports.begin(), ports.end());
+    }
+}
+
+std::string_view reserved_addresses::conflict(const ip_address& address, bool tcp, std::uint16_t port,
+                                              bool from_balancer) const {
+  if (cluster_ips.contains(address)) return "is the cluster IP of a Service";
+  for (auto& range : ranges)
+    if (range.contains(widened(address))) return "is in the Service CIDR or the pod CIDR";
+  if (!nodes.contains(address)) return {};
+  if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
+  if (auto found = ingress_ports.find(address);
+      tcp && !from_balancer && found != ingress_ports.end() && found->second.contains(port))
+    return "serves Ingresses";
+  return fixed_port_use(tcp, port);
 }
 
 } // namespace troupe::policies::services

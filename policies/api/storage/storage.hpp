@@ -1,8 +1,11 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/api/selector.hpp"
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 /// What a PersistentVolumeClaim, a PersistentVolume and a StorageClass say, for all who deal with them: controllers,
 /// scheduler and kubelet.
@@ -54,5 +57,33 @@ inline constexpr std::string_view node_attribute = "local.troupe.dev/node";
 /// Its name on the node, and the node.
 [[nodiscard]] std::string_view handle_of(const api::object& volume) noexcept;
 [[nodiscard]] std::string_view node_of(const api::object& volume) noexcept;
+
+/// The nodes of a CSIStorageCapacity, and their free space.
+struct storage_pool {
+  api::label_selector nodes;
+  std::int64_t free_bytes = 0;
+};
+
+/// Where a volume for the claim can be made, by the labels of nodes; empty: the driver does not say, so anywhere.
+/// Drivers whose CSIDriver has `storageCapacity` tell their room by objects of the type CSIStorageCapacity.
+[[nodiscard]] std::optional<std::vector<storage_pool>>
+places_with_room(const api::object& claim, const api::object* driver, const api::object_table& capacities);
+
+// Which volume a claim gets (Kubernetes' FindMatchingVolume).
+
+/// Why the volume that a claim asks for by name will not do, in Kubernetes' words; empty if it will.
+[[nodiscard]] std::string_view mismatch(const api::object& claim, const api::object& volume);
+
+/// Whether claim and volume want the same of block device and file system.
+[[nodiscard]] bool same_mode(const api::object& claim, const api::object& volume) noexcept;
+
+/// The volume for a claim without one: that which is reserved for it, else the smallest free one that is large enough
+/// and has its class, labels and access modes; of these one with few access modes first. Null if there is none.
+/// `delayed`: only a reserved one will do, as the rest is for the scheduler to choose.
+[[nodiscard]] api::object_ptr best_match(const api::object& claim, const api::object_table& all, bool delayed);
+
+/// All that would do, for the scheduler, which knows what each node reaches: those that are reserved for the claim
+/// first, then the free ones by size.
+[[nodiscard]] std::vector<api::object_ptr> candidates(const api::object& claim, const api::object_table& all);
 
 } // namespace troupe::policies::volumes

@@ -1,5 +1,4 @@
 #include "policies/api/quantity.hpp"
-#include "policies/api/services/access_annotations.hpp"
 #include "policies/api/services/nginx_annotations.hpp"
 #include "policies/api/views/networking_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"

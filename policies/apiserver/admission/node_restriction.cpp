@@ -4,13 +4,141 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
-#include "policies/apiserver/admission/pod_certificate_request.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 #include <optional>
 
+// The part of NodeRestriction that lets signers trust the pod, ServiceAccount and node in a PodCertificateRequest.
 namespace troupe::policies::admission {
+
+void find_certificate_subjects(const request& req, references& out);
+[[nodiscard]] outcome check_certificate_subjects(const request& req, const lookup& view, std::string_view node);
+
+namespace {
+
+struct certificate_subject {
+  reference object;
+  std::string_view uid_field;
+};
+
+std::array<certificate_subject, 3> certificate_subjects(const request& req) {
+  const auto name = [&](std::string_view field) { return std::string(api::string_at(*req.object, {"spec", field})); };
+  return {{{{types::nodes, {"", name("nodeName")}}, "nodeUID"},
+           {{types::pods, {req.ns, name("podName")}}, "podUID"},
+           {{types::service_accounts, {req.ns, name("serviceAccountName")}}, "serviceAccountUID"}}};
+}
+
+outcome check_certificate_pod(const request& req, const api::object& pod, std::string_view node) {
+  const auto deny = [&](std::string_view reason) {
+    return refuse(req, fmt::format("pod \"{}\" {}", pod.key().text(), reason));
+  };
+  const auto spec = corev1::pod(pod).spec();
+  if (spec.node_name() != node) return deny(fmt::format("is not running on node \"{}\"", node));
+  if (authorization::is_mirror_pod(pod.body())) return deny("is a mirror pod");
+  const auto account = api::string_at(*req.object, {"spec", "serviceAccountName"});
+  if (spec.service_account_name() != account) return deny(fmt::format("does not use service account \"{}\"", account));
+  const auto signer = api::string_at(*req.object, {"spec", "signerName"});
+  for (const auto volume : spec.volumes())
+    for (const auto source : volume.projected().sources())
+      if (source.pod_certificate() && source.pod_certificate().signer_name() == signer) return {};
+  // RBAC would read a slash as the start of a subresource.
+  const api::group_resource as_resource{req.resource.group, text::replace_all(signer, "/", ":")};
+  if (req.may && (*req.may)("request-serviceaccounts-podcertificate-signer", as_resource, req.ns, account)) return {};
+  return deny(fmt::format("has no podCertificate source for signer \"{}\"", signer));
+}
+
+} // namespace
+
+void find_certificate_subjects(const request& req, references& out) {
+  if (!creates(req, trust::pod_requests_type)) return;
+  for (const auto& subject : certificate_subjects(req))
+    if (!subject.object.key.name.empty()) out.push_back(subject.object);
+}
+
+outcome check_certificate_subjects(const request& req, const lookup& view, std::string_view node) {
+  if (!creates(req, trust::pod_requests_type)) return refuse(req, "a node can only create PodCertificateRequests");
+  if (const auto named = api::string_at(*req.object, {"spec", "nodeName"}); named != node)
+    return refuse(req, fmt::format(R"(spec.nodeName is "{}", which is not the requesting node "{}")", named, node));
+  for (const auto& [object, uid_field] : certificate_subjects(req)) {
+    const auto found = view.find(object.type, object.key);
+    if (!found) return api::failure(api::not_found(object.type, object.key.name));
+    if (found->uid() != api::string_at(*req.object, {"spec", uid_field}))
+      return refuse(req, fmt::format("spec.{} is not the current UID of \"{}\"", uid_field, object.key.name));
+    if (object.type != types::pods) continue;
+    if (auto done = check_certificate_pod(req, *found, node); !done) return done;
+  }
+  return {};
+}
+
+namespace {
+
+/// Whether a volume of the pod projects a token for the audience. An empty audience is the API server.
+bool takes_token_for(corev1::pod pod, std::string_view audience) {
+  for (const auto volume : pod.spec().volumes())
+    for (const auto source : volume.projected().sources())
+      if (const auto token = source.service_account_token(); token && token.audience() == audience) return true;
+  return false;
+}
+
+authenticationv1::token_request_spec token_spec(const request& req) {
+  return authenticationv1::token_request(req.object).spec();
+}
+
+/// The way from a volume of the pod to its driver, as far as it is known: each object leads to the next one.
+std::vector<reference> way_to_driver(const request& req, const lookup& view, corev1::pod pod, corev1::volume volume) {
+  auto driver = [](std::string_view name) { return reference{types::drivers, {"", std::string(name)}, false}; };
+  if (auto own = volume.csi().driver(); !own.empty()) return {driver(own)};
+  std::string claim(volume.persistent_volume_claim().claim_name());
+  if (volume.ephemeral()) claim = fmt::format("{}-{}", pod.name(), volume.name());
+  if (claim.empty()) return {};
+  std::vector<reference> out{{types::claims, {req.ns, claim}, false}};
+  auto found = view.find(types::claims, out.back().key);
+  auto name = found ? corev1::persistent_volume_claim(*found).spec().volume_name() : std::string_view();
+  if (name.empty()) return out;
+  out.push_back({types::volumes, {"", std::string(name)}, false});
+  found = view.find(types::volumes, out.back().key);
+  if (auto by = found ? corev1::persistent_volume(*found).spec().csi().driver() : std::string_view(); !by.empty())
+    out.push_back(driver(by));
+  return out;
+}
+
+/// Whether a CSI driver of the pod's volumes requests a token for the audience.
+bool driver_takes_token_for(const request& req, const lookup& view, corev1::pod pod, std::string_view audience) {
+  for (const auto volume : pod.spec().volumes()) {
+    const auto way = way_to_driver(req, view, pod, volume);
+    if (const auto driver = way.empty() ? nullptr : view.find(types::drivers, way.back().key))
+      for (const auto token : storagev1::csi_driver(*driver).spec().token_requests())
+        if (token.audience() == audience) return true;
+  }
+  return false;
+}
+
+} // namespace
+
+void find_token_takers(const request& req, const lookup& view, references& out) {
+  if (!is_about(req, types::service_accounts, "token") || !req.by.name.starts_with("system:node:")) return;
+  const auto pod = view.find(types::pods, {req.ns, std::string(token_spec(req).bound_object_ref().name())});
+  if (!pod || takes_token_for(*pod, token_spec(req).audiences()[0])) return;
+  for (const auto volume : corev1::pod(*pod).spec().volumes())
+    for (auto& each : way_to_driver(req, view, *pod, volume))
+      out.push_back(each);
+}
+
+outcome check_token_audience(const request& req, const lookup& view, const api::object& pod) {
+  const auto audiences = token_spec(req).audiences();
+  if (audiences.size() > 1) return refuse(req, "node may only request 0 or 1 audiences");
+  auto wanted = audiences[0];
+  if (takes_token_for(pod.body(), wanted) || driver_takes_token_for(req, view, pod, wanted)) return {};
+  constexpr std::string_view verb = "request-serviceaccounts-token-audience";
+  if (!wanted.empty() && req.may && (*req.may)(verb, {"", std::string(wanted)}, req.ns, req.name)) return {};
+  return refuse(req, fmt::format("audience \"{}\" not found in pod spec volume, {} is not authorized to request tokens "
+                                 "for this audience",
+                                 wanted, req.by.name));
+}
 
 namespace {
 

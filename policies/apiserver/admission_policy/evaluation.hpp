@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/apiserver/admission_policy/parameters.hpp"
+#include "policies/apiserver/admission_policy/policy.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
 #include "policies/text/error.hpp"
 

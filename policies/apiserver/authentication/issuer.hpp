@@ -3,6 +3,7 @@
 #include "policies/api/status.hpp"
 #include "policies/apiserver/interface/admission_attributes.hpp"
 #include "policies/text/error.hpp"
+#include <string_view>
 
 /// Users whom others vouch for: OpenID Connect providers and webhooks.
 namespace troupe::policies::authentication {
@@ -46,5 +47,10 @@ struct oidc_flags {
   std::vector<std::string> required_claims; ///< "key=value"
 };
 [[nodiscard]] error_or<issuer> issuer_of(const oidc_flags& flags, std::string_view authorities);
+
+/// The issuer URL that a token's `iss` claim names. Google sometimes omits the scheme, and Kubernetes accepts that.
+[[nodiscard]] constexpr std::string_view issuer_url_of(std::string_view iss) {
+  return iss == "accounts.google.com" ? "https://accounts.google.com" : iss;
+}
 
 } // namespace troupe::policies::authentication

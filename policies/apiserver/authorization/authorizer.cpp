@@ -1,6 +1,6 @@
 #include "policies/apiserver/authorization/authorizer.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/apiserver/authorization/default_roles.hpp"
-#include "policies/apiserver/authorization/host_rules.hpp"
 #include <algorithm>
 #include <array>
 
@@ -40,7 +40,8 @@ rule_list rules_for(const user& who, std::string_view ns, const authorization_vi
   };
   for (auto* roles : roles_of(view))
     if (roles)
-      for (auto* rule : roles->rules_for(who, ns)) add(*rule);
+      for (auto* rule : roles->rules_for(who, ns))
+        add(*rule);
   if (who.in_group("system:masters")) std::ranges::for_each(full_authority(), add);
   if (who.name.starts_with("system:node:") && who.in_group("system:nodes")) {
     out.incomplete = true;
@@ -48,6 +49,17 @@ rule_list rules_for(const user& who, std::string_view ns, const authorization_vi
   }
   if (view.roles) out.error = joined(std::move(out.error), view.roles->missing_roles(who, ns));
   return out;
+}
+
+bool is_allowed_for_host(const attributes& request) {
+  constexpr std::string_view prefix = "troupe:host:";
+  const std::string_view user = request.who.name;
+  if (!user.starts_with(prefix) || !request.who.in_group("troupe:hosts") || !request.subresource.empty()) return false;
+  if (request.api_group.empty() && request.resource == "events")
+    return request.verb == "create" || request.verb == "patch";
+  return request.api_group == "coordination.k8s.io" && request.resource == "leases" && request.verb == "patch" &&
+         request.ns == services::host_lease_namespace && !request.name.empty() &&
+         request.name == user.substr(prefix.size());
 }
 
 } // namespace troupe::policies::authorization

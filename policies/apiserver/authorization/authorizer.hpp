@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/apiserver/authorization/attributes.hpp"
 #include "policies/apiserver/authorization/node_rules.hpp"
 #include "policies/apiserver/authorization/role_index.hpp"
 
@@ -22,9 +23,13 @@ enum class reasons : std::uint8_t { of_refusals, all };
 /// What a user may do in a namespace and at the cluster scope, as far as rules can say it.
 struct rule_list {
   std::vector<policy_rule> rules;
-  bool incomplete = false;  ///< a node's rights depend on its pods
-  std::string error;        ///< why it is incomplete, or which roles are missing
+  bool incomplete = false; ///< a node's rights depend on its pods
+  std::string error;       ///< why it is incomplete, or which roles are missing
 };
 [[nodiscard]] rule_list rules_for(const user& who, std::string_view ns, const authorization_view& view);
+
+/// Whether a host without a kubelet makes a request that it needs for DNS, the proxy or ingress. It may write Events,
+/// and report its ports on the Lease with its name. A role could not express the latter.
+[[nodiscard]] bool is_allowed_for_host(const attributes& request);
 
 } // namespace troupe::policies::authorization

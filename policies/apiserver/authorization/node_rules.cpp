@@ -1,6 +1,6 @@
 #include "policies/apiserver/authorization/node_rules.hpp"
 #include "policies/api/selector.hpp"
-#include "policies/apiserver/authorization/policy_rule.hpp"
+#include "policies/apiserver/authorization/role_index.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>

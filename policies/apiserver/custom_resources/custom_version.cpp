@@ -1,22 +1,69 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/api/cli/failure.hpp"
+#include "policies/api/cli/jsonpath.hpp"
 #include "policies/api/list_index.hpp"
-#include "policies/api/schema/version_order.hpp"
+#include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/custom_resources/constraints.hpp"
-#include "policies/apiserver/custom_resources/field_types.hpp"
-#include "policies/apiserver/custom_resources/pruning.hpp"
 #include "policies/apiserver/custom_resources/published.hpp"
 #include "policies/apiserver/custom_resources/structural.hpp"
-#include "policies/apiserver/printing/cells.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include "policies/apiserver/validation/fields.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/text/base64.hpp"
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <limits>
 #include <openssl/evp.h>
 
 namespace troupe::policies::custom_resources {
+
+namespace {
+
+namespace json = api::json;
+
+json::value cell_of(kubectl::view found, std::string_view type, api::time_point now) {
+  auto& value = found.value();
+  if (!found) return nullptr;
+  if (type == "string") return json::value(found.text());
+  if (type == "integer" && value.is_double()) return static_cast<std::int64_t>(value.get_double());
+  if (type == "date" && value.is_string())
+    return json::value(api::parse_time(value.get_string()) ? printing::age(value.get_string(), now) : "<invalid>");
+  const bool fits = type == "boolean" ? value.is_bool() : type != "date" && value.is_number();
+  return fits ? value : nullptr;
+}
+
+} // namespace
+
+printer_columns::printer_columns(const json::object& declared) : columns_{printing::name_column} {
+  if (auto* more = api::array_at(declared, {"additionalPrinterColumns"})) {
+    for (auto& one : *more) {
+      columns_.push_back({api::string_at(one, {"name"}), api::string_at(one, {"type"}), api::string_at(one, {"format"}),
+                          static_cast<int>(api::int_at(one, {"priority"})), api::string_at(one, {"description"}),
+                          nullptr});
+      paths_.push_back(api::string_at(one, {"jsonPath"}));
+    }
+  } else {
+    columns_.push_back({"Age", "date", "", 0, printing::age_column.description, nullptr});
+    paths_.emplace_back(".metadata.creationTimestamp");
+  }
+  heads_ = columns_;
+}
+
+json::array printer_columns::cells(const printing::row& of) const {
+  const json::value body = of.body;
+  json::array out{printing::name_cell(of)};
+  for (std::size_t i = 0; i < paths_.size(); ++i) {
+    auto& cell = out.emplace_back(nullptr);
+    try {
+      auto found = kubectl::find_by_path(body, paths_[i]);
+      if (!found.empty()) cell = cell_of(found.front(), columns_[i + 1].type, of.now);
+    } catch (const kubectl::failure&) { // NOLINT(bugprone-empty-catch): a path that does not fit finds nothing.
+    }
+  }
+  return out;
+}
 
 namespace {
 
@@ -242,6 +289,76 @@ std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition
   if (!holds(*definition, "NamesAccepted") && !holds(*definition, "Established")) return out;
   for (const auto& declared : validation::objects_in(api::array_at(definition->spec(), {"versions"})))
     out.push_back(descriptor_of(definition, declared));
+  return out;
+}
+
+using schema::value_kind;
+
+const schema::type_info& field_types::record_of(const structural& of) {
+  static const auto& any_resource = *schema::registry::builtin().type(api::group_version_kind{"", "v1", "ConfigMap"});
+  constexpr std::string_view common[] = {"apiVersion", "kind", "metadata"};
+  auto& fields = fields_.emplace_back();
+  for (auto& property : of.properties)
+    if (!of.is_resource || std::ranges::find(common, property.name) == std::end(common))
+      fields.push_back(field_of(property));
+  if (of.is_resource)
+    for (auto name : common)
+      fields.push_back(*any_resource.find(name));
+  std::ranges::sort(fields, {}, &schema::field_info::name);
+  auto& out = types_.emplace_back();
+  out.fields = fields;
+  // An object that declares nothing takes anything, and pruning has the last word.
+  out.open = of.keeps_unknown || of.properties.empty();
+  out.atomic = api::string_at(*of.source, {"x-kubernetes-map-type"}) == "atomic";
+  return out;
+}
+
+const schema::value_info* field_types::element_of(const structural* of) {
+  if (!of) return nullptr;
+  auto& marks = marks_.emplace_back(field_of(*of));
+  auto& out = elements_.emplace_back(marks.value);
+  out.marks = &marks;
+  return &out;
+}
+
+schema::field_info field_types::field_of(const structural& of) {
+  schema::field_info out;
+  out.name = of.name;
+  out.pointer = true;
+  if (of.default_value && !of.default_value->is_structured())
+    out.default_value = defaults_.emplace_back(json::serialize(*of.default_value));
+  switch (of.int_or_string ? json_type::any : of.type) {
+  case json_type::object:
+    out.atomic_map = api::string_at(*of.source, {"x-kubernetes-map-type"}) == "atomic";
+    out.value = of.additional ? schema::value_info{value_kind::map, nullptr, element_of(of.additional.get())}
+                              : schema::value_info{value_kind::object, &record_of(of)};
+    break;
+  case json_type::array:
+    out.value = {value_kind::array, nullptr, element_of(of.items.get())};
+    out.list_map_keys = of.keys;
+    // Items of a set that are no scalars have no names by which they could be owned.
+    if (of.list == cel::list_type::map)
+      out.list = schema::list_kind::map;
+    else if (of.list == cel::list_type::set && of.items && of.items->type != json_type::object &&
+             of.items->type != json_type::array)
+      out.list = schema::list_kind::set;
+    break;
+  case json_type::string:
+    out.value.kind = value_kind::string;
+    break;
+  case json_type::integer:
+    out.value.kind = value_kind::int64;
+    break;
+  case json_type::number:
+    out.value.kind = value_kind::number;
+    break;
+  case json_type::boolean:
+    out.value.kind = value_kind::boolean;
+    break;
+  case json_type::any:
+    out.value.kind = of.int_or_string ? value_kind::int_or_string : value_kind::any;
+    break;
+  }
   return out;
 }
 

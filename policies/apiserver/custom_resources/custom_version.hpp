@@ -1,13 +1,35 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/schema/custom_schema.hpp"
-#include "policies/apiserver/custom_resources/printer_columns.hpp"
+#include "policies/api/schema/type.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include "policies/text/error.hpp"
 #include <atomic>
+#include <deque>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 namespace troupe::policies::custom_resources {
+
+/// What `kubectl get` shows of one version: the name, then `additionalPrinterColumns` or else the age.
+class printer_columns {
+public:
+  /// Views `declared`, one of the definition's versions.
+  explicit printer_columns(const api::json::object& declared);
+  printer_columns(const printer_columns&) = delete;
+  printer_columns& operator=(const printer_columns&) = delete;
+
+  [[nodiscard]] const printing::columns& heads() const noexcept { return heads_; }
+  /// Null where an object has nothing of the column's type.
+  [[nodiscard]] api::json::array cells(const printing::row& of) const;
+
+private:
+  std::vector<printing::column> columns_;
+  std::vector<std::string_view> paths_; ///< of those after the name
+  printing::columns heads_;
+};
 
 struct structural;
 
@@ -60,5 +82,28 @@ private:
 
 /// The types of a definition, one for each of its versions; none before its names were accepted.
 [[nodiscard]] std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition);
+
+/// A schema in the form of the tables of built-in types, as far as server-side apply asks them. Views the schema.
+class field_types {
+public:
+  explicit field_types(const structural& root) : root_(record_of(root)) {}
+  field_types(const field_types&) = delete;
+  field_types& operator=(const field_types&) = delete;
+
+  [[nodiscard]] const schema::type_info& root() const noexcept { return root_; }
+
+private:
+  const schema::type_info& record_of(const structural& of);
+  schema::field_info field_of(const structural& of);
+  const schema::value_info* element_of(const structural* of);
+
+  // These point to each other.
+  std::deque<schema::type_info> types_;
+  std::deque<std::vector<schema::field_info>> fields_;
+  std::deque<schema::field_info> marks_;
+  std::deque<schema::value_info> elements_;
+  std::deque<std::string> defaults_;
+  const schema::type_info& root_;
+};
 
 } // namespace troupe::policies::custom_resources

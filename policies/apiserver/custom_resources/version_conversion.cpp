@@ -1,7 +1,7 @@
 #include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/api/document_text.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
-#include "policies/apiserver/custom_resources/pruning.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include "policies/apiserver/validation/fields.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"

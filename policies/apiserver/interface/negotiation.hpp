@@ -21,4 +21,11 @@ struct representation {
 /// 406 with Kubernetes' text if there is none. What is no object, as a review of access, has no table.
 [[nodiscard]] api::result<representation> negotiate(std::string_view accept, bool has_table = true);
 
+/// The query parameter `pretty` decides. Without it, curl, wget and browsers receive indented JSON.
+[[nodiscard]] bool wants_indented(std::string_view pretty, std::string_view user_agent);
+
+/// Indents valid JSON by two spaces per level. Text that would grow too much, by deep nesting, is returned unchanged.
+/// A part of a longer text must begin and end between values, and `depth` is its level at the beginning.
+[[nodiscard]] std::string indent_json(std::string_view compact, std::size_t depth = 0);
+
 } // namespace troupe::policies::routing

@@ -1,8 +1,8 @@
+#include "policies/apiserver/interface/resource_quota.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/apiserver/admission/amounts.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
-#include "policies/apiserver/interface/device_quota.hpp"
-#include "policies/apiserver/interface/resource_quota.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
 #include "policies/framework/events/causes.hpp"
 #include <algorithm>
@@ -18,8 +18,8 @@ using scope_selector = corev1::scoped_resource_selector_requirement;
 constexpr std::array<std::string_view, 7> named_counts{
     "pods", "services", "replicationcontrollers", "resourcequotas", "secrets", "configmaps", "persistentvolumeclaims"};
 /// If a quota limits one of these, each container must specify it. That does not apply to any other resource.
-constexpr std::array<std::string_view, 6> container_amounts{"cpu",             "memory",     "requests.cpu",
-                                                            "requests.memory", "limits.cpu", "limits.memory"};
+constexpr std::array<std::string_view, 6> container_amounts{
+    "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"};
 
 const api::quantity& one() {
   static const auto unit = api::quantity::from_units(1);
@@ -54,7 +54,8 @@ json::object with_held_resources(json::object pod) {
     auto* statuses = api::array_at(pod, {"status", status_list});
     if (!statuses || !api::array_at(pod, {"spec", list})) continue;
     std::map<std::string_view, const json::value*> by_name;
-    for (auto& status : *statuses) by_name[api::string_at(status, {"name"})] = &status;
+    for (auto& status : *statuses)
+      by_name[api::string_at(status, {"name"})] = &status;
     for (auto& container : pod.at("spec").at(list).get_array()) {
       auto found = by_name.find(api::string_at(container, {"name"}));
       if (found == by_name.end() || !container.is_object()) continue;
@@ -228,8 +229,10 @@ resource_amounts usage_of(const api::group_resource& type, const json::object& b
   if (type.group.empty() && type.resource != "pods" &&
       std::find(named_counts.begin(), named_counts.end(), type.resource) != named_counts.end())
     out[type.resource] = one();
-  if (is(type, "pods") && may_be_resized(body)) add_pod(out, with_held_resources(body), now);
-  else if (is(type, "pods")) add_pod(out, body, now);
+  if (is(type, "pods") && may_be_resized(body))
+    add_pod(out, with_held_resources(body), now);
+  else if (is(type, "pods"))
+    add_pod(out, body, now);
   if (is(type, "services")) add_service(out, body);
   if (is(type, "persistentvolumeclaims")) add_claim(out, body);
   if (is_resource_claim(type)) add_devices(out, body);
@@ -245,8 +248,8 @@ bool counts_for(const api::group_resource& type, std::string_view quota_name) {
   if (!type.group.empty()) return false;
   if (quota_name == type.resource)
     return std::find(named_counts.begin(), named_counts.end(), quota_name) != named_counts.end();
-  bool of_storage = quota_name == "requests.storage" ||
-                    quota_name.find(".storageclass.storage.k8s.io/") != std::string_view::npos;
+  bool of_storage =
+      quota_name == "requests.storage" || quota_name.find(".storageclass.storage.k8s.io/") != std::string_view::npos;
   if (type.resource == "persistentvolumeclaims") return of_storage;
   if (type.resource == "services") return quota_name == "services.loadbalancers" || quota_name == "services.nodeports";
   if (type.resource != "pods" || of_storage) return false;
@@ -300,6 +303,54 @@ api::result<std::vector<quota_charge>> charge_quota(const request& req, const lo
     if (!next.empty() && !req.dry_run) charges.push_back({quota, charged_body(*quota, next)});
   }
   return charges;
+}
+
+namespace {
+
+/// Users can copy the annotation and the owner reference, so only one claim of a pod is accepted as the pod's own.
+resource_amounts usage_of_owner(resourcev1::resource_claim claim, const object_finder& find, api::time_point now,
+                                bool from_scheduler) {
+  const auto owner =
+      claim.metadata().owner_references().find_if([](auto each) { return each.controller().value_or(false); });
+  if (!dra::is_extended_claim(claim) || owner.kind() != "Pod") return {};
+  const auto pod = find(types::pods, {std::string(claim.ns()), std::string(owner.name())});
+  if (!pod || pod->uid() != owner.uid()) return {};
+  std::string expected(corev1::pod(*pod).status().extended_resource_claim_status().resource_claim_name());
+  if (expected.empty()) expected = dra::extended_claim_name(*pod);
+  return from_scheduler || claim.name() == expected ? usage_of(types::pods, pod->body(), now) : resource_amounts();
+}
+
+} // namespace
+
+void add_extended_usage(resource_amounts& usage, const json::object& claim, const object_finder& find,
+                        api::time_point now, bool from_scheduler) {
+  resource_amounts added;
+  for (const auto& [name, count] : usage) {
+    if (!name.ends_with(devices_suffix)) continue;
+    const auto class_name = name.substr(0, name.size() - devices_suffix.size());
+    added[fmt::format("requests.{}{}", dra::class_resource_prefix, class_name)] += count;
+    const auto device_class = find(dra::classes_type, {"", class_name});
+    if (!device_class) continue;
+    if (const auto resource = resourcev1::device_class(*device_class).spec().extended_resource_name())
+      added[fmt::format("requests.{}", *resource)] += count;
+  }
+  auto charged = usage_of_owner(claim, find, now, from_scheduler);
+  for (auto& [name, count] : added)
+    if (count > charged[name]) usage[name] = count -= charged[name];
+}
+
+void find_device_quota_inputs(const request& req, const lookup& view, references& out) {
+  if (req.resource != dra::claims_type || req.what != operation::create || view.list(types::quotas, req.ns).empty())
+    return;
+  // The claim is not validated yet. A valid one has at most 32 requests with 8 alternatives, and a count of its own.
+  constexpr std::size_t entries_max = 257;
+  auto usage = usage_of(req.resource, *req.object, req.now);
+  if (usage.size() > entries_max) return;
+  const auto record = [&](const api::group_resource& type, const api::object_key& key) {
+    if (!key.name.empty()) out.push_back({type, {type == types::pods ? req.ns : "", key.name}, false});
+    return api::object_ptr();
+  };
+  add_extended_usage(usage, *req.object, record, req.now);
 }
 
 } // namespace troupe::policies::admission

@@ -35,4 +35,15 @@ struct quota_charge {
 /// specify …` for a pod that leaves out what a quota counts. On success the charges to store; none for a dry run.
 [[nodiscard]] api::result<std::vector<quota_charge>> charge_quota(const request& req, const lookup& view);
 
+/// Follows the name of a DeviceClass in the name of a quota.
+inline constexpr std::string_view devices_suffix = ".deviceclass.resource.k8s.io/devices";
+
+/// Returns a DeviceClass or a Pod, or null.
+using object_finder = std::function<api::object_ptr(const api::group_resource&, const api::object_key&)>;
+
+/// Extends the `usage_of` a ResourceClaim with the extended resources that its classes provide, so that one quota
+/// covers both ways to request a device. Devices that the claim's pod is already charged for are not counted again.
+void add_extended_usage(resource_amounts& usage, const api::json::object& claim, const object_finder& find,
+                        api::time_point now, bool from_scheduler = false);
+
 } // namespace troupe::policies::admission

@@ -1,11 +1,12 @@
 #include "policies/apiserver/managed_fields/configuration.hpp"
+#include "policies/api/label_syntax.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/api/schema/decode.hpp"
-#include "policies/apiserver/managed_fields/check.hpp"
-#include "policies/apiserver/managed_fields/conflict.hpp"
-#include "policies/apiserver/managed_fields/last_applied.hpp"
+#include "policies/api/stored_json.hpp"
 #include "policies/apiserver/managed_fields/rules.hpp"
+#include "policies/apiserver/managed_fields/shape.hpp"
 #include "policies/apiserver/managed_fields/versions.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::managed_fields {
@@ -100,6 +101,72 @@ api::result<json::object> apply_configuration(const author& by, const schema::de
   if (type.convert) body = type.convert->to_stored(std::move(body));
   if (!all.managers.empty()) api::set_at(body, {"metadata", "managedFields"}, write_entries(all));
   return std::move(body);
+}
+
+namespace {
+
+std::string shown_manager(const std::string& identifier) {
+  auto who = json::parse(identifier);
+  auto out = api::quote_string(api::string_at(who, {"manager"}));
+  if (auto subresource = api::string_at(who, {"subresource"}); !subresource.empty())
+    out += " with subresource " + api::quote_string(subresource);
+  if (api::string_at(who, {"operation"}) == "Update")
+    out += fmt::format(" using {}", api::string_at(who, {"apiVersion"}));
+  return out;
+}
+
+} // namespace
+
+api::status conflict_status(const conflicts& found) {
+  api::status out;
+  out.code = 409;
+  out.reason = "Conflict";
+  std::string list;
+  for (auto& [identifier, fields] : found) {
+    auto who = shown_manager(identifier);
+    list += fmt::format("{}conflicts with {}:", list.empty() ? "" : "\n", who);
+    for (auto& path : shown_paths(fields)) {
+      list += "\n- " + path;
+      out.details.causes.push_back({"FieldManagerConflict", "conflict with " + who, path});
+    }
+  }
+  auto& causes = out.details.causes;
+  out.message = causes.size() == 1
+                    ? fmt::format("Apply failed with 1 conflict: {}: {}", causes[0].message, causes[0].field)
+                    : fmt::format("Apply failed with {} conflicts: {}", causes.size(), list);
+  return out;
+}
+
+namespace {
+
+constexpr std::string_view annotation = "kubectl.kubernetes.io/last-applied-configuration";
+constexpr std::size_t annotations_bytes_max = 256 << 10;
+
+} // namespace
+
+conflicts without_last_applied(const conflicts& found, const versioned& live, const shape& type) {
+  auto text = api::string_at(live.body, {"metadata", "annotations", annotation});
+  auto last = text.empty() ? json::value() : api::parse_stored(text);
+  if (api::string_at(last, {"apiVersion"}) != live.version || !complaints_about(last, type).empty()) return found;
+  auto since = compare(last, live.body, type);
+  auto still = without(without(fields_of(last, type), since.changed), since.removed);
+  conflicts out;
+  for (auto& [manager, fields] : found)
+    if (auto left = without(fields, still); !left.empty()) out.emplace(manager, std::move(left));
+  return out;
+}
+
+void renew_last_applied(json::object& body, const json::object& config) {
+  auto* old = api::object_at(body, {"metadata", "annotations"});
+  if (!old || api::string_at(*old, {annotation}).empty()) return;
+  auto plain = config;
+  api::erase_at(plain, {"metadata", "annotations", annotation});
+  auto& annotations = api::ensure_object(body, {"metadata", "annotations"});
+  annotations[annotation] = json::serialize(api::sorted_by_key(plain)) + "\n";
+  std::size_t size = 0;
+  for (auto& member : annotations)
+    size += member.key().size() + (member.value().is_string() ? member.value().get_string().size() : 0);
+  if (size > annotations_bytes_max) annotations.erase(annotation);
 }
 
 } // namespace troupe::policies::managed_fields

@@ -1,6 +1,5 @@
 #include "policies/apiserver/managed_fields/entries.hpp"
-#include "policies/apiserver/managed_fields/entry.hpp"
-#include "policies/apiserver/managed_fields/fields_text.hpp"
+#include "policies/apiserver/managed_fields/field_set.hpp"
 #include <algorithm>
 #include <set>
 #include <tuple>

@@ -1,8 +1,10 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/apiserver/managed_fields/owners.hpp"
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 /// The members of `metadata.managedFields`.
 namespace troupe::policies::managed_fields {
@@ -33,5 +35,17 @@ void sort_entries(json::array& entries);
 
 /// Joins the oldest entries of updates until there are not more than ten, as far as their versions allow.
 void limit_entries(json::array& entries);
+
+namespace json = api::json;
+
+/// What a member of `metadata.managedFields` says beside its fields.
+struct entry_head {
+  std::string_view manager;
+  bool applies = false;
+  std::string_view version, subresource, time; ///< the last two may be empty
+};
+
+/// `fields` is the text of the set.
+[[nodiscard]] json::object compose_entry(const entry_head& head, std::string_view fields);
 
 } // namespace troupe::policies::managed_fields

@@ -1,6 +1,7 @@
 #pragma once
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -49,5 +50,14 @@ void insert(field_set& to, std::span<const std::string_view> path);
 /// Appends a node that may be out of order or empty; `put_in_order` comes after the last one.
 void append(field_set& to, std::string element, bool member, field_set below);
 void put_in_order(field_set& all);
+
+// The form of field sets in `fieldsV1`: `{"f:spec":{".":{},"f:replicas":{}}}`, as compact JSON text.
+
+[[nodiscard]] std::string to_text(const field_set& all);
+/// Empty for a text that holds no field set. Elements of kinds that are not known are left out.
+[[nodiscard]] std::optional<field_set> from_text(std::string_view text);
+
+/// How many paths of `wanted` the set in `text` has. Much cheaper than reading the whole set.
+[[nodiscard]] std::size_t count_common(std::string_view text, const field_set& wanted);
 
 } // namespace troupe::policies::managed_fields

@@ -1,9 +1,9 @@
 #include "policies/apiserver/managed_fields/track.hpp"
-#include "policies/apiserver/managed_fields/conversion_cache.hpp"
-#include "policies/apiserver/managed_fields/entry.hpp"
-#include "policies/apiserver/managed_fields/fields_text.hpp"
+#include "policies/apiserver/managed_fields/entries.hpp"
+#include "policies/apiserver/managed_fields/field_set.hpp"
 #include "policies/apiserver/managed_fields/rules.hpp"
 #include "policies/apiserver/managed_fields/versions.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 
 namespace troupe::policies::managed_fields {
@@ -160,6 +160,25 @@ void track(const author& by, const schema::descriptor& type, const json::object*
     sort_entries(entries);
   }
   if (!entries.empty() && size_of(entries) <= entries_bytes_max) metadata[member] = std::move(entries);
+}
+
+std::string stored_manager(std::string_view name) {
+  constexpr std::size_t bytes_max = 128;
+  return std::string(text::first_bytes(text::valid_utf8(name), bytes_max));
+}
+
+std::string manager_of_agent(std::string_view user_agent) {
+  std::string out;
+  for (char c : user_agent.substr(0, user_agent.find('/')))
+    if (static_cast<unsigned char>(c) >= 0x20 && c != 0x7f) out += c;
+  return out.empty() ? "unknown" : stored_manager(out);
+}
+
+std::string manager_of_component(std::string_view user) {
+  constexpr std::string_view system = "system:", node = "system:node:";
+  if (user.starts_with(node)) return "kubelet";
+  if (user == "system:admin") return "kube-apiserver";
+  return user.starts_with(system) ? std::string(user.substr(system.size())) : manager_of_agent(user);
 }
 
 } // namespace troupe::policies::managed_fields

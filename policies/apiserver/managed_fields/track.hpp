@@ -3,6 +3,7 @@
 #include "policies/api/time.hpp"
 #include "policies/apiserver/managed_fields/entries.hpp"
 #include <string>
+#include <string_view>
 
 namespace troupe::policies::managed_fields {
 
@@ -21,5 +22,15 @@ struct author {
 /// Without `conversions`, all versions of a custom resource have the same fields.
 void track(const author& by, const schema::descriptor& type, const json::object* live, json::object& body,
            conversion_cache* conversions = nullptr);
+
+// Names for the managers of writes that do not say one.
+
+/// The program in a User-Agent: `kubectl/v1.36 (…)` is kubectl. Without what cannot be printed, at most 128 bytes.
+[[nodiscard]] std::string manager_of_agent(std::string_view user_agent);
+/// The part of Kubernetes that acts under this user inside the program: `system:node:n1` is a kubelet.
+[[nodiscard]] std::string manager_of_component(std::string_view user);
+
+/// Returns `name` as managed fields record it: valid UTF-8 of at most 128 bytes.
+[[nodiscard]] std::string stored_manager(std::string_view name);
 
 } // namespace troupe::policies::managed_fields

@@ -1,7 +1,6 @@
 #include "policies/apiserver/pipeline/growth.hpp"
-#include "policies/api/document_size.hpp"
 #include "policies/api/document_text.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/framework/events/causes.hpp"
 #include "policies/framework/health/catalog.hpp"
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/status.hpp"
-#include "policies/framework/capacity/restriction.hpp"
+#include "policies/framework/capacity/pressure.hpp"
 #include <span>
 
 /// Limits how much a write may add to an object and to the cluster's data.

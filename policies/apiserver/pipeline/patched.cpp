@@ -3,13 +3,14 @@
 #include "policies/api/label_syntax.hpp"
 #include "policies/api/patch/go_text.hpp"
 #include "policies/api/patch/json_patch.hpp"
-#include "policies/api/patch/json_pointer.hpp"
 #include "policies/api/patch/merge_patch.hpp"
 #include "policies/api/patch/strategic_merge.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/document_tree.hpp"
+#include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/restore.hpp"
-#include "policies/apiserver/pipeline/patch_document.hpp"
+#include "policies/api/schema/yaml_reader.hpp"
+#include "policies/apiserver/managed_fields/configuration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -22,7 +23,8 @@ namespace json = api::json;
 
 std::string_view media_type_of(std::string_view content_type) {
   auto out = content_type.substr(0, content_type.find(';'));
-  while (!out.empty() && out.back() == ' ') out.remove_suffix(1);
+  while (!out.empty() && out.back() == ' ')
+    out.remove_suffix(1);
   return out;
 }
 
@@ -134,8 +136,8 @@ api::result<void> check_patch_type(std::string_view content_type) {
   auto media_type = media_type_of(content_type);
   if (media_type == json_patch_type || media_type == merge_patch_type || media_type == strategic_patch_type) return {};
   return api::failure(api::unsupported_media_type(
-    "the body of the request was in an unknown format - accepted media types include: application/json-patch+json, "
-    "application/merge-patch+json, application/strategic-merge-patch+json, application/apply-patch+yaml"));
+      "the body of the request was in an unknown format - accepted media types include: application/json-patch+json, "
+      "application/merge-patch+json, application/strategic-merge-patch+json, application/apply-patch+yaml"));
 }
 
 api::result<patched> apply_patch(std::string_view content_type, std::string_view patch, const api::object& before,
@@ -173,6 +175,146 @@ api::result<patched> apply_patch(std::string_view content_type, std::string_view
   if (same_spec) out.body["spec"] = before.spec();
   if (*validation == schema::field_validation::warn) out.warnings = std::move(strict);
   return out;
+}
+
+namespace {
+
+using schema::field_validation;
+
+std::string wrong_type(const json::value& found, std::string_view into) {
+  return fmt::format("json: cannot unmarshal {} into Go {}", patch::go_kind(found), into);
+}
+
+/// Why the list of operations does not become one, where its fields are looked at; empty if it does.
+std::string operations_error(const json::value& operations) {
+  auto* list = operations.if_array();
+  if (!list) return wrong_type(operations, "value of type []handlers.jsonPatchOp");
+  for (auto& operation : *list) {
+    auto* members = operation.if_object();
+    if (!members && !operation.is_null()) return wrong_type(operation, "value of type handlers.jsonPatchOp");
+    for (auto name : {"op", "path", "from"})
+      if (auto* value = members ? members->if_contains(name) : nullptr; value && !value->is_string())
+        return wrong_type(*value, fmt::format("struct field jsonPatchOp.{} of type string", name));
+  }
+  return {};
+}
+
+/// Duplicate and unknown fields in the order in which kube-apiserver tells them.
+std::vector<std::string> strict_errors_of(std::string_view media_type, const schema::node& root) {
+  auto out = schema::duplicate_members(root);
+  if (media_type != json_patch_type) return out;
+  std::size_t index = 0;
+  for (auto* operation = root.first; operation; operation = operation->next, ++index)
+    for (auto* member = operation->first; member; member = member->next)
+      if (auto known = {"op", "path", "from", "value"};
+          std::find(known.begin(), known.end(), member->key) == known.end())
+        out.push_back(fmt::format("unknown field \"[{}].{}\"", index, member->key));
+  for (auto& text : out)
+    text.insert(0, "json patch ");
+  return out;
+}
+
+} // namespace
+
+api::result<patch_document> read_patch(std::string_view media_type, std::string_view text,
+                                       field_validation validation) {
+  const bool strategic = media_type == strategic_patch_type, merges = media_type == merge_patch_type;
+  const bool looks = validation != field_validation::ignore;
+  auto refuse = [&](const std::string& why) {
+    if (merges && !looks) return api::failure(api::bad_request("Invalid JSON Patch"));
+    return api::failure(api::bad_request(looks && !strategic ? "error decoding patch: " + why : why));
+  };
+  const schema::decode_limits limits;
+  if (text.size() > limits.bytes_max)
+    return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
+  schema::document_tree tree;
+  if (auto read = schema::read_json(text, limits, tree); !read) return refuse(read.error().message());
+  patch_document out{schema::to_json(*tree.root), {}};
+  const bool nothing = out.value.is_null();
+  if (merges && nothing) return api::failure(api::bad_request("Invalid JSON Patch"));
+  if (media_type == json_patch_type) {
+    if (nothing) out.value.emplace_array();
+    if (auto why = looks ? operations_error(out.value) : std::string(); !why.empty()) return refuse(why);
+  } else {
+    if (nothing) out.value.emplace_object();
+    if (!out.value.is_object()) return refuse(wrong_type(out.value, "value of type map[string]interface {}"));
+  }
+  if (looks) out.strict_errors = strict_errors_of(media_type, *tree.root);
+  return out;
+}
+
+namespace {
+
+struct read_configuration {
+  json::value document;
+  std::vector<std::string> duplicates; ///< what Go says of keys that are there twice
+};
+
+api::result<read_configuration> read(std::string_view text) {
+  schema::document_tree tree;
+  const schema::decode_limits limits;
+  if (text.size() > limits.bytes_max)
+    return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
+  read_configuration out;
+  if (auto ok = schema::read_yaml(text, limits, tree, out.duplicates); !ok)
+    return api::failure(api::bad_request("error decoding YAML: " + ok.error().message()));
+  out.document = schema::to_json(*tree.root);
+  if (out.document.is_null()) out.document.emplace_object();
+  if (!out.document.is_object())
+    return api::failure(api::bad_request(
+        fmt::format("error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal {} into "
+                    "Go value of type map[string]interface {{}}",
+                    patch::go_kind(out.document))));
+  return out;
+}
+
+/// What is said of keys that are there twice comes after all other complaints.
+api::result<patched> finish(api::result<json::object> body, std::vector<std::string> duplicates,
+                            std::string_view validation) {
+  if (!body) return api::failure(std::move(body.error()));
+  auto level = schema::parse_field_validation(validation, "PatchOptions");
+  if (!level) return api::failure(level.error());
+  patched out{std::move(*body), {}};
+  if (duplicates.empty() || *level == schema::field_validation::ignore) return out;
+  if (*level == schema::field_validation::strict)
+    return api::failure(api::bad_request(
+        fmt::format("error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  {}",
+                    fmt::join(duplicates, "\n  "))));
+  out.warnings = std::move(duplicates);
+  return out;
+}
+
+} // namespace
+
+bool is_server_side_apply(std::string_view content_type) noexcept {
+  return content_type.substr(0, content_type.find(';')) == "application/apply-patch+yaml";
+}
+
+api::result<patched> apply_configuration(const apply_request& request, const schema::descriptor& type,
+                                         const json::object* live) {
+  auto config = read(request.configuration);
+  if (!config) return api::failure(config.error());
+  return finish(
+      managed_fields::apply_configuration(request.by, type, live, config->document, request.force, request.conversions),
+      std::move(config->duplicates), request.field_validation);
+}
+
+api::result<patched> apply_scale(const apply_request& request, const schema::descriptor& type,
+                                 const api::object& live) {
+  auto config = read(request.configuration);
+  if (!config) return api::failure(config.error());
+  auto kind = api::group_version_kind::parse(api::string_at(config->document, {"apiVersion"}),
+                                             api::string_at(config->document, {"kind"}));
+  if (kind != api::group_version_kind{"autoscaling", "v1", "Scale"})
+    return api::failure(
+        api::bad_request(fmt::format("invalid object type: {}/{}, Kind={}", kind.group, kind.version, kind.kind)));
+  // The count is the one field that a scale has in common with its object.
+  json::object own{{"apiVersion", type.gvk.api_version()}, {"kind", type.gvk.kind}, {"metadata", json::object()}};
+  if (auto* metadata = api::find(config->document, {"metadata"})) own["metadata"] = *metadata;
+  if (auto* count = api::find(config->document, {"spec", "replicas"})) schema::put_at(own, type.scale().wanted, *count);
+  return finish(
+      managed_fields::apply_configuration(request.by, type, &live.body(), own, request.force, request.conversions),
+      std::move(config->duplicates), request.field_validation);
 }
 
 } // namespace troupe::policies::pipeline

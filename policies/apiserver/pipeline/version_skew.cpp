@@ -1,5 +1,4 @@
 #include "policies/apiserver/pipeline/version_skew.hpp"
-#include "policies/api/first_release.hpp"
 #include "policies/api/node_features.hpp"
 #include "policies/apiserver/interface/missing.hpp"
 #include <algorithm>

@@ -6,6 +6,8 @@
 #include "policies/apiserver/managed_fields/track.hpp"
 #include "policies/apiserver/strategy/deletion.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
+#include "policies/text/duration.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <iterator>
 
@@ -100,8 +102,7 @@ api::field_errors errors_in(const write_context& ctx, const json::object& body, 
 
 /// Before admission: what the server fills in belongs to nobody.
 void note_owner(const write_context& ctx, const json::object* old, json::object& body) {
-  if (!ctx.manager.empty())
-    managed_fields::track({ctx.manager, ctx.subresource, ctx.now}, ctx.type, old, body);
+  if (!ctx.manager.empty()) managed_fields::track({ctx.manager, ctx.subresource, ctx.now}, ctx.type, old, body);
 }
 
 void drop_double_owners(const write_context& ctx, json::object& body) {
@@ -159,8 +160,7 @@ api::result<void> begin_update(const write_context& ctx, json::object& metadata,
   auto revision = api::string_at(metadata, {"resourceVersion"});
   bool versioned = !revision.empty() && revision != "0";
   const bool guarded = ctx.subresource.empty() || (ctx.type.custom && ctx.subresource == "status");
-  if (!versioned && !ctx.type.unconditional_update && guarded)
-    return api::failure(missing_resource_version(ctx));
+  if (!versioned && !ctx.type.unconditional_update && guarded) return api::failure(missing_resource_version(ctx));
   if (versioned && revision != api::string_at(old.metadata(), {"resourceVersion"}))
     return api::failure(api::conflict(ctx.type.resource, ctx.name));
   metadata["resourceVersion"] = api::string_at(old.metadata(), {"resourceVersion"});
@@ -283,6 +283,19 @@ json::object to_served(const schema::descriptor& type, const api::object& stored
 json::object to_stored(const schema::descriptor& type, json::object served) {
   if (type.convert) return type.convert->to_stored(std::move(served));
   return served;
+}
+
+std::chrono::nanoseconds retry_timeout(std::string_view option) {
+  constexpr std::chrono::nanoseconds limit = std::chrono::seconds(34); // kube-apiserver's limit for a write
+  const auto requested = text::parse_duration(option);
+  return requested && requested->count() > 0 ? std::min(*requested, limit) : limit;
+}
+
+std::chrono::microseconds conflict_backoff(int conflicts, int immediate, std::uint64_t random) {
+  if (conflicts <= immediate) return {};
+  // The limit is low, because new writers do not wait, and later writes of the object queue behind this one.
+  const std::uint64_t range = 1000ULL << std::min(conflicts - immediate, 5);
+  return std::chrono::microseconds(1 + random % range);
 }
 
 } // namespace troupe::policies::pipeline

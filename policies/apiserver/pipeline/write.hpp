@@ -6,8 +6,11 @@
 #include "policies/apiserver/interface/resource_quota.hpp"
 #include "policies/apiserver/registry/kind.hpp"
 #include "policies/apiserver/strategy/context.hpp"
+#include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::policies::pipeline {
@@ -22,10 +25,10 @@ struct write_context {
   api::time_point now;
   const strategy::random_source& random;
   const admission::lookup& view;
-  api::notes* notes = nullptr; ///< takes warnings and audit annotations; may be null
+  api::notes* notes = nullptr;    ///< takes warnings and audit annotations; may be null
   admission::permission may = {}; ///< the sender's other rights; empty: none
   kinds::host_questions host = {};
-  bool advise = false;         ///< somebody reads the warnings: look for what they should know about the object
+  bool advise = false; ///< somebody reads the warnings: look for what they should know about the object
   /// Who owns the fields that the write changes; empty if that is noted in the body already.
   std::string manager = {};
   std::span<const std::string> disabled_plugins{};
@@ -77,5 +80,13 @@ enum class update_outcome {
 /// A stored document in the version that a client asked for, and back.
 [[nodiscard]] api::json::object to_served(const schema::descriptor& type, const api::object& stored);
 [[nodiscard]] api::json::object to_stored(const schema::descriptor& type, api::json::object served);
+
+// A write without a resourceVersion is repeated until it wins against other writers or its request times out.
+
+/// How long to repeat a write, given the request's `timeout` option.
+[[nodiscard]] std::chrono::nanoseconds retry_timeout(std::string_view option);
+
+/// How long to wait after `conflicts` lost attempts. The first `immediate` retries do not wait.
+[[nodiscard]] std::chrono::microseconds conflict_backoff(int conflicts, int immediate, std::uint64_t random);
 
 } // namespace troupe::policies::pipeline

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/apiserver/interface/admission_attributes.hpp"
-#include "policies/apiserver/printing/printer.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"

@@ -1,4 +1,5 @@
 #include "policies/apiserver/routing/proxy_target.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -107,6 +108,16 @@ api::result<proxy_address> proxy_address_of_node(const api::object& node, const 
   if (!port) return api::failure(port.error());
   out.port = *port;
   return out;
+}
+
+std::optional<kubelet_endpoint> kubelet_endpoint_of(const api::object& node) {
+  const corev1::node view(node);
+  const auto port = view.status().daemon_endpoints().kubelet_endpoint().port();
+  if (port <= 0) return std::nullopt;
+  const std::string name(node.name());
+  const auto found = proxy_address_of_node(node, {"https", name, std::to_string(port)});
+  if (!found) return std::nullopt;
+  return kubelet_endpoint{name, found->ip, found->port, view.labels()[insecure_kubelet_label] != "true"};
 }
 
 } // namespace troupe::policies::routing

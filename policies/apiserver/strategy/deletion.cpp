@@ -1,5 +1,5 @@
 #include "policies/apiserver/strategy/deletion.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,7 +1,9 @@
 #include "policies/apiserver/strategy/service_allocator.hpp"
+#include "policies/api/services/cluster_ips.hpp"
+#include "policies/api/view.hpp"
 #include "policies/apiserver/defaulting/fill.hpp"
-#include "policies/apiserver/strategy/service_families.hpp"
 #include "policies/text/address.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -292,5 +294,132 @@ api::result<void> allocate_service(json::object& body, const json::object* old, 
     api::set_at(body, {"status", "loadBalancer"}, json::object{});
   return allocation(body, old, held, network, random).run(rules);
 }
+
+namespace {
+
+json::array list_in(const json::object& spec, std::string_view name) { return api::list_at(spec, {name}); }
+
+class family_choice {
+public:
+  family_choice(json::object& spec, const service_network& network) : spec_(spec), network_(network) {}
+
+  api::field_errors run(const json::object* old) {
+    const auto* selector = api::object_at(spec_, {"selector"});
+    // Troupe neither allocates addresses for such a Service nor selects its endpoints, so any family is valid.
+    const bool unmanaged = api::string_at(spec_, {"clusterIP"}) == "None" && (selector == nullptr || selector->empty());
+    if (policy().empty()) spec_["ipFamilyPolicy"] = unmanaged ? "RequireDualStack" : "SingleStack";
+    if (old != nullptr && keeps_preference(*old)) return {};
+    check_list("clusterIPs", "cluster IP", old);
+    check_list("ipFamilies", "IP family", old);
+    infer_from_addresses();
+    if (errors_.empty() && !unmanaged) check_configured();
+    if (!errors_.empty()) return errors_;
+    auto& families = defaulting::ensure_array(spec_, "ipFamilies");
+    if (families.empty()) families.emplace_back(text::name_of(network_.cidrs.front().family()));
+    if (families.size() == 1 && policy() != "SingleStack" && (unmanaged || network_.cidrs.size() > 1))
+      families.emplace_back(families[0] == "IPv4" ? "IPv6" : "IPv4");
+    return {};
+  }
+
+private:
+  [[nodiscard]] std::string_view policy() const { return api::string_at(spec_, {"ipFamilyPolicy"}); }
+  [[nodiscard]] bool is_configured(std::string_view family) const {
+    return network_.has(family == "IPv6" ? text::ip_family::ipv6 : text::ip_family::ipv4);
+  }
+  void fail(std::string field, const json::value& value, std::string detail) {
+    errors_.push_back({api::field_error_type::invalid, std::move(field), json::serialize(value), std::move(detail)});
+  }
+
+  void reject_policy(std::string detail) { fail("spec.ipFamilyPolicy", json::value(policy()), std::move(detail)); }
+
+  /// An unrelated update must not add an address to a PreferDualStack Service that is older than the second family.
+  [[nodiscard]] bool keeps_preference(const json::object& old) const {
+    const auto same = [&](std::string_view name) { return list_in(spec_, name) == list_in(old, name); };
+    return policy() == "PreferDualStack" && api::string_at(old, {"ipFamilyPolicy"}) == policy() &&
+           api::string_at(old, {"type"}) == api::string_at(spec_, {"type"}) && same("clusterIPs") && same("ipFamilies");
+  }
+
+  void check_list(std::string_view name, std::string_view item, const json::object* old) {
+    const auto now = list_in(spec_, name), before = old != nullptr ? list_in(*old, name) : json::array();
+    if (policy() != "SingleStack") {
+      if (!now.empty() && now.size() < before.size())
+        reject_policy(fmt::format("must be 'SingleStack' to release the secondary {}", item));
+    } else if (now.size() == 2 && now == before) {
+      spec_[name].get_array().pop_back();
+    } else if (now.size() == 2) {
+      reject_policy(fmt::format("must be 'RequireDualStack' or 'PreferDualStack' when multiple {} are specified",
+                                name == "clusterIPs" ? "cluster IPs" : "IP families"));
+    }
+  }
+
+  void infer_from_addresses() {
+    const auto addresses = list_in(spec_, "clusterIPs");
+    for (auto i = list_in(spec_, "ipFamilies").size(); i < addresses.size() && addresses[0] != "None"; ++i) {
+      const auto family = text::name_of(text::family_of(api::string_list(addresses)[i]));
+      if (is_configured(family))
+        defaulting::ensure_array(spec_, "ipFamilies").emplace_back(family);
+      else
+        fail(fmt::format("spec.clusterIPs[{}]", i), addresses,
+             fmt::format("{} is not configured on this cluster", family));
+    }
+  }
+
+  void check_configured() {
+    if (policy() == "RequireDualStack" && network_.cidrs.size() < 2)
+      reject_policy("this cluster is not configured for dual-stack services");
+    const auto families = list_in(spec_, "ipFamilies");
+    for (std::size_t i = 0; i < families.size(); ++i)
+      if (!is_configured(api::string_list(families)[i]))
+        fail(fmt::format("spec.ipFamilies[{}]", i), families[i], "not configured on this cluster");
+  }
+
+  json::object& spec_;
+  const service_network& network_;
+  api::field_errors errors_;
+};
+
+} // namespace
+
+api::field_errors set_ip_families(json::object& spec, const json::object* old, const service_network& network) {
+  return family_choice(spec, network).run(old);
+}
+
+namespace {
+
+template <class Key> void count_one(std::map<Key, int>& holders, Key key, int by) {
+  if ((holders[key] += by) <= 0) holders.erase(key);
+}
+
+} // namespace
+
+std::optional<service_network> service_network::parse(std::string_view list) {
+  service_network out{.cidrs = {}};
+  for (const auto item : text::split(list, ',')) {
+    const auto cidr = text::parse_cidr(item);
+    if (!cidr || cidr->prefix < (cidr->base.v6 ? 64 : 8) || cidr->prefix > cidr->base.bits() - 2) return std::nullopt;
+    out.cidrs.push_back({cidr->network(), cidr->prefix});
+  }
+  return out;
+}
+
+bool service_network::has(text::ip_family family) const {
+  return std::ranges::count(cidrs, family, &network::subnet::family) > 0;
+}
+
+void service_allocations::count(const json::object& service, int by) {
+  if (api::string_at(service, {"spec", "type"}) == "ExternalName") return;
+  for (const auto& address : services::cluster_ips_of(corev1::service(service)))
+    count_one(addresses_, address, by);
+  std::map<int, int> own;
+  for (auto& port : api::list_at(service, {"spec", "ports"}))
+    if (auto number = static_cast<int>(api::int_at(port, {"nodePort"})); number != 0) own[number] = 1;
+  if (auto health = static_cast<int>(api::int_at(service, {"spec", "healthCheckNodePort"})); health != 0)
+    own[health] = 1;
+  for (auto& [number, one] : own)
+    count_one(ports_, number, by);
+}
+
+void service_allocations::add(const json::object& service) { count(service, 1); }
+void service_allocations::remove(const json::object& service) { count(service, -1); }
 
 } // namespace troupe::policies::strategy

@@ -60,4 +60,9 @@ void hold_address(service_allocations& held, const api::object& address);
 /// Returns the network with the CIDRs of the ServiceCIDRs that are ready.
 [[nodiscard]] service_network with_ranges(service_network network, const std::vector<api::object_ptr>& ranges);
 
+/// Completes `ipFamilyPolicy` and `ipFamilies` in the spec of a Service that is not of type ExternalName, and removes
+/// the secondary family when an update sets the policy to SingleStack. `old` is the previous spec, or null.
+[[nodiscard]] api::field_errors set_ip_families(api::json::object& spec, const api::json::object* old,
+                                                const service_network& network);
+
 } // namespace troupe::policies::strategy

@@ -1,4 +1,6 @@
 #pragma once
+#include "policies/api/json.hpp"
+#include "policies/api/status.hpp"
 #include "policies/apiserver/routing/destination.hpp"
 #include "policies/apiserver/webhooks/webhook.hpp"
 #include "policies/text/error.hpp"
@@ -45,5 +47,29 @@ private:
 /// have a zero byte between their values.
 [[nodiscard]] api::object_ptr connect_options(const schema::subresource& of,
                                               const std::map<std::string, std::string>& query);
+
+// The AdmissionRequest, which webhooks are sent and expressions read.
+
+/// The objects are in `version`, and either may be null.
+[[nodiscard]] api::json::value admission_request(const subject& of, const schema::descriptor& version,
+                                                 const api::object* object, const api::object* old,
+                                                 const std::string& uid);
+/// An object as clients get it; null for none.
+[[nodiscard]] api::json::value as_sent(const api::object* object);
+
+/// That of the subresource, if the request is for one.
+[[nodiscard]] const schema::type_info& type_of_object(const subject& of, const schema::descriptor& version);
+/// The object of a request after a change, in the server's form; null if it is as before.
+[[nodiscard]] error_or<api::object_ptr> read_back(const api::json::value& before, const api::json::value& after,
+                                                  const schema::type_info& type);
+
+struct patch_failure {
+  std::string text; ///< "add operation does not apply: /spec/a/b"
+  bool of_test = false;
+};
+
+/// Why the JSON patch of a webhook or policy failed with that error, which names no operation.
+[[nodiscard]] patch_failure why_not(const api::json::value& object, const api::json::value& operations,
+                                    const api::status& error);
 
 } // namespace troupe::policies::webhooks

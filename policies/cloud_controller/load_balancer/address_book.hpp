@@ -5,6 +5,8 @@
 #include "policies/text/error.hpp"
 #include <map>
 #include <set>
+#include <string>
+#include <vector>
 
 namespace troupe::policies::load_balancer {
 
@@ -90,5 +92,18 @@ private:
   /// By UID, the unchanged annotation of each Service that already had pool addresses when it was first observed.
   std::map<std::string, std::string, std::less<>> inherited_requests_;
 };
+
+/// The pool addresses that a Service requests, in its spec or with the annotations of MetalLB, kube-vip or Cilium. The
+/// views refer to the Service.
+struct address_request {
+  std::string_view source = "loadBalancerIP"; ///< The field or annotation that has `addresses`
+  std::vector<std::string_view> addresses{};
+  std::string_view sharing_key{};
+};
+
+[[nodiscard]] address_request address_request_of(corev1::service service);
+
+/// Returns a warning about the annotations of those controllers that have no effect, or an empty string.
+[[nodiscard]] std::string ignored_annotations(corev1::service service, bool has_pool);
 
 } // namespace troupe::policies::load_balancer

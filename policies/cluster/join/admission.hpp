@@ -5,7 +5,10 @@
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/framework/queueing/token_bucket.hpp"
 #include "policies/text/error.hpp"
+#include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -74,5 +77,20 @@ enum class fit { good, too_old, too_new, unreadable };
 /// or has a component that the cluster needs.
 [[nodiscard]] api::result<cluster::node_record> may_remove(const std::string& name,
                                                            const std::vector<cluster::node_record>& nodes);
+
+/// Slows down those who guess: counts failed joins by address, and all of them together, since addresses may be many.
+/// A secret has 128 bits, so this guards the cluster's time and logs, not the secret.
+class failure_limit {
+public:
+  /// Whether this address may try now.
+  [[nodiscard]] bool may_try(const std::string& address, queueing::instant now);
+  void failed(const std::string& address, queueing::instant now);
+
+private:
+  static constexpr double each_per_second = 0.2, each_burst = 10, all_per_second = 5, all_burst = 100;
+  static constexpr std::size_t addresses_max = 1024;
+  std::map<std::string, queueing::token_bucket> each_;
+  queueing::token_bucket all_{all_per_second, all_burst};
+};
 
 } // namespace troupe::policies::joining

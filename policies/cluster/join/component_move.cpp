@@ -1,5 +1,5 @@
 #include "policies/cluster/join/component_move.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,5 +1,5 @@
 #include "policies/cluster/join/dual_stack.hpp"
-#include "policies/proxy/interface/node_cidrs.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::joining {

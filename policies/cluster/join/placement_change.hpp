@@ -47,4 +47,9 @@ struct placement_view {
 /// Returns the response to `GET components`. `leaders` maps component names to the holders of their Leases.
 [[nodiscard]] api::json::object describe_placement(const placement_view& view, const api::json::object& leaders);
 
+/// Returns the consequences of an accepted change that the administrator may not expect. `listing` is the result of
+/// `describe_placement` before the change.
+[[nodiscard]] std::vector<std::string> placement_warnings(const placement_change& change,
+                                                          const api::json::object& listing);
+
 } // namespace troupe::policies::joining

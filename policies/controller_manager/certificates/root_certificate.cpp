@@ -1,5 +1,6 @@
 #include "policies/controller_manager/certificates/root_certificate.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/trust_anchors.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/service_account/service_account.hpp"
 
@@ -40,6 +41,26 @@ plan plan_root_certificate(const root_certificate_view& view, const api::object_
   corev1::config_map_editor(body).set_data(data);
   edit_metadata(body).set_in_annotations(description_key, description);
   out.then(update(config_maps_type, std::move(body)));
+  return out;
+}
+
+plan plan_serving_bundle(const api::object_table& bundles, std::string_view authority) {
+  plan out;
+  if (trust::parse_pem(authority).empty()) return out;
+  auto creation = create(trust::bundles_type, trust::serving_bundle(authority));
+  creation.exists_is_success = true;
+  const auto current = bundles.find(creation.key);
+  if (!current) {
+    out.then(creation);
+  } else if (api::string_at(current->spec(), {"trustBundle"}) != authority) {
+    auto body = editable(*current);
+    api::set_at(body, {"spec", "trustBundle"}, json::value(authority));
+    out.then(update(trust::bundles_type, std::move(body)));
+  }
+  for (const auto& other : bundles)
+    if (other != current && !other->deleting() &&
+        api::string_at(other->spec(), {"signerName"}) == trust::serving_signer)
+      out.then(remove(trust::bundles_type, *other));
   return out;
 }
 

@@ -18,4 +18,7 @@ struct root_certificate_view {
 [[nodiscard]] plan plan_root_certificate(const root_certificate_view& view, const api::object_key& key,
                                          api::time_point now);
 
+/// Makes a ClusterTrustBundle with the cluster's CAs the only one of the signer kubernetes.io/kube-apiserver-serving.
+[[nodiscard]] plan plan_serving_bundle(const api::object_table& bundles, std::string_view authority);
+
 } // namespace troupe::policies::controllers

@@ -1,7 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/api/selector.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 
 namespace troupe::policies::controllers {

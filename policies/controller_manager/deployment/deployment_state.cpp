@@ -1,8 +1,7 @@
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
-#include "policies/controller_manager/common/template_hash.hpp"
-#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <limits>

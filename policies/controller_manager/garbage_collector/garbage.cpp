@@ -1,4 +1,5 @@
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include <algorithm>
@@ -80,13 +81,13 @@ const node* find_owner(const owner_graph& graph, const node& dependent, const ow
 
 std::string text_of(const owner_reference& owner, std::string_view dependent_ns) {
   std::string out(dependent_ns);
-  for (auto* part : {&owner.api_version, &owner.kind, &owner.name}) out.append("\n").append(*part);
+  for (auto* part : {&owner.api_version, &owner.kind, &owner.name})
+    out.append("\n").append(*part);
   return out;
 }
 
 bool blocks(const node& dependent, std::string_view owner_uid) {
-  return std::ranges::any_of(dependent.owners,
-                             [&](auto& o) { return o.uid == owner_uid && o.blocks_owner_deletion; });
+  return std::ranges::any_of(dependent.owners, [&](auto& o) { return o.uid == owner_uid && o.blocks_owner_deletion; });
 }
 
 void finish_foreground(const garbage_view& view, const node& n, plan& out) {
@@ -105,8 +106,10 @@ void release_dependents(const garbage_view& view, const node& n, plan& out) {
     return false;
   });
   out.then(std::move(releases));
-  if (has_more) out.look_again_after(std::chrono::milliseconds(100));
-  else out.then(without_finalizer(n, orphan_finalizer));
+  if (has_more)
+    out.look_again_after(std::chrono::milliseconds(100));
+  else
+    out.then(without_finalizer(n, orphan_finalizer));
   out.reason = "orphans the dependents of an owner";
 }
 
@@ -121,8 +124,10 @@ owners classify(const garbage_view& view, const node& n) {
   owners out;
   for (auto& reference : n.owners) {
     if (auto* owner = find_owner(view.graph, n, reference)) {
-      if (waits_for_dependents(*owner->object)) out.waiting.push_back(reference.uid);
-      else ++out.solid;
+      if (waits_for_dependents(*owner->object))
+        out.waiting.push_back(reference.uid);
+      else
+        ++out.solid;
     } else if (view.absent.contains(reference, n.object->ns())) {
       out.gone.push_back(reference.uid);
     } else {
@@ -190,7 +195,8 @@ std::vector<std::string> owner_graph::put(const api::group_resource& type, api::
     before = std::move(at->second.owners);
   }
   at->second = {type, object, std::move(owners)};
-  for (auto& owner : at->second.owners) dependents_[owner.uid].insert(uid);
+  for (auto& owner : at->second.owners)
+    dependents_[owner.uid].insert(uid);
   std::vector<std::string> out;
   // An owner that the object no longer has, or no longer blocks, may have waited for it.
   std::unordered_set<std::string_view> blocked;
@@ -213,11 +219,11 @@ std::vector<std::string> owner_graph::erase(const api::object& object) {
   if (found == nodes_.end()) return {};
   std::vector<std::string> out;
   // Owners in the foreground wait for this object.
-  for (auto& owner : found->second.owners) out.push_back(owner.uid);
+  for (auto& owner : found->second.owners)
+    out.push_back(owner.uid);
   unlink(found->second);
   nodes_.erase(found);
-  if (auto d = dependents_.find(uid); d != dependents_.end())
-    out.insert(out.end(), d->second.begin(), d->second.end());
+  if (auto d = dependents_.find(uid); d != dependents_.end()) out.insert(out.end(), d->second.begin(), d->second.end());
   return out;
 }
 
@@ -229,7 +235,8 @@ const node* owner_graph::find(std::string_view uid) const {
 std::vector<const node*> owner_graph::dependents(std::string_view owner_uid) const {
   std::vector<const node*> out;
   if (auto found = dependents_.find(owner_uid); found != dependents_.end())
-    for (auto& uid : found->second) out.push_back(find(uid));
+    for (auto& uid : found->second)
+      out.push_back(find(uid));
   return out;
 }
 
@@ -262,6 +269,37 @@ garbage_plan plan_garbage(const garbage_view& view, std::string_view uid) {
   out.verify = owners.unknown;
   if (out.verify.empty()) collect(view, *n, owners, out.steps);
   return out;
+}
+
+remote_types collectable_remote_types(const schema::registry& types, const remote_types& known) {
+  remote_types out;
+  for (const auto& served : types.group_versions()) {
+    const auto* remote = types.remote(served.group, served.version);
+    if (!remote || !remote->resources) continue;
+    for (const auto each : metav1::api_resource_list(*remote->resources).resources()) {
+      const auto verbs = each.verbs();
+      if (!verbs.contains("get") || !verbs.contains("list") || !verbs.contains("watch") || !verbs.contains("delete"))
+        continue;
+      if (each.name().empty() || each.name().find('/') != std::string_view::npos) continue;
+      const api::group_resource name{std::string(served.group), std::string(each.name())};
+      out.emplace(name, remote_type{name, std::string(served.version), std::string(each.kind()), each.namespaced()});
+    }
+  }
+  for (const auto& [name, type] : known)
+    if (const auto* remote = types.remote(name.group, type.version); remote && !remote->resources)
+      out.emplace(name, type);
+  // A stored type of the same name has an informer.
+  std::erase_if(out, [&](const auto& each) { return types.find_stored(each.first) != nullptr; });
+  return out;
+}
+
+api::object_ptr ownership_metadata(const remote_type& type, const api::object& object) {
+  api::json::object body{{"apiVersion", type.resource.group + "/" + type.version}, {"kind", type.kind}};
+  auto& metadata = api::ensure_object(body, {"metadata"});
+  for (const auto* field :
+       {"name", "namespace", "uid", "resourceVersion", "deletionTimestamp", "finalizers", "ownerReferences"})
+    if (const auto* value = object.metadata().if_contains(field); value && !value->is_null()) metadata[field] = *value;
+  return api::object::make(std::move(body));
 }
 
 } // namespace troupe::policies::controllers

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/api/schema/registry.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <map>
 #include <set>
@@ -77,5 +78,21 @@ struct garbage_plan {
 /// owner loses the references to those that are gone; an owner deleted in the foreground waits for dependents that
 /// block it; an owner deleted with orphaning releases its dependents first.
 [[nodiscard]] garbage_plan plan_garbage(const garbage_view& view, std::string_view uid);
+
+/// A resource of an API service that takes part in garbage collection.
+struct remote_type {
+  api::group_resource resource{};
+  std::string version{}, kind{};
+  bool namespaced = false;
+  bool operator==(const remote_type&) const = default;
+};
+using remote_types = std::map<api::group_resource, remote_type>;
+
+/// Returns each resource that supports get, list, watch and delete, in its preferred version. The `known` types of an
+/// unavailable API service are kept, because their objects still exist.
+[[nodiscard]] remote_types collectable_remote_types(const schema::registry& types, const remote_types& known);
+
+/// Copies the fields that the garbage collector reads, and adds the kind, which the items of a list lack.
+[[nodiscard]] api::object_ptr ownership_metadata(const remote_type& type, const api::object& object);
 
 } // namespace troupe::policies::controllers

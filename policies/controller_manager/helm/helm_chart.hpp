@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/object.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include "policies/framework/helm_types.hpp"
@@ -16,5 +17,15 @@ using table_source = std::function<const api::object_table&(const api::group_res
                                                            const api::object& changed);
 /// Runs one Job at a time for a HelmChart. Its ServiceAccount is a cluster administrator until the Job finishes.
 [[nodiscard]] controllers::plan plan_chart(const table_source& tables, const api::object_key& key, api::time_point now);
+
+struct helm_pod {
+  api::json::object spec{};
+  api::json::object files{}; ///< The data of the Secret that the pod mounts
+};
+
+/// Returns the pod that installs the chart, or uninstalls it if it is being deleted. `config` is the spec of its
+/// HelmChartConfig. `account` names both the ServiceAccount and the Secret. `api_endpoints` may be null.
+[[nodiscard]] helm_pod pod_for(const api::object& chart, const api::json::object& config, const std::string& account,
+                               const api::object_ptr& api_endpoints);
 
 } // namespace troupe::policies::helm

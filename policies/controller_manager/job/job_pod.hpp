@@ -1,9 +1,11 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/batch_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace troupe::policies::controllers {
@@ -41,5 +43,18 @@ struct job_pod_order {
   std::optional<index_failures> failures; ///< of a Job with a limit per index
 };
 [[nodiscard]] json::object job_pod(const api::object& job, const job_pod_order& order);
+
+/// What a Job's `podFailurePolicy` wants to be done about a failed pod.
+struct failure_verdict {
+  enum class action : std::uint8_t { none, count, ignore, fail_index, fail_job };
+  action what = action::none;
+  std::string message; ///< of a Job that fails
+
+  /// Whether the failure uses up a back-off limit.
+  [[nodiscard]] bool counts() const noexcept { return what != action::ignore; }
+};
+
+/// The first rule that fits decides. Without a policy all failures count.
+[[nodiscard]] failure_verdict judge_failure(batchv1::pod_failure_policy policy, corev1::pod pod);
 
 } // namespace troupe::policies::controllers

@@ -2,7 +2,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/pods.hpp"
-#include "policies/controller_manager/job/job_failure_policy.hpp"
+#include "policies/controller_manager/job/job_pod.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {

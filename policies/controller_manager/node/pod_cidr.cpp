@@ -1,7 +1,7 @@
 #include "policies/controller_manager/node/pod_cidr.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/framework/stock_node.hpp"
-#include "policies/proxy/interface/node_cidrs.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,6 +1,5 @@
 #include "policies/controller_manager/resource_claim/resource_claims.hpp"
 #include "policies/api/devices/claim.hpp"
-#include "policies/api/devices/extended_claim.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/editors/resource_v1.hpp"
 #include "policies/api/pod.hpp"

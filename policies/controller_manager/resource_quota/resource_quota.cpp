@@ -2,7 +2,6 @@
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/apiserver/interface/device_quota.hpp"
 #include "policies/apiserver/interface/resource_quota.hpp"
 #include <algorithm>
 

@@ -1,15 +1,13 @@
 #include "policies/controller_manager/stateful_set/stateful_set.hpp"
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/controller_manager/common/controller_revisions.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
-#include "policies/controller_manager/common/template_match.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_status.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -328,6 +326,106 @@ plan plan_stateful_set(const stateful_set_view& view, const api::object_key& key
   }
   out.reason = "writes a revision";
   return out;
+}
+
+namespace {
+
+constexpr std::string_view content_hash_label = "controller.kubernetes.io/hash";
+
+} // namespace
+
+revision_choice choose_revisions(const api::object& set, const std::vector<api::object_ptr>& own,
+                                 const api::object_table& revisions, const std::vector<api::object_ptr>& pods) {
+  auto& pod_template = appsv1::stateful_set(set).spec().template_().document();
+  const auto status = appsv1::stateful_set(set).status();
+  auto next = own.empty() ? 1 : number_of_revision(*own.back()) + 1;
+  revision_choice out;
+  out.collisions = status.collision_count().value_or(0);
+  auto newest_first =
+      std::ranges::find_if(own.rbegin(), own.rend(), [&](auto& r) { return matches_template(*r, pod_template); });
+  if (newest_first == own.rend()) {
+    auto draft = draft_revision({set, "apps/v1", "StatefulSet"}, pod_template, content_hash_label, next, out.collisions,
+                                revisions, pods);
+    out.update = api::object_view(draft.body).name();
+    out.collisions = draft.collisions;
+    if (!draft.is_there) out.changes.push_back(create(revisions_type, std::move(draft.body)));
+  } else {
+    out.update = (*newest_first)->name();
+    if (newest_first != own.rbegin()) {
+      auto body = editable(**newest_first);
+      appsv1::controller_revision_editor(body).set_revision(next);
+      out.changes.push_back(update(revisions_type, std::move(body)));
+    }
+  }
+  auto before = status.current_revision();
+  auto current = std::ranges::find_if(own, [&](auto& r) { return r->name() == before; });
+  out.current = current == own.end() ? out.update : std::string(before);
+  out.current_template =
+      current == own.end() ? json::object(pod_template, json::storage_ptr()) : pod_template_of(**current);
+  return out;
+}
+
+batch remove_old_revisions(const api::object& set, const std::vector<api::object_ptr>& own,
+                           const std::set<std::string, std::less<>>& in_use) {
+  auto old = own;
+  std::erase_if(old, [&](auto& r) { return in_use.contains(r->name()); });
+  const auto limit = appsv1::stateful_set(set).spec().revision_history_limit().value_or(10);
+  // Validation accepts a negative limit, which keeps all revisions.
+  const auto excess = limit < 0 ? 0 : std::ssize(old) - limit;
+  batch out;
+  for (std::int64_t i = 0; i < excess; ++i) out.push_back(remove(revisions_type, *old[static_cast<std::size_t>(i)]));
+  return out;
+}
+
+bool runs_and_is_ready(const api::object& pod) noexcept {
+  return corev1::pod(pod).status().phase() == "Running" && api::is_pod_ready(pod);
+}
+
+std::string_view revision_of_pod(const api::object& pod) noexcept { return label_of(pod, revision_hash_label); }
+
+json::object stateful_status(const api::object& set, const revision_choice& revisions,
+                             const std::vector<api::object_ptr>& pods, api::time_point now) {
+  const auto spec = appsv1::stateful_set(set).spec();
+  auto min_ready_seconds = spec.min_ready_seconds();
+  auto replicas = static_cast<std::int64_t>(pods.size());
+  std::int64_t ready = 0, available = 0, current = 0, updated = 0;
+  for (auto& pod : pods) {
+    if (runs_and_is_ready(*pod)) {
+      ++ready;
+      available += is_available(*pod, min_ready_seconds, now);
+    }
+    if (pod->deleting()) continue;
+    current += revision_of_pod(*pod) == revisions.current;
+    updated += revision_of_pod(*pod) == revisions.update;
+  }
+  auto current_revision = revisions.current;
+  auto wanted = spec.replicas().value_or(1);
+  const bool complete = updated == wanted && ready == wanted && replicas == wanted;
+  if (complete) {
+    current = updated;
+    current_revision = revisions.update;
+  }
+  json::object status(set.status(), json::storage_ptr());
+  appsv1::stateful_set_status_editor(status)
+      .set_observed_generation(set.generation())
+      .set_replicas(replicas)
+      .set_ready_replicas(ready)
+      .set_current_replicas(current)
+      .set_updated_replicas(updated)
+      .set_current_revision(current_revision)
+      .set_update_revision(revisions.update)
+      .set_collision_count(revisions.collisions)
+      .set_available_replicas(available);
+  const bool has_recreated = condition_reason(status, "Progressing").starts_with("Recreate");
+  const auto is_outdated = [&](const auto& pod) { return revision_of_pod(*pod) != revisions.update; };
+  if (spec.update_strategy().type() != "Recreate") {
+    if (has_recreated) remove_condition(status, "Progressing");
+  } else if (current_revision != revisions.update || std::ranges::any_of(pods, is_outdated)) {
+    set_condition(status, {"Progressing", "True", "RecreateInProgress", "The pods are being recreated"}, now);
+  } else if (complete && has_recreated) {
+    set_condition(status, {"Progressing", "True", "RecreateComplete", "All pods are recreated and ready"}, now);
+  }
+  return status;
 }
 
 } // namespace troupe::policies::controllers

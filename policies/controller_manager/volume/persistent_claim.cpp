@@ -1,7 +1,6 @@
 #include "policies/controller_manager/volume/persistent_claim.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/local_volume.hpp"
-#include "policies/api/storage/match.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"

@@ -65,8 +65,10 @@ std::string surge_record::deployment_changed(const json::object* was, const json
   auto& d = deployments_[uid_of(*now)];
   d.name = api::string_at(*now, {"metadata", "name"});
   auto generation = api::int_at(*now, {"metadata", "generation"}), most = highest(*now);
-  if (d.sizes.empty() || d.sizes.back().generation != generation) d.sizes.push_back({generation, most, now_ms});
-  else d.sizes.back().most = most;
+  if (d.sizes.empty() || d.sizes.back().generation != generation)
+    d.sizes.push_back({generation, most, now_ms});
+  else
+    d.sizes.back().most = most;
   auto seen = api::int_at(*now, {"status", "observedGeneration"});
   while (d.sizes.size() > 1 && d.sizes[1].generation <= seen && d.sizes[1].since_ms + late_ms_ <= now_ms)
     d.sizes.pop_front();
@@ -85,10 +87,11 @@ std::string surge_record::replica_set_changed(const std::string& key, const json
   std::int64_t sum = 0, most = 0;
   for (auto& [other, p] : parts_)
     if (p.deployment == fresh.deployment) sum += p.replicas;
-  for (auto& s : found->second.sizes) most = std::max(most, s.most);
+  for (auto& s : found->second.sizes)
+    most = std::max(most, s.most);
   if (sum <= most) return {};
-  return fmt::format("the ReplicaSets of Deployment {} request {} pods, but at most {} are allowed",
-                     found->second.name, sum, most);
+  return fmt::format("the ReplicaSets of Deployment {} request {} pods, but at most {} are allowed", found->second.name,
+                     sum, most);
 }
 
 std::string size_record::look(const set& s, std::uint64_t now_ms) const {
@@ -210,8 +213,42 @@ void identity_record::ended(std::uint64_t node, const std::string& name, const s
 }
 
 void identity_record::lost(std::uint64_t node) {
-  for (auto& [name, places] : running_) std::erase_if(places, [node](auto& p) { return p.first.node == node; });
+  for (auto& [name, places] : running_)
+    std::erase_if(places, [node](auto& p) { return p.first.node == node; });
   std::erase_if(running_, [](auto& each) { return each.second.empty(); });
+}
+
+std::string job_run_record::pod_stored(const std::string& job_uid, const std::string& pod) {
+  const auto& first = pod_of_job_.try_emplace(job_uid, pod).first->second;
+  if (first == pod) return {};
+  return fmt::format("a Job that must run once got two pods, {} and {}", first, pod);
+}
+
+std::string job_run_record::started(std::uint64_t node, const std::string& pod) {
+  ever_started_.insert(pod);
+  if (started_on_[node].insert(pod).second) return {};
+  return fmt::format("pod {} must run once, but was started twice on node {}", pod, node);
+}
+
+std::string job_run_record::succeeded(const std::string& pod) const {
+  if (ever_started_.contains(pod)) return {};
+  return fmt::format("pod {} succeeded, but never ran", pod);
+}
+
+std::string capacity_record::started(std::uint64_t node, std::int64_t allocatable_milli_cpu, const std::string& pod,
+                                     pod_demand demand) {
+  auto& pods = running_[node];
+  pods[pod] = demand;
+  std::int64_t requested = 0;
+  for (const auto& [name, other] : pods) {
+    requested += other.milli_cpu;
+    if (name != pod && demand.host_port != 0 && other.host_port == demand.host_port)
+      return fmt::format("node {} is overcommitted: pods {} and {} both use host port {}", node, name, pod,
+                         demand.host_port);
+  }
+  if (requested <= allocatable_milli_cpu) return {};
+  return fmt::format("node {} is overcommitted: with {}, its running pods request {}m of {}m CPU", node, pod, requested,
+                     allocatable_milli_cpu);
 }
 
 } // namespace troupe::policies::chaos

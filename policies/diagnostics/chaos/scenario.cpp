@@ -6,8 +6,11 @@
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/diagnostics/chaos/reader.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
+#include "policies/text/duration.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <charconv>
 #include <fmt/format.h>
 #include <functional>
 
@@ -17,17 +20,30 @@ namespace {
 
 namespace json = api::json;
 
-constexpr std::pair<fault_kind, std::string_view> names[] = {
-  {fault_kind::crash, "crash"},     {fault_kind::power, "power"},     {fault_kind::pause, "pause"},
-  {fault_kind::cut, "cut"},         {fault_kind::one_way, "oneWay"},  {fault_kind::isolate, "isolate"},
-  {fault_kind::split, "split"},     {fault_kind::slow, "slow"},       {fault_kind::reset, "reset"},
-  {fault_kind::skew, "skew"},       {fault_kind::slow_disk, "slowDisk"}, {fault_kind::full_disk, "fullDisk"},
-  {fault_kind::failing_sync, "failingSync"}, {fault_kind::bit_rot, "bitRot"}, {fault_kind::slow_actor, "slowActor"},
-  {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"},
-  {fault_kind::add_component, "addComponent"}, {fault_kind::remove_component, "removeComponent"},
-  {fault_kind::move_component, "moveComponent"}, {fault_kind::lost_store, "lostStore"},
-  {fault_kind::lost_shard, "lostShard"}, {fault_kind::damaged_file, "damagedFile"},
-  {fault_kind::interrupted_write, "interruptedWrite"}};
+constexpr std::pair<fault_kind, std::string_view> names[] = {{fault_kind::crash, "crash"},
+                                                             {fault_kind::power, "power"},
+                                                             {fault_kind::pause, "pause"},
+                                                             {fault_kind::cut, "cut"},
+                                                             {fault_kind::one_way, "oneWay"},
+                                                             {fault_kind::isolate, "isolate"},
+                                                             {fault_kind::split, "split"},
+                                                             {fault_kind::slow, "slow"},
+                                                             {fault_kind::reset, "reset"},
+                                                             {fault_kind::skew, "skew"},
+                                                             {fault_kind::slow_disk, "slowDisk"},
+                                                             {fault_kind::full_disk, "fullDisk"},
+                                                             {fault_kind::failing_sync, "failingSync"},
+                                                             {fault_kind::bit_rot, "bitRot"},
+                                                             {fault_kind::slow_actor, "slowActor"},
+                                                             {fault_kind::container_kill, "containerKill"},
+                                                             {fault_kind::loss, "loss"},
+                                                             {fault_kind::add_component, "addComponent"},
+                                                             {fault_kind::remove_component, "removeComponent"},
+                                                             {fault_kind::move_component, "moveComponent"},
+                                                             {fault_kind::lost_store, "lostStore"},
+                                                             {fault_kind::lost_shard, "lostShard"},
+                                                             {fault_kind::damaged_file, "damagedFile"},
+                                                             {fault_kind::interrupted_write, "interruptedWrite"}};
 
 std::vector<std::string> kinds_of_faults() {
   std::vector<std::string> out;
@@ -143,32 +159,40 @@ void read_random(reader& r, const std::string& path, const json::value& v, fault
 void read_workload(reader& r, const std::string& path, const json::value& v, workload& out) {
   reader::field_map parts;
   parts["owner"] = r.load(out.owner.every_ms, 10'000,
-      {{"every", r.duration(out.owner.every_ms)}, {"most", r.number(out.owner.most, 1)}});
+                          {{"every", r.duration(out.owner.every_ms)}, {"most", r.number(out.owner.most, 1)}});
   parts["registers"] = r.load(out.registers.clients, 4,
-      {{"keys", r.number(out.registers.keys, 1)}, {"clients", r.number(out.registers.clients)},
-       {"every", r.duration(out.registers.every_ms)}});
+                              {{"keys", r.number(out.registers.keys, 1)},
+                               {"clients", r.number(out.registers.clients)},
+                               {"every", r.duration(out.registers.every_ms)}});
   parts["rollouts"] = r.load(out.rollouts.deployments, 1,
-      {{"deployments", r.number(out.rollouts.deployments)}, {"replicas", r.number(out.rollouts.replicas)},
-       {"every", r.duration(out.rollouts.every_ms)}});
+                             {{"deployments", r.number(out.rollouts.deployments)},
+                              {"replicas", r.number(out.rollouts.replicas)},
+                              {"every", r.duration(out.rollouts.every_ms)}});
   parts["handwritten"] = r.load(out.handwritten.sets, 1, {{"sets", r.number(out.handwritten.sets)}});
-  parts["steady"] = r.load(out.steady.deployments, 1,
-      {{"deployments", r.number(out.steady.deployments)}, {"replicas", r.number(out.steady.replicas)}});
+  parts["steady"] =
+      r.load(out.steady.deployments, 1,
+             {{"deployments", r.number(out.steady.deployments)}, {"replicas", r.number(out.steady.replicas)}});
   parts["statefulSets"] = r.load(out.identities.sets, 1,
-      {{"sets", r.number(out.identities.sets)}, {"replicas", r.number(out.identities.replicas)},
-       {"claims", r.number(out.identities.claims)}, {"every", r.duration(out.identities.every_ms)}});
-  parts["daemonSets"] = r.load(out.daemons.sets, 1,
-      {{"sets", r.number(out.daemons.sets)}, {"every", r.duration(out.daemons.every_ms)}});
+                                 {{"sets", r.number(out.identities.sets)},
+                                  {"replicas", r.number(out.identities.replicas)},
+                                  {"claims", r.number(out.identities.claims)},
+                                  {"every", r.duration(out.identities.every_ms)}});
+  parts["daemonSets"] =
+      r.load(out.daemons.sets, 1, {{"sets", r.number(out.daemons.sets)}, {"every", r.duration(out.daemons.every_ms)}});
   parts["types"] = r.load(out.types.every_ms, 5'000,
-      {{"every", r.duration(out.types.every_ms)}, {"objects", r.number(out.types.objects)}});
-  parts["autoscalers"] = r.load(out.autoscalers.sets, 1,
-      {{"sets", r.number(out.autoscalers.sets)}, {"every", r.duration(out.autoscalers.every_ms)}});
+                          {{"every", r.duration(out.types.every_ms)}, {"objects", r.number(out.types.objects)}});
+  parts["autoscalers"] =
+      r.load(out.autoscalers.sets, 1,
+             {{"sets", r.number(out.autoscalers.sets)}, {"every", r.duration(out.autoscalers.every_ms)}});
   parts["jobs"] = r.load(out.jobs.every_ms, 10'000,
-      {{"every", r.duration(out.jobs.every_ms)}, {"jobs", r.number(out.jobs.jobs, 1)},
-       {"pods", r.number(out.jobs.pods, 1)}});
-  parts["namespaces"] = r.load(out.namespaces.every_ms, 10'000,
-      {{"every", r.duration(out.namespaces.every_ms)}, {"objects", r.number(out.namespaces.objects)}});
+                         {{"every", r.duration(out.jobs.every_ms)},
+                          {"jobs", r.number(out.jobs.jobs, 1)},
+                          {"pods", r.number(out.jobs.pods, 1)}});
+  parts["namespaces"] =
+      r.load(out.namespaces.every_ms, 10'000,
+             {{"every", r.duration(out.namespaces.every_ms)}, {"objects", r.number(out.namespaces.objects)}});
   parts["watches"] = r.load(out.watches.clients, 4,
-      {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
+                            {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
   parts["strangers"] = r.load(out.strangers.pods, 1, {{"pods", r.number(out.strangers.pods)}});
   const auto periodic = [&r](periodic_load& load, reader::field_map fields = {}) {
     fields["every"] = r.duration(load.every_ms);
@@ -214,10 +238,9 @@ bool of_disk(fault_kind k) noexcept {
 }
 
 const std::set<std::string>& known_checks() {
-  static const std::set<std::string> all{"writes",     "watches", "leaders", "members", "bindings",
-                                         "identities", "finalizers", "owners", "surge", "leaks", "convergence",
-                                         "autoscaling", "placement", "informers", "jobs", "capacity", "access",
-                                         "clocks"};
+  static const std::set<std::string> all{"writes",     "watches",   "leaders", "members",  "bindings",    "identities",
+                                         "finalizers", "owners",    "surge",   "leaks",    "convergence", "autoscaling",
+                                         "placement",  "informers", "jobs",    "capacity", "access",      "clocks"};
   return all;
 }
 
@@ -235,37 +258,39 @@ scenario read_all(reader& r, const json::object& document) {
               {"limits", switch_field(r, out.cluster.tiny_limits, "default", "tiny")},
               {"runtime", [&](const std::string& at, const json::value& v) {
                  auto kind = v.is_string() ? read_pod_kind(v.get_string()) : std::nullopt;
-                 if (kind) out.cluster.pods = *kind;
-                 else r.fail(at, "is neither hollow nor embedded");
+                 if (kind)
+                   out.cluster.pods = *kind;
+                 else
+                   r.fail(at, "is neither hollow nor embedded");
                }}});
-  r.object("", json::value(document),
-           {{"name", r.text(out.name)},
-            {"description", r.text(out.description)},
-            {"cluster", [](const std::string&, const json::value&) {}},
-            {"run", r.duration(out.run_ms)},
-            {"ready", r.duration(out.ready_ms)},
-            {"converge", r.duration(out.converge_ms)},
-            {"workload", [&](const std::string& at, const json::value& v) { read_workload(r, at, v, out.load); }},
-            {"faults", [&](const std::string& at, const json::value& v) {
-               r.object(at, v,
-                        {{"random",
-                          [&](const std::string& p, const json::value& x) { read_random(r, p, x, out.random); }},
-                         {"schedule",
-                          r.list([&](const std::string& p, const json::value& x) { read_fault(r, p, x, out); })}});
-             }},
-            {"checks", [&](const std::string& at, const json::value& v) {
-               if (!v.is_array()) return r.fail(at, "is not a list");
-               for (auto& name : v.get_array()) {
-                 const std::string said(name.is_string() ? std::string_view(name.get_string()) : "");
-                 auto& all = known_checks();
-                 auto known =
-                     std::find_if(all.begin(), all.end(), [&](auto& c) { return documents::same_word(c, said); });
-                 if (known == all.end())
-                   return r.fail(at, "has a check that does not exist",
-                                 documents::advice_for(said, {all.begin(), all.end()}));
-                 out.checks.insert(*known);
-               }
-             }}});
+  r.object(
+      "", json::value(document),
+      {{"name", r.text(out.name)},
+       {"description", r.text(out.description)},
+       {"cluster", [](const std::string&, const json::value&) {}},
+       {"run", r.duration(out.run_ms)},
+       {"ready", r.duration(out.ready_ms)},
+       {"converge", r.duration(out.converge_ms)},
+       {"workload", [&](const std::string& at, const json::value& v) { read_workload(r, at, v, out.load); }},
+       {"faults",
+        [&](const std::string& at, const json::value& v) {
+          r.object(
+              at, v,
+              {{"random", [&](const std::string& p, const json::value& x) { read_random(r, p, x, out.random); }},
+               {"schedule", r.list([&](const std::string& p, const json::value& x) { read_fault(r, p, x, out); })}});
+        }},
+       {"checks", [&](const std::string& at, const json::value& v) {
+          if (!v.is_array()) return r.fail(at, "is not a list");
+          for (auto& name : v.get_array()) {
+            const std::string said(name.is_string() ? std::string_view(name.get_string()) : "");
+            auto& all = known_checks();
+            auto known = std::find_if(all.begin(), all.end(), [&](auto& c) { return documents::same_word(c, said); });
+            if (known == all.end())
+              return r.fail(at, "has a check that does not exist",
+                            documents::advice_for(said, {all.begin(), all.end()}));
+            out.checks.insert(*known);
+          }
+        }}});
   if (out.cluster.shards > 3) r.fail("cluster.shards", "is greater than 3");
   if (out.name.empty()) r.fail("name", "is missing");
   if (out.load.owner.every_ms > 0 && (out.cluster.random_placement || changes_placement(out)))
@@ -289,6 +314,47 @@ error_or<scenario> read_scenario(const documents::document& document) {
   auto out = read_all(r, *object);
   if (!r.wrong.empty()) return tl::make_unexpected(document.wrong(r.wrong_at, r.wrong).text());
   return out;
+}
+
+// Durations and shares as people write them.
+
+namespace {
+
+constexpr std::int64_t day_ms = 24LL * 3'600'000;
+
+error_or<std::uint64_t> read_duration_up_to(std::string_view text, std::int64_t longest_ms) {
+  const auto ms = text::parse_milliseconds(text, {"ms", "s", "m", "h"});
+  if (ms && *ms <= longest_ms) return static_cast<std::uint64_t>(*ms);
+  return failure(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
+}
+
+} // namespace
+
+error_or<std::uint64_t> read_duration(std::string_view text) { return read_duration_up_to(text, 7 * day_ms); }
+
+error_or<std::uint32_t> read_share(std::string_view text) {
+  std::uint32_t n = 0;
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+  const bool right = error == std::errc{} && std::string_view(end, text.data() + text.size()) == "%";
+  if (right && n >= 1 && n <= 100) return n;
+  return failure(fmt::format("\"{}\" is not a percentage from 1% to 100%", text));
+}
+
+std::string duration_text(std::uint64_t ms) {
+  if (ms == 0 || ms % 1'000 != 0) return fmt::format("{}ms", ms);
+  const auto s = ms / 1'000;
+  std::string out;
+  for (auto [number, unit] : {std::pair(s / 3'600, 'h'), {s / 60 % 60, 'm'}, {s % 60, 's'}})
+    if (number > 0) out += fmt::format("{}{}", number, unit);
+  return out;
+}
+
+error_or<std::int64_t> read_signed_duration(std::string_view text) {
+  const bool minus = text.starts_with("-");
+  constexpr auto longest_ms = day_ms * 365 * 50; // Clocks can be wrong by decades.
+  return read_duration_up_to(minus ? text.substr(1) : text, longest_ms).map([minus](std::uint64_t d) {
+    return minus ? -static_cast<std::int64_t>(d) : static_cast<std::int64_t>(d);
+  });
 }
 
 } // namespace troupe::policies::chaos

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
 #include "policies/diagnostics/doctor/finding.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
@@ -25,5 +26,13 @@ struct clock_reading {
 };
 /// Compares each node with the median of all nodes, so the clock of the host that runs the command does not matter.
 [[nodiscard]] findings check_clocks(const std::vector<clock_reading>& readings);
+
+/// Checks the result of /troupe/v1/backups/status. Rows with the same result share a finding. If there is any problem,
+/// it returns only the problems. The states that a new or restored cluster can have are warnings.
+[[nodiscard]] findings check_backups(const api::json::object& status);
+
+/// Checks that each member runs its assigned components, and has a Node if it has the kubelet. `placement` is the
+/// response of /troupe/v1/components.
+[[nodiscard]] findings check_components(const api::json::object& placement, const api::json::array& nodes);
 
 } // namespace troupe::policies::doctor

@@ -1,6 +1,8 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/framework/tracing/steps.hpp"
+#include <cstddef>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -26,5 +28,9 @@ struct station {
 [[nodiscard]] api::json::object document(const station& s);
 /// TIME, AFTER (since the station before; ? where a time is too coarse to tell), OBJECT, WHO, NODE, WHAT
 [[nodiscard]] std::vector<std::vector<std::string>> follow_table(const std::vector<station>& all);
+
+/// Returns the other node whose message caused `steps[index]`, given the ordered steps of one object. If several API
+/// servers may have sent it, their names are separated by commas. Empty if the cause was local or is unknown.
+[[nodiscard]] std::string origin_of(std::span<const noted_step> steps, std::size_t index);
 
 } // namespace troupe::policies::inspection

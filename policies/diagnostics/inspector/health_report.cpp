@@ -1,6 +1,6 @@
 #include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/api/cli/text.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
 #include <fmt/format.h>
 

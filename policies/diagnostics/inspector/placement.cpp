@@ -1,6 +1,6 @@
 #include "policies/diagnostics/inspector/placement.hpp"
 #include "policies/api/conditions.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -2,6 +2,7 @@
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::inspection {
@@ -11,8 +12,8 @@ namespace {
 namespace json = api::json;
 
 json::object document(const actor_sample& a) {
-  json::object out{{"id", a.id},           {"parent", a.parent},   {"name", a.name},       {"mailbox", a.mailbox},
-                   {"handled", a.handled}, {"busyNs", a.busy_ns},  {"ageNs", a.age_ns},    {"p50Ns", a.p50_ns},
+  json::object out{{"id", a.id},           {"parent", a.parent},    {"name", a.name},    {"mailbox", a.mailbox},
+                   {"handled", a.handled}, {"busyNs", a.busy_ns},   {"ageNs", a.age_ns}, {"p50Ns", a.p50_ns},
                    {"p99Ns", a.p99_ns},    {"restarts", a.restarts}};
   if (!a.label.empty()) out["label"] = a.label;
   if (!a.roles.empty()) out["roles"] = json::array(a.roles.begin(), a.roles.end());
@@ -74,7 +75,8 @@ json::object document(const node_sample& s) {
   out["atNs"] = s.at_ns;
   out["memoryBytes"] = s.memory_bytes;
   json::array actors;
-  for (auto& a : s.actors) actors.push_back(document(a));
+  for (auto& a : s.actors)
+    actors.push_back(document(a));
   out["actors"] = std::move(actors);
   return out;
 }
@@ -88,13 +90,15 @@ node_sample read_node(const json::value& v) {
   s.memory_bytes = count_at(v, "memoryBytes");
   if (api::array_at(v, {"components"})) s.components = components_at(v, "components");
   s.disabled = components_at(v, "disabled");
-  for (auto& a : api::list_at(v, {"actors"})) s.actors.push_back(read_actor(a));
+  for (auto& a : api::list_at(v, {"actors"}))
+    s.actors.push_back(read_actor(a));
   return s;
 }
 
 std::vector<node_sample> read_nodes(const json::object& o) {
   std::vector<node_sample> out;
-  for (auto& n : api::list_at(o, {"nodes"})) out.push_back(read_node(n));
+  for (auto& n : api::list_at(o, {"nodes"}))
+    out.push_back(read_node(n));
   return out;
 }
 
@@ -106,6 +110,48 @@ void hide_inspectors(node_sample& s) {
   for (auto& a : s.actors)
     if (hide(a)) hidden.insert(a.id);
   std::erase_if(s.actors, [&](auto& a) { return hidden.contains(a.id); });
+}
+
+namespace {
+
+/// Returns the IDs of the best matches on one node.
+std::vector<std::uint64_t> ids_named(const node_sample& node, const std::string& name) {
+  std::vector<std::uint64_t> by_label, by_role, by_kind;
+  for (const auto& actor : node.actors) {
+    if (actor.label == name) by_label.push_back(actor.id);
+    if (std::ranges::count(actor.roles, name) > 0) by_role.push_back(actor.id);
+    if (actor.name == name) by_kind.push_back(actor.id);
+  }
+  if (!by_label.empty()) return by_label;
+  return by_role.empty() ? by_kind : by_role;
+}
+
+std::string ambiguity_error(std::string_view name, const std::vector<actor_address>& matches) {
+  constexpr std::size_t listed_max = 5;
+  std::vector<std::string> listed;
+  for (std::size_t i = 0; i < std::min(matches.size(), listed_max); ++i)
+    listed.push_back(fmt::format("{} on {}", matches[i].id, matches[i].node));
+  if (matches.size() > listed_max) listed.emplace_back("...");
+  return fmt::format("{} actors are named \"{}\" ({}); select one {}", matches.size(), name, text::join(listed, ", "),
+                     matches.front().node == matches.back().node ? "by its ID" : "with --node");
+}
+
+} // namespace
+
+error_or<actor_address> find_actor(const std::vector<node_sample>& nodes, std::string_view name) {
+  if (name.empty()) return failure("the name of the actor is empty");
+  std::vector<actor_address> matches;
+  for (const auto& node : nodes) {
+    if (!node.error.empty())
+      return failure(fmt::format("cannot search node {}: {}{}", node.name, node.error,
+                                 nodes.size() > 1 ? "; select another node with --node" : ""));
+    for (const auto id : ids_named(node, current_name(name)))
+      matches.push_back({node.name, id});
+  }
+  if (matches.empty())
+    return failure(fmt::format("no actor is named \"{}\"; 'troupe inspect tree -o wide' lists all", name));
+  if (matches.size() > 1) return tl::make_unexpected(ambiguity_error(name, matches));
+  return matches.front();
 }
 
 } // namespace troupe::policies::inspection

@@ -1,9 +1,11 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::policies::inspection {
@@ -19,8 +21,8 @@ struct actor_sample {
   std::uint64_t handled = 0, busy_ns = 0;
   std::uint64_t age_ns = 0, p50_ns = 0, p99_ns = 0;
   std::uint64_t restarts = 0;
-  std::string last_error;         ///< why it ended before it was made again
-  bool paused = false;            ///< by somebody's order
+  std::string last_error; ///< why it ended before it was made again
+  bool paused = false;    ///< by somebody's order
 
   [[nodiscard]] const std::string& shown_name() const noexcept { return label.empty() ? name : label; }
   bool operator==(const actor_sample&) const = default;
@@ -53,5 +55,15 @@ void add_components(const node_sample& s, api::json::object& to);
 
 /// Takes the inspector out, with whatever it has spawned.
 void hide_inspectors(node_sample& s);
+
+struct actor_address {
+  std::string node;
+  std::uint64_t id = 0;
+  bool operator==(const actor_address&) const = default;
+};
+
+/// Finds the only actor with this name. The name that a supervisor has given takes precedence over a role, and a role
+/// over a kind. Fails if a node has not responded, because it could have an actor of the same name.
+[[nodiscard]] error_or<actor_address> find_actor(const std::vector<node_sample>& nodes, std::string_view name);
 
 } // namespace troupe::policies::inspection

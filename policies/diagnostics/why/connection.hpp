@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/why/notebook.hpp"
+#include "policies/proxy/interface/verdict.hpp"
 
 namespace troupe::policies::inspection {
 
@@ -21,5 +22,9 @@ struct connection_result {
 /// Evaluates the objects; it sends no traffic. Call it again with the gaps filled until there are none.
 [[nodiscard]] tl::expected<connection_result, read_error> explain_connection(const connection_query& query,
                                                                              notebook& notes, api::time_point now);
+
+/// Names the part of each rule that does not match a denied connection.
+[[nodiscard]] std::string policy_mismatch(const network_policy::connection& attempt, network_policy::direction way,
+                                          std::span<const api::json::object> policies);
 
 } // namespace troupe::policies::inspection

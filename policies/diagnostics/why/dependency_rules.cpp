@@ -1,6 +1,6 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/services/port_protocol.hpp"
-#include "policies/diagnostics/why/policy_mismatch.hpp"
+#include "policies/diagnostics/why/connection.hpp"
 #include "policies/diagnostics/why/rules.hpp"
 #include "policies/proxy/interface/verdict.hpp"
 #include "policies/text/base64.hpp"

@@ -9,7 +9,6 @@
 #include "policies/diagnostics/why/health_rules.hpp"
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/log_rules.hpp"
-#include "policies/diagnostics/why/permission_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

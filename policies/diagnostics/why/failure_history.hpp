@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
-#include "policies/framework/pod_failures/failure_buffer.hpp"
+#include "policies/framework/pod_failures/failure_log.hpp"
 
 namespace troupe::policies::inspection {
 

@@ -21,4 +21,7 @@ void add_failure_reasons(const evidence& pod, std::vector<reason>& all);
 /// A check counts as done only if it is done for every pod.
 void add_failure_checks(check_scope& scope, const std::set<std::string>& checks);
 
+/// For each pod with a denied API request, adds the mistakes in the RoleBindings that name its ServiceAccount.
+void add_permission_reasons(std::vector<reason>& reasons, const evidence& e, notebook& notes, api::time_point now);
+
 } // namespace troupe::policies::inspection

@@ -3,7 +3,6 @@
 #include "policies/diagnostics/why/failure_rules.hpp"
 #include "policies/diagnostics/why/gather.hpp"
 #include "policies/diagnostics/why/log_rules.hpp"
-#include "policies/diagnostics/why/permission_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 #include "policies/diagnostics/why/settings.hpp"
-#include "policies/api/first_release.hpp"
+#include "policies/api/node_features.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/services/serving_hosts.hpp"

@@ -1,7 +1,9 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include "policies/framework/health/problem.hpp"
-#include "policies/framework/queueing/loop_backoff.hpp"
+#include "policies/framework/queueing/backoff.hpp"
+#include <cstdint>
 #include <list>
 #include <map>
 
@@ -53,5 +55,11 @@ private:
   std::list<history> recent_; ///< The most recently used comes first.
   std::map<std::string, std::list<history>::iterator, std::less<>> by_uid_;
 };
+
+/// Hashes the values that `after` sets and the members that it removes, without versions and transition times. Two
+/// consecutive writes with the same result therefore undo the same change, whatever else another client has written.
+/// Returns zero if nothing differs.
+[[nodiscard]] std::uint64_t change_fingerprint(const api::json::object& before, const api::json::object& after,
+                                               std::string_view ignored_member = {});
 
 } // namespace troupe::policies::controllers

@@ -1,24 +1,44 @@
 #pragma once
-#include "policies/framework/election/lease.hpp"
+#include "policies/api/object.hpp"
+#include "policies/api/time.hpp"
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
-/// Which process runs what may run only once, in the manner of client-go's leader election: a Lease names the holder;
-/// the holder renews it and stops its work when it could not for too long; a candidate takes a Lease that it has not
-/// seen change for the Lease's own duration. No clock is compared between hosts: everybody measures on his own
-/// monotonic clock since he saw a change.
-///
-/// Fast hand-over: who sees the holder's process end does not wait for the duration.
-///
-///   candidate   |gone|--settle--|--- signs of life count ---|hand-over: takes it
-///   holder      loses a link to any control-plane node: renews at once and often for a while
-///
-/// A holder that lives behind a cut link shows itself by these renewals, which reach the candidate through the store.
-/// One of them proves nothing: it may have been under way when the process ended, and where the store's leader ended
-/// with it, the next leader commits it late. So the first one only begins the time anew.
 namespace troupe::policies::election {
+
+/// Who holds a Lease (coordination.k8s.io/v1 LeaseSpec, as client-go's leader election uses it).
+struct lease_record {
+  std::string holder;                 ///< empty: released, anyone may take it
+  std::int64_t duration_seconds = 15; ///< how long candidates respect it after they saw it change
+  api::time_point acquired{}, renewed{};
+  std::int64_t transitions = 0;       ///< how often it went from one holder to another
+};
+
+/// What the Lease says; members that it does not have are zero.
+[[nodiscard]] lease_record record_of(const api::object& lease);
+
+/// The document to create: `kube-system/<name>`.
+[[nodiscard]] api::json::object new_lease(std::string_view name, const lease_record& record);
+/// The document that replaces `before`, and only that very revision; labels and other metadata stay.
+[[nodiscard]] api::json::object changed_lease(const api::object& before, const lease_record& record);
+
+// Which process runs what may run only once, in the manner of client-go's leader election: a Lease names the holder;
+// the holder renews it and stops its work when it could not for too long; a candidate takes a Lease that it has not
+// seen change for the Lease's own duration. No clock is compared between hosts: everybody measures on his own
+// monotonic clock since he saw a change.
+//
+// Fast hand-over: who sees the holder's process end does not wait for the duration.
+//
+//   candidate   |gone|--settle--|--- signs of life count ---|hand-over: takes it
+//   holder      loses a link to any control-plane node: renews at once and often for a while
+//
+// A holder that lives behind a cut link shows itself by these renewals, which reach the candidate through the store.
+// One of them proves nothing: it may have been under way when the process ended, and where the store's leader ended
+// with it, the next leader commits it late. So the first one only begins the time anew.
 
 using instant = std::chrono::steady_clock::time_point;
 using duration = std::chrono::steady_clock::duration;

@@ -1,5 +1,5 @@
 #include "policies/kubelet/devices/ledger.hpp"
-#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 #include "policies/kubelet/node/node_memory.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <fmt/format.h>

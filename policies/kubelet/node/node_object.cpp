@@ -18,7 +18,8 @@ api::json::object amounts(const node_facts& f, std::int64_t milli_cpu, std::int6
   using api::quantity;
   constexpr std::int64_t usual_pages[] = {1 << 30, 2 << 20};
   auto pages = f.huge_pages;
-  for (auto size : usual_pages) pages.try_emplace(size, 0);
+  for (auto size : usual_pages)
+    pages.try_emplace(size, 0);
   api::json::object out{{"cpu", quantity::from_milli(milli_cpu).text()},
                         {"ephemeral-storage", fmt::format("{}Ki", storage / 1024)}};
   for (auto size = pages.rbegin(); size != pages.rend(); ++size)
@@ -46,15 +47,15 @@ api::json::array conditions(const node_health& h, corev1::node_status present, a
     std::string reason, message;
   };
   std::vector<row> rows{
-    {"MemoryPressure", h.memory_pressure,
-     h.memory_pressure ? "KubeletHasInsufficientMemory" : "KubeletHasSufficientMemory",
-     h.memory_pressure ? "kubelet has insufficient memory available" : "kubelet has sufficient memory available"},
-    {"DiskPressure", h.disk_pressure, h.disk_pressure ? "KubeletHasDiskPressure" : "KubeletHasNoDiskPressure",
-     h.disk_pressure ? "kubelet has disk pressure" : "kubelet has no disk pressure"},
-    {"PIDPressure", h.pid_pressure, h.pid_pressure ? "KubeletHasInsufficientPID" : "KubeletHasSufficientPID",
-     h.pid_pressure ? "kubelet has insufficient PID available" : "kubelet has sufficient PID available"},
-    {"Ready", h.problem.empty(), h.problem.empty() ? "KubeletReady" : "KubeletNotReady",
-     h.problem.empty() ? "kubelet is posting ready status" : h.problem},
+      {"MemoryPressure", h.memory_pressure,
+       h.memory_pressure ? "KubeletHasInsufficientMemory" : "KubeletHasSufficientMemory",
+       h.memory_pressure ? "kubelet has insufficient memory available" : "kubelet has sufficient memory available"},
+      {"DiskPressure", h.disk_pressure, h.disk_pressure ? "KubeletHasDiskPressure" : "KubeletHasNoDiskPressure",
+       h.disk_pressure ? "kubelet has disk pressure" : "kubelet has no disk pressure"},
+      {"PIDPressure", h.pid_pressure, h.pid_pressure ? "KubeletHasInsufficientPID" : "KubeletHasSufficientPID",
+       h.pid_pressure ? "kubelet has insufficient PID available" : "kubelet has sufficient PID available"},
+      {"Ready", h.problem.empty(), h.problem.empty() ? "KubeletReady" : "KubeletNotReady",
+       h.problem.empty() ? "kubelet is posting ready status" : h.problem},
   };
   // Not one of Kubernetes': shown from the first problem on.
   constexpr const char* network = "PodNetworkDegraded";
@@ -103,29 +104,27 @@ node_memory memory_of(const node_facts& facts) {
   node_memory out(facts.memory_bytes);
   out.swap_bytes = facts.swap_bytes;
   out.limited_swap = facts.limited_swap;
-  for (auto& [size, bytes] : facts.huge_pages) out.page_sizes.push_back(size);
+  for (auto& [size, bytes] : facts.huge_pages)
+    out.page_sizes.push_back(size);
   return out;
 }
 
 api::json::object node_status(const node_facts& f, const node_health& health, std::vector<node_image> images,
                               const api::json::object& present, api::time_point now) {
   api::json::array addresses;
-  for (auto& a : f.addresses) addresses.push_back(api::json::object{{"type", "InternalIP"}, {"address", a}});
+  for (auto& a : f.addresses)
+    addresses.push_back(api::json::object{{"type", "InternalIP"}, {"address", a}});
   if (f.external_ip && !f.external_ip->empty())
     addresses.push_back(api::json::object{{"type", "ExternalIP"}, {"address", *f.external_ip}});
   addresses.push_back(api::json::object{{"type", "Hostname"}, {"address", f.name}});
   std::int64_t in_pages = 0; // No other memory can be made of them.
-  for (auto& [size, bytes] : f.huge_pages) in_pages += bytes;
-  api::json::object info{{"machineID", f.machine_id},
-                         {"systemUUID", f.system_uuid},
-                         {"bootID", f.boot_id},
-                         {"kernelVersion", f.kernel},
-                         {"osImage", f.os_image},
-                         {"containerRuntimeVersion", f.runtime},
-                         {"kubeletVersion", f.version},
-                         {"kubeProxyVersion", ""},
-                         {"operatingSystem", "linux"},
-                         {"architecture", f.arch}};
+  for (auto& [size, bytes] : f.huge_pages)
+    in_pages += bytes;
+  api::json::object info{{"machineID", f.machine_id},   {"systemUUID", f.system_uuid},
+                         {"bootID", f.boot_id},         {"kernelVersion", f.kernel},
+                         {"osImage", f.os_image},       {"containerRuntimeVersion", f.runtime},
+                         {"kubeletVersion", f.version}, {"kubeProxyVersion", ""},
+                         {"operatingSystem", "linux"},  {"architecture", f.arch}};
   if (f.swap_bytes > 0) corev1::node_system_info_editor(info).swap().set_capacity(f.swap_bytes);
   auto capacity = amounts(f, f.milli_cpu, f.memory_bytes, f.storage_bytes);
   const auto memory = f.memory_bytes - f.reserved_memory_bytes - f.eviction_memory_bytes - in_pages;
@@ -136,17 +135,17 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
     capacity[resource] = std::to_string(amount.capacity);
     allocatable[resource] = std::to_string(amount.allocatable);
   }
-  api::json::object out{
-      {"capacity", std::move(capacity)},
-      {"allocatable", std::move(allocatable)},
-          {"conditions", conditions(health, present, now)},
-          {"addresses", std::move(addresses)},
-          {"daemonEndpoints", {{"kubeletEndpoint", {{"Port", f.port}}}}},
-          {"nodeInfo", std::move(info)},
-          {"images", image_list(std::move(images))}};
+  api::json::object out{{"capacity", std::move(capacity)},
+                        {"allocatable", std::move(allocatable)},
+                        {"conditions", conditions(health, present, now)},
+                        {"addresses", std::move(addresses)},
+                        {"daemonEndpoints", {{"kubeletEndpoint", {{"Port", f.port}}}}},
+                        {"nodeInfo", std::move(info)},
+                        {"images", image_list(std::move(images))}};
   const corev1::node_status_editor status(out);
   status.node_info().set_running_in_user_namespace(f.in_user_namespace);
-  for (const auto feature : api::declared_features()) status.add_to_declared_features(feature);
+  for (const auto feature : api::declared_features())
+    status.add_to_declared_features(feature);
   if (f.handlers.empty()) return out;
   for (auto& h : f.handlers) {
     const auto features = status.add_to_runtime_handlers().set_name(h.name).features();
@@ -158,12 +157,14 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
 
 api::json::object node_object(const node_facts& f, const node_health& health, api::time_point now) {
   api::json::object labels, spec;
-  for (auto& [key, value] : all_labels(f)) labels[key] = value;
+  for (auto& [key, value] : all_labels(f))
+    labels[key] = value;
   const corev1::node_spec_editor edit(spec);
   if (!f.pod_cidr.empty()) {
     const auto cidrs = text::split(f.pod_cidr, ',');
     edit.set_pod_cidr(cidrs.front());
-    for (const auto cidr : cidrs) edit.add_to_pod_cidrs(cidr);
+    for (const auto cidr : cidrs)
+      edit.add_to_pod_cidrs(cidr);
   }
   for (auto& t : f.taints) {
     auto colon = t.rfind(':');
@@ -208,6 +209,36 @@ api::json::object lease_object(std::string_view node, std::string_view uid, std:
           {"metadata", std::move(metadata)},
           {"spec",
            {{"holderIdentity", node}, {"leaseDurationSeconds", seconds}, {"renewTime", api::format_micro_time(now)}}}};
+}
+
+std::optional<api::json::array> addresses_patch(corev1::node_status stored, corev1::node_status own,
+                                                bool owns_external_ip) {
+  api::json::array reported, foreign;
+  for (const auto each : stored.addresses()) {
+    const auto type = each.type();
+    const bool is_own = type == "InternalIP" || type == "Hostname" || (owns_external_ip && type == "ExternalIP");
+    (is_own ? reported : foreign).push_back(each.document());
+  }
+  auto out = own.addresses().document();
+  if (text::equal_json(out, reported)) return std::nullopt;
+  out.insert(out.end(), foreign.begin(), foreign.end());
+  out.push_back(api::json::object{{"$patch", "replace"}});
+  return out;
+}
+
+api::json::object extended_resource_changes(const api::json::object& stored, const api::json::object& own) {
+  api::json::object changes;
+  for (const auto* list : {api::object_at(stored, {"capacity"}), api::object_at(stored, {"allocatable"})}) {
+    if (list == nullptr) continue;
+    for (const auto& entry : *list) {
+      const std::string_view name = entry.key();
+      if (name.find('/') == name.npos || api::find(own, {"capacity", name}) != nullptr) continue;
+      const auto capacity = api::string_at(stored, {"capacity", name});
+      if (capacity == api::string_at(stored, {"allocatable", name})) continue;
+      changes[name] = capacity.empty() ? api::json::value() : api::json::value(capacity);
+    }
+  }
+  return changes;
 }
 
 } // namespace troupe::policies::node

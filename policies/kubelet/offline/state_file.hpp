@@ -36,4 +36,15 @@ struct decoded_file {
 /// Accepts any input. The error says why the file must be ignored.
 [[nodiscard]] error_or<decoded_file> decode_file(std::string_view owner, std::string_view bytes);
 
+/// Returns the Node without the fields that change while nothing happens, and without its list of images.
+[[nodiscard]] api::object_ptr without_heartbeats(const api::object& node);
+
+/// Returns what may be written to disk. Of the Secrets, ConfigMaps, PVCs, PVs and checkpoints, only those that the pods
+/// in `known` use are kept, whatever else the host can see.
+[[nodiscard]] tables objects_to_save(tables known);
+
+/// Whether `saved` is still safe to start from if `current` cannot be written. That is so while only checkpoints have
+/// changed, as they do on a node that is offline, and no pod has finished.
+[[nodiscard]] bool may_keep_saved(tables saved, tables current);
+
 } // namespace troupe::policies::offline

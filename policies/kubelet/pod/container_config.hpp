@@ -2,6 +2,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
 #include "policies/kubelet/pod/downward.hpp"
+#include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/runtime/interface/config.hpp"
 #include "policies/text/error.hpp"
@@ -46,5 +47,9 @@ struct container_inputs {
 
 /// Group that owns the pod's volumes (securityContext.fsGroup); empty if none.
 [[nodiscard]] std::optional<std::int64_t> volume_group(corev1::pod pod);
+
+/// The runtime's configuration of a pod's sandbox.
+[[nodiscard]] oci::sandbox_config sandbox_config_of(corev1::pod pod, std::uint32_t attempt, const cluster_dns& dns,
+                                                    std::string_view logs_dir);
 
 } // namespace troupe::policies::node

@@ -1,10 +1,10 @@
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/api/conditions.hpp"
-#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/framework/mutations.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/preemption.hpp"
-#include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -12,21 +12,21 @@ struct pod_plan {
   struct start {
     std::string name;
     std::uint32_t attempt = 0;
-    bool restart = false;      ///< after a failure: the crash back-off advances
-    bool holds_next = false;   ///< it has a postStart hook and starts for the first time in its sandbox
+    bool restart = false;    ///< after a failure: the crash back-off advances
+    bool holds_next = false; ///< it has a postStart hook and starts for the first time in its sandbox
   };
   struct wait {
     std::string name, reason, message;
   };
-  bool make_sandbox = false;   ///< then nothing else is in the plan
+  bool make_sandbox = false; ///< then nothing else is in the plan
   std::vector<start> starts;
-  std::vector<wait> waits;     ///< containers in back-off, with what their status says
+  std::vector<wait> waits; ///< containers in back-off, with what their status says
   /// Of a pod whose work is done: its sidecars, in this order, one after another; of one that was evicted: all that
   /// runs, at once.
   std::vector<std::string> kills;
-  std::vector<std::string> changed; ///< run with another image than the pod has now: they end and run again
-  bool restart_all = false;    ///< all of `kills` end at once, and once there are none the pod begins anew
-  bool finished = false;       ///< nothing will run again: stop the sandbox once all is dead
+  std::vector<std::string> changed;    ///< run with another image than the pod has now: they end and run again
+  bool restart_all = false;            ///< all of `kills` end at once, and once there are none the pod begins anew
+  bool finished = false;               ///< nothing will run again: stop the sandbox once all is dead
   std::optional<api::time_point> wake; ///< when to plan again though nothing happened
 };
 
@@ -47,5 +47,20 @@ struct pod_plan {
 
 /// "back-off 10s restarting failed container=web pod=web_default(uid)"
 [[nodiscard]] std::string crash_text(corev1::pod pod, std::string_view container, api::duration delay);
+
+// Restart of a whole pod in place: a container has ended with a code for which its `restartPolicyRules` say
+// RestartAllContainers. Sandbox and volumes stay; all but ephemeral containers begin anew, init containers first.
+
+/// Whether a container of the pod has such a rule: its status then tells of restarts.
+[[nodiscard]] bool could_restart_all(corev1::pod pod);
+
+/// Whether a container has ended in such a way, and not been answered yet.
+[[nodiscard]] bool calls_for_restart_of_all(corev1::pod pod, const pod_record& record);
+
+/// Once nothing of the pod runs any more: all that had begun counts as never started, and runs again at once.
+void begin_anew(corev1::pod pod, pod_record& record);
+
+/// Of the first of a container's `restartPolicyRules` that fits an exit code; empty if none does.
+[[nodiscard]] std::string_view action_for(corev1::container container, std::int64_t exit_code);
 
 } // namespace troupe::policies::node

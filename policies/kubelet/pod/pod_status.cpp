@@ -1,13 +1,20 @@
 #include "policies/kubelet/pod/pod_status.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/quantity.hpp"
+#include "policies/api/resource_amounts.hpp"
 #include "policies/api/stored_json.hpp"
-#include "policies/kubelet/pod/allocated_requests.hpp"
-#include "policies/kubelet/pod/pod_phase.hpp"
+#include "policies/kubelet/node/eviction.hpp"
+#include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
+#include "policies/kubelet/pod/preemption.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unordered_map>
 
 namespace troupe::policies::node {
 
@@ -242,6 +249,208 @@ pod_record record_of(corev1::pod pod) {
       if (before && attempt > 0) r.previous = run_from(before, attempt - 1);
     }
   return record;
+}
+
+namespace {
+
+/// Copies only the fields that the total depends on.
+api::json::array with_applied_resources(api::list_view<corev1::container> containers, const pod_record& record) {
+  api::json::array out;
+  for (const auto container : containers) {
+    const auto& applied = record.of(container.name()).resources;
+    api::json::object copy{{"resources", applied ? *applied : container.resources().document()}};
+    if (const auto* policy = container.document().if_contains("restartPolicy")) copy["restartPolicy"] = *policy;
+    out.push_back(std::move(copy));
+  }
+  return out;
+}
+
+} // namespace
+
+api::json::object allocated_requests(corev1::pod pod, const pod_record& record) {
+  const api::json::object spec{{"containers", with_applied_resources(pod.spec().containers(), record)},
+                               {"initContainers", with_applied_resources(pod.spec().init_containers(), record)},
+                               {"overhead", pod.spec().overhead().document()}};
+  const auto total = scheduling::pod_requests(corev1::pod_spec(spec), scheduling::missing_requests::count_as_zero);
+  api::json::object out;
+  const auto add = [&](std::string_view name, std::int64_t amount) {
+    // The text must be canonical. If the API server rewrote it, the status would never match.
+    using enum api::quantity::format;
+    if (amount != 0) out[name] = api::quantity::from_units(amount, amount % 1024 == 0 ? binary_si : decimal_si).text();
+  };
+  if (total.milli_cpu != 0) out["cpu"] = api::quantity::from_milli(total.milli_cpu).text();
+  add("memory", total.memory);
+  add("ephemeral-storage", total.ephemeral_storage);
+  for (const auto& [name, amount] : total.scalars)
+    add(name, amount);
+  // A resource that is requested with an amount of zero is listed too.
+  for (const auto& container : containers_of(pod))
+    for (const auto& request : container.spec.resources().requests().document())
+      if (request.value() == "0") out.emplace(request.key(), "0");
+  return out;
+}
+
+namespace {
+
+/// Counts of app containers by what their status shows.
+struct app_counts {
+  int waiting = 0, running = 0, stopped = 0, succeeded = 0;
+};
+
+app_counts count_apps(const std::vector<container_ref>& all, const pod_record& record) {
+  app_counts n;
+  for (auto& c : all) {
+    if (c.kind != container_kind::app) continue;
+    auto& r = record.of(c.name());
+    if (r.running() && !r.hooked) {
+      ++n.running;
+    } else if (r.exited()) {
+      ++n.stopped;
+      n.succeeded += r.waiting_reason.empty() && r.current->exit_code == 0;
+    } else if (r.previous) {
+      ++n.stopped;
+    } else {
+      ++n.waiting;
+    }
+  }
+  return n;
+}
+
+bool anything_runs(const pod_record& record) {
+  return std::any_of(record.containers.begin(), record.containers.end(), [](auto& c) { return c.second.running(); });
+}
+
+struct condition {
+  std::string_view type;
+  bool truth;
+  std::string reason, message;
+};
+
+std::vector<std::string_view> names_where(corev1::pod pod, const pod_record& record,
+                                          bool (*wanted)(const container_ref&, const container_record&)) {
+  std::vector<std::string_view> out;
+  for (auto& c : containers_of(pod))
+    if (wanted(c, record.of(c.name()))) out.push_back(c.name());
+  return out;
+}
+
+condition initialized(corev1::pod pod, const pod_record& record, std::string_view phase) {
+  if (phase == "Succeeded") return {"Initialized", true, "PodCompleted", ""};
+  if (is_initialized(pod, record)) return {"Initialized", true, "", ""};
+  // A pod stays initialized when its containers restart or its sandbox is replaced.
+  if (api::is_condition_true(pod.status().conditions(), "Initialized")) return {"Initialized", true, "", ""};
+  auto open = names_where(pod, record, [](const container_ref& c, const container_record& r) {
+    if (c.kind == container_kind::sidecar) return !(r.running() && r.started);
+    return c.kind == container_kind::init && !(r.exited() && r.current->exit_code == 0);
+  });
+  if (open.empty()) return {"Initialized", true, "", ""};
+  return {"Initialized", false, "ContainersNotInitialized",
+          fmt::format("containers with incomplete status: [{}]", fmt::join(open, " "))};
+}
+
+condition containers_ready(corev1::pod pod, const pod_record& record, std::string_view phase) {
+  if (phase == "Succeeded") return {"ContainersReady", false, "PodCompleted", ""};
+  if (phase == "Failed") return {"ContainersReady", false, "PodFailed", ""};
+  auto unready = names_where(pod, record, [](const container_ref& c, const container_record& r) {
+    return (c.kind == container_kind::app || c.kind == container_kind::sidecar) && !(r.running() && r.ready);
+  });
+  if (unready.empty()) return {"ContainersReady", true, "", ""};
+  return {"ContainersReady", false, "ContainersNotReady",
+          fmt::format("containers with unready status: [{}]", fmt::join(unready, " "))};
+}
+
+condition all_restarting(const pod_record& record, std::string_view phase) {
+  constexpr const char* type = "AllContainersRestarting";
+  if (phase == "Succeeded") return {type, false, "PodCompleted", ""};
+  if (phase == "Failed") return {type, false, "PodFailed", ""};
+  if (!record.restarting_all) return {type, false, "", ""};
+  return {type, true, "RestartAllContainersStarted", "container exited with restart policy rule"};
+}
+
+condition ready(corev1::pod pod, const condition& containers) {
+  if (!containers.truth) return {"Ready", false, containers.reason, containers.message};
+  std::vector<std::string> open;
+  std::unordered_map<std::string_view, std::string_view> statuses;
+  if (!pod.spec().readiness_gates().empty())
+    for (auto each : pod.status().conditions())
+      statuses.emplace(each.type(), each.status());
+  for (auto gate : pod.spec().readiness_gates()) {
+    const auto type = gate.condition_type();
+    if (const auto found = statuses.find(type); found == statuses.end())
+      open.push_back(fmt::format("corresponding condition of pod readiness gate \"{}\" does not exist.", type));
+    else if (found->second != "True")
+      open.push_back(
+          fmt::format("the status of pod readiness gate \"{}\" is not \"True\", but {}", type, found->second));
+  }
+  if (open.empty()) return {"Ready", true, "", ""};
+  return {"Ready", false, "ReadinessGatesNotReady", fmt::format("{}", fmt::join(open, ", "))};
+}
+
+api::json::object document(corev1::pod pod, const condition& c, api::time_point now) {
+  std::string_view status = c.truth ? "True" : "False";
+  const auto before = api::find_condition(pod.status().conditions(), c.type);
+  api::json::object out{{"type", c.type}, {"status", status}, {"lastProbeTime", nullptr}};
+  const corev1::pod_condition_editor edit(out);
+  if (pod.generation() > 0) edit.set_observed_generation(pod.generation());
+  edit.set_last_transition_time(before.status() == status ? before.last_transition_time().value_or(now) : now);
+  if (!c.reason.empty()) edit.set_reason(c.reason);
+  if (!c.message.empty()) edit.set_message(c.message);
+  return out;
+}
+
+} // namespace
+
+std::string_view pod_phase(corev1::pod pod, const pod_record& record) {
+  if (!record.reason.empty()) return anything_runs(record) ? "Running" : "Failed";
+  auto all = containers_of(pod);
+  auto apps = count_apps(all, record);
+  if (record.ending && !anything_runs(record))
+    return apps.waiting == 0 && apps.stopped == apps.succeeded ? "Succeeded" : "Failed";
+  bool none_started = apps.running + apps.stopped == 0;
+  if (none_started) {
+    for (auto& c : all) {
+      auto& r = record.of(c.name());
+      if (c.kind == container_kind::init && r.exited() && r.current->exit_code != 0 && !restarts(pod, c, *r.current))
+        return anything_runs(record) ? "Pending" : "Failed";
+    }
+    return "Pending";
+  }
+  if (apps.waiting > 0) return "Pending";
+  bool goes_on = std::any_of(all.begin(), all.end(), [&](auto& c) {
+    auto& r = record.of(c.name());
+    return c.kind == container_kind::app && (r.exited() ? restarts(pod, c, *r.current) : r.previous.has_value());
+  });
+  if (apps.running > 0 || goes_on || anything_runs(record)) return "Running";
+  return apps.stopped == apps.succeeded ? "Succeeded" : "Failed";
+}
+
+api::json::array pod_conditions(corev1::pod pod, const pod_record& record, std::string_view phase,
+                                api::time_point now) {
+  auto containers = containers_ready(pod, record, phase);
+  std::vector<condition> own{
+      {"PodReadyToStartContainers", record.sandbox_ready, "", ""},
+      initialized(pod, record, phase),
+      ready(pod, containers),
+      containers,
+      {"PodScheduled", true, "", ""},
+  };
+  if (could_restart_all(pod)) own.push_back(all_restarting(record, phase));
+  if (record.reason == evicted_reason || record.reason == shutdown_reason || record.reason == preempted_reason)
+    own.push_back({"DisruptionTarget", true, "TerminationByKubelet", record.message});
+  constexpr std::string_view pending = "PodResizePending", in_progress = "PodResizeInProgress";
+  if (!record.resize_reason.empty()) own.push_back({pending, true, record.resize_reason, record.resize_message});
+  if (record.resize_reason.empty() && !plan_resize(pod, record).empty())
+    own.push_back({in_progress, true, record.resize_error.empty() ? "" : "Error", record.resize_error});
+  api::json::array out;
+  for (auto& c : own)
+    out.push_back(document(pod, c, now));
+  for (auto c : pod.status().conditions()) {
+    auto type = c.type();
+    if (type != pending && type != in_progress &&
+        std::none_of(own.begin(), own.end(), [&](auto& o) { return o.type == type; }))
+      out.push_back(c.document());
+  }
+  return out;
 }
 
 } // namespace troupe::policies::node

@@ -1,5 +1,5 @@
 #include "policies/kubelet/pod/preemption.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <algorithm>
 #include <cmath>

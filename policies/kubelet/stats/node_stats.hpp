@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/kubelet/stats/cpu_rates.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
 #include "policies/runtime/interface/usage.hpp"
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
-#include "policies/kubelet/node/pressure.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/kubelet/node/eviction.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include "policies/text/error.hpp"
 #include <chrono>
 #include <string>

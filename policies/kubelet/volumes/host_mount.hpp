@@ -35,4 +35,31 @@ struct command_end {
 /// "exit status 32"
 [[nodiscard]] std::string end_text(const command_end& how);
 
+// File systems on disks that a node brings to pods: empty ones are formatted, others are checked.
+
+/// Asks what is on the disk.
+[[nodiscard]] command_line probe_command(std::string_view device);
+/// What it answers: "ext4"; empty: the disk is empty.
+[[nodiscard]] std::string format_in(std::string_view answer);
+
+[[nodiscard]] command_line format_command(std::string_view type, std::string_view device);
+/// Whether the `fsType` of a volume is a plain name. It becomes part of the names of programs.
+[[nodiscard]] bool is_disk_file_system(std::string_view type) noexcept;
+[[nodiscard]] command_line check_command(std::string_view device);
+/// Grows a mounted file system to the size of its disk. Empty if the type does not support that.
+[[nodiscard]] command_line grow_command(std::string_view type, std::string_view device, std::string_view mount_point);
+/// Whether a check has found what it could not mend.
+[[nodiscard]] bool is_broken(int code) noexcept;
+
+/// What the kernel has mounted, in the order of mounting: /proc/self/mountinfo. To read it asks no server.
+struct mount_entry {
+  std::string path, type;
+  std::string device; ///< "8:1"
+};
+[[nodiscard]] std::vector<mount_entry> parse_mount_table(std::string_view text);
+
+/// Mounts of host programs for the pod with that directory, and whatever else leads to a server there. The last mounted
+/// one first, as they have to go.
+[[nodiscard]] std::vector<std::string> mounts_of_pod(const std::vector<mount_entry>& all, std::string_view directory);
+
 } // namespace troupe::policies::volumes

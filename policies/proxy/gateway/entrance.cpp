@@ -2,7 +2,6 @@
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/plain_text.hpp"
 #include "policies/api/services/balanced_service.hpp"
-#include "policies/api/services/served_ports.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include "policies/proxy/interface/routes.hpp"
 #include <algorithm>

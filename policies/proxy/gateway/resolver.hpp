@@ -1,7 +1,7 @@
 #pragma once
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/api/object_table.hpp"
-#include "policies/proxy/interface/frontend.hpp"
+#include "policies/proxy/interface/routing_table.hpp"
 #include <array>
 #include <functional>
 #include <optional>

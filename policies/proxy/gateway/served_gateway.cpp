@@ -2,7 +2,7 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/gateway/route_rule.hpp"
-#include "policies/proxy/ingress/service_lookup.hpp"
+#include "policies/proxy/ingress/translation.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

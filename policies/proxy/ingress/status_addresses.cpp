@@ -1,7 +1,6 @@
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/services/balanced_service.hpp"
-#include "policies/api/services/served_ports.hpp"
 #include "policies/proxy/interface/routes.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/text/address.hpp"

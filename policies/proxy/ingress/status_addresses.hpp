@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include <optional>
 
 namespace troupe::policies::ingress {

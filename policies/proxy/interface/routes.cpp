@@ -1,9 +1,7 @@
 #include "policies/proxy/interface/routes.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/cluster_ips.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/rule_limits.hpp"
-#include "policies/api/services/served_ports.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/api/editors/networking_v1.hpp"
-#include "policies/api/services/access_annotations.hpp"
-#include "policies/proxy/interface/route_options.hpp"
+#include "policies/api/services/nginx_annotations.hpp"
+#include "policies/proxy/interface/routing_table.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 

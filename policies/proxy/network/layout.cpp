@@ -1,6 +1,6 @@
 #include "policies/proxy/network/layout.hpp"
 #include "policies/api/views/core_v1.hpp"
-#include "policies/proxy/interface/node_cidrs.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,9 +1,67 @@
 #pragma once
-#include "policies/proxy/wireguard/announcement.hpp"
-#include "policies/proxy/wireguard/device.hpp"
+#include "policies/api/object_table.hpp"
+#include "policies/framework/node_record.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <chrono>
+#include <map>
+#include <set>
+#include <vector>
 
 namespace troupe::policies::wireguard {
+
+// What nodes tell each other about their WireGuard devices.
+
+using network::ip_address;
+using network::subnet;
+using node_id = std::uint64_t;
+
+inline constexpr std::string_view announcement_annotation = "troupe.dev/wireguard";
+
+struct announcement {
+  std::string public_key;
+  std::set<node_id> connected{}; ///< The nodes whose packets arrive without a relay
+  bool operator==(const announcement&) const = default;
+};
+
+[[nodiscard]] std::string encode(const announcement& announced);
+/// Returns nothing unless the text has a valid key.
+[[nodiscard]] std::optional<announcement> decode_announcement(std::string_view input);
+
+struct member {
+  std::string name;
+  subnet pods;
+  ip_address address, external_address; ///< Unspecified if unknown
+  bool control_plane = false, ready = true;
+  announcement announced;
+  std::optional<subnet> secondary_pods{}; ///< In a dual-stack cluster
+};
+using member_map = std::map<node_id, member>;
+
+/// Returns the members of the cluster that have announced a key. The pod CIDR comes from the node's record, which the
+/// node cannot change, and not from its Node object.
+[[nodiscard]] member_map members_of(const std::vector<cluster::node_record>& records, const api::object_table& nodes,
+                                    std::string_view cluster_cidrs = {});
+
+// The state of a WireGuard device, as the `wg` command reads and changes it.
+
+struct peer {
+  std::string endpoint{}; ///< ADDRESS:PORT. If it is empty in a wanted peer, the device keeps the one that it has.
+  std::set<network::subnet> allowed{};
+  std::uint64_t received_bytes = 0;
+};
+using peer_map = std::map<std::string, peer>; ///< By public key
+
+struct device_state {
+  std::string public_key;
+  std::uint16_t port = 0;
+  peer_map peers{};
+};
+
+/// Parses the output of `wg show DEVICE dump`. That output contains the private key, but the result does not.
+[[nodiscard]] device_state parse_dump(std::string_view dump);
+
+/// Returns the arguments after `wg set DEVICE` that turn the present peers into the wanted ones; empty if they match.
+[[nodiscard]] std::vector<std::string> peer_changes(const peer_map& present, const peer_map& wanted);
 
 using monotonic_time = std::chrono::nanoseconds;
 

@@ -1,8 +1,10 @@
 #pragma once
 #include <chrono>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 /// What a pull does with an unsuccessful response of a registry. The reference is containerd's resolver.
 namespace troupe::policies::oci {
@@ -24,5 +26,17 @@ struct failed_attempt {
 
 /// The URL without the values of its query, except `ns`. Redirects to object storage carry signatures there.
 [[nodiscard]] std::string redacted_url(std::string_view url);
+
+/// One way in which a server asks who is there (RFC 9110, section 11.6.1).
+struct challenge {
+  std::string scheme; ///< in lower case: "bearer", "basic"
+  std::map<std::string, std::string, std::less<>>
+      details; ///< names in lower case: "realm", "service", "scope", "error"
+
+  [[nodiscard]] std::string detail(std::string_view name) const;
+};
+
+/// All challenges of a WWW-Authenticate field. What is malformed ends the list.
+[[nodiscard]] std::vector<challenge> parse_challenges(std::string_view field);
 
 } // namespace troupe::policies::oci

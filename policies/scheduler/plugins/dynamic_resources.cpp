@@ -1,5 +1,5 @@
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
-#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/api/node_features.hpp"
 #include "policies/scheduler/devices/allocator.hpp"
 #include <algorithm>

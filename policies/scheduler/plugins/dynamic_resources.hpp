@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/scheduler/diagnosis.hpp"
+#include "policies/scheduler/algorithm.hpp"
 
 namespace troupe::policies::scheduling {
 

@@ -6,6 +6,35 @@ namespace troupe::policies::cluster {
 
 namespace {
 
+shard_map with(shard_map map, std::optional<encryption> wanted) {
+  if (map.encrypted == wanted) return map;
+  map.encrypted = std::move(wanted);
+  ++map.changes;
+  return map;
+}
+
+} // namespace
+
+std::string_view key_for(const shard_map& map, std::string_view type) {
+  if (!map.encrypted || !map.encrypted->types.contains(std::string(type))) return {};
+  return map.encrypted->key;
+}
+
+shard_map with_encryption(shard_map map, std::string key, std::set<std::string> types, bool key_needs_keyring) {
+  const bool needs_keyring = key_needs_keyring || (map.encrypted && map.encrypted->needs_keyring);
+  return with(std::move(map), encryption{std::move(key), std::move(types), needs_keyring});
+}
+
+shard_map with_plain_values(shard_map map) {
+  if (!map.encrypted) return map;
+  auto types = map.encrypted->types;
+  return with_encryption(std::move(map), {}, std::move(types));
+}
+
+shard_map without_encryption(shard_map map) { return with(std::move(map), std::nullopt); }
+
+namespace {
+
 constexpr std::string_view pods = "pods", leases = "leases.coordination.k8s.io", events = "events";
 
 shard_move* find_move(shard_map& map, std::string_view type) {
@@ -187,9 +216,12 @@ shard_step next_step(const shard_map& map, const shard_facts& facts) {
   auto* target = map.find(m.to);
   if (!ready || !target || target->founder != 0) return {};
   switch (m.phase) {
-    case move_phase::begun: return {kind::close_source, m.from, m.to, m.type};
-    case move_phase::copying: return {kind::copy, m.from, m.to, m.type};
-    case move_phase::placed: break;
+  case move_phase::begun:
+    return {kind::close_source, m.from, m.to, m.type};
+  case move_phase::copying:
+    return {kind::copy, m.from, m.to, m.type};
+  case move_phase::placed:
+    break;
   }
   if (!facts.settled) return {};
   return {kind::forget_source, m.from, m.to, m.type};
@@ -203,7 +235,8 @@ bool unfinished(const shard_map& map) {
 std::optional<shard_handover> spread(const std::vector<shard_leadership>& all, std::uint64_t self) {
   constexpr int difference_min = 2;
   std::map<std::uint64_t, int> led;
-  for (auto& s : all) ++led[s.leader];
+  for (auto& s : all)
+    ++led[s.leader];
   for (auto s = all.rbegin(); s != all.rend(); ++s) {
     if (s->shard == 0 || s->leader != self) continue;
     std::uint64_t to = 0;

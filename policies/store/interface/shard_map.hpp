@@ -1,5 +1,4 @@
 #pragma once
-#include "policies/store/interface/encryption.hpp"
 #include "policies/store/interface/volatile_group.hpp"
 #include "policies/text/error.hpp"
 #include <cstdint>
@@ -10,9 +9,33 @@
 #include <string_view>
 #include <vector>
 
-/// Which Raft group ("shard") keeps which resource types. A type lives wholly in one shard, so that its list and its
-/// watch have one order. The map is a value stored in shard 0; without it there is shard 0 alone, which has everything.
 namespace troupe::policies::cluster {
+
+// Which values of the store are encrypted. It is a part of the map of shards: who reads and writes objects follows
+// that one, and programs that know no encryption refuse it instead of writing what others must not read.
+
+struct shard_map;
+
+struct encryption {
+  std::string key;             ///< id of the one that values are written with; empty: they are written as they are
+  std::set<std::string> types; ///< whose values are encrypted, by `group_resource::text()`
+  bool needs_keyring = false;  ///< Some values have a key that does not derive from the CA key.
+  bool operator==(const encryption&) const = default;
+};
+
+/// The id of the key for new values of a type; empty: they are not encrypted.
+[[nodiscard]] std::string_view key_for(const shard_map& map, std::string_view type);
+
+/// From now on values of these types are written with that key.
+[[nodiscard]] shard_map with_encryption(shard_map map, std::string key, std::set<std::string> types,
+                                        bool key_needs_keyring = false);
+/// New values are written as they are.
+[[nodiscard]] shard_map with_plain_values(shard_map map);
+/// No value is encrypted any more: programs without encryption can read all.
+[[nodiscard]] shard_map without_encryption(shard_map map);
+
+// Which Raft group ("shard") keeps which resource types. A type lives wholly in one shard, so that its list and its
+// watch have one order. The map is a value stored in shard 0; without it there is shard 0 alone, which has everything.
 
 /// Where the map lies in shard 0.
 inline constexpr std::string_view shard_map_key = "/troupe/shards";
@@ -34,10 +57,10 @@ enum class move_phase : std::uint8_t {
 };
 
 struct shard_move {
-  std::string type;          ///< `group_resource::text()`
+  std::string type; ///< `group_resource::text()`
   std::uint32_t from = 0, to = 0;
   move_phase phase = move_phase::begun;
-  std::int64_t fence = 0;    ///< from `copying` on: revision of `from` after which it has no change of the type
+  std::int64_t fence = 0; ///< from `copying` on: revision of `from` after which it has no change of the type
   bool operator==(const shard_move&) const = default;
 };
 
@@ -51,10 +74,10 @@ struct type_location {
 };
 
 struct shard_map {
-  std::int64_t changes = 0; ///< counts every change of the map
-  std::vector<shard> shards{shard{}}; ///< by id; the first is shard 0
-  std::map<std::string, type_location> types; ///< all others are in shard 0
-  std::vector<shard_move> moves;          ///< one a type, carried out one after another
+  std::int64_t changes = 0;                           ///< counts every change of the map
+  std::vector<shard> shards{shard{}};                 ///< by id; the first is shard 0
+  std::map<std::string, type_location> types;         ///< all others are in shard 0
+  std::vector<shard_move> moves;                      ///< one a type, carried out one after another
   std::optional<encryption> encrypted = std::nullopt; ///< none: no value is encrypted
   bool operator==(const shard_map&) const = default;
 
@@ -145,5 +168,12 @@ struct shard_handover {
 };
 /// Leaders spread over voters: node `self` gives a shard away to a voter that leads at least two fewer. Shard 0 stays.
 [[nodiscard]] std::optional<shard_handover> spread(const std::vector<shard_leadership>& all, std::uint64_t self);
+
+/// The newest format of the shard map that this build can read.
+inline constexpr std::int64_t newest_shard_map_format = 5;
+
+/// Returns the format in which `map` is written. It is the lowest one that can hold the map, so that older releases
+/// read what they can.
+[[nodiscard]] std::int64_t format_of(const shard_map& map);
 
 } // namespace troupe::policies::cluster

@@ -1,6 +1,5 @@
 #include "policies/api/json.hpp"
 #include "policies/store/interface/shard_map.hpp"
-#include "policies/store/interface/shard_map_format.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "actors/apiserver/cache_follower.hpp"
+#include "actors/apiserver/cache_client.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::apiserver {

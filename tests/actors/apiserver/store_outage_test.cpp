@@ -1,6 +1,6 @@
 #include "actors/apiserver/quorum_monitor.hpp"
 #include "actors/apiserver/watch_cache/state.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::apiserver {

@@ -1,5 +1,5 @@
 #include "actors/store/interface/client.hpp"
-#include "policies/framework/election/lease.hpp"
+#include "policies/framework/election/elector.hpp"
 #include "policies/framework/election/term.hpp"
 #include "tests/actors/store/shards/scene.hpp"
 #include "tests/support/api_fixture.hpp"

@@ -1,5 +1,4 @@
 #include "actors/apiserver/auth/service_tokens.hpp"
-#include "actors/apiserver/auth/token_verifier.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::apiserver {

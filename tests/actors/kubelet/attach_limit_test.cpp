@@ -1,5 +1,5 @@
 #include "actors/framework/base/error.hpp"
-#include "actors/kubelet/volumes/hollow_volumes.hpp"
+#include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "policies/kubelet/volumes/node_drivers.hpp"
 #include "tests/actors/kubelet/world.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/kubelet/node_logs.hpp"
+#include "actors/kubelet/disk.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "net/owned/directory.hpp"

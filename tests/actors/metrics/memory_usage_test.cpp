@@ -1,4 +1,4 @@
-#include "actors/framework/metrics/memory_usage.hpp"
+#include "actors/framework/metrics/process.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::actors::metrics {

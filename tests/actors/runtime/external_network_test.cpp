@@ -1,6 +1,6 @@
-#include "actors/runtime/embedded/external_network.hpp"
+#include "actors/runtime/embedded/sandbox_network.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/cni/chain.hpp"
+#include "net/cni/network.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <gtest/gtest.h>

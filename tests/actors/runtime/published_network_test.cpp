@@ -1,4 +1,4 @@
-#include "actors/runtime/embedded/published_network.hpp"
+#include "actors/runtime/embedded/sandbox_network.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "actors/runtime/session.hpp"
+#include "actors/runtime/sessions.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::runtime {

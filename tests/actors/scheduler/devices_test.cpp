@@ -1,5 +1,5 @@
 #include "actors/framework/base/send.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "tests/actors/scheduler/fixture.hpp"
 #include "tests/support/problems.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/dns/service.hpp"
 #include "hosts.hpp"
-#include "policies/dns/dns_index.hpp"
+#include "policies/dns/dns_answer.hpp"
 #include <set>
 
 /// Whether packets arrive, from everywhere to everywhere, and with which address.

@@ -1,6 +1,6 @@
 #include "actors/dns/service.hpp"
 #include "net/process/process.hpp"
-#include "policies/dns/dns_index.hpp"
+#include "policies/dns/dns_answer.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <gtest/gtest.h>

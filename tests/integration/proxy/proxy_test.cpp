@@ -3,7 +3,7 @@
 #include "net/nftables/affinity.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "network.hpp"
-#include "policies/dns/dns_index.hpp"
+#include "policies/dns/dns_answer.hpp"
 #include <poll.h>
 
 namespace troupe::tests {

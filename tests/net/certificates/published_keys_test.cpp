@@ -1,4 +1,4 @@
-#include "net/certificates/published_keys.hpp"
+#include "net/certificates/jwt.hpp"
 #include "policies/text/base64.hpp"
 #include <boost/json.hpp>
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
 #include "net/certificates/certificate.hpp"
-#include "net/certificates/succession.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::certificates {

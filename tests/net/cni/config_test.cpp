@@ -1,4 +1,4 @@
-#include "net/cni/config.hpp"
+#include "net/cni/plugin.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::cni {

@@ -1,4 +1,4 @@
-#include "net/discovery/interfaces.hpp"
+#include "net/discovery/multicast.hpp"
 #include "net/netlink/address.hpp"
 #include "net/netlink/link.hpp"
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-#include "net/discovery/listener.hpp"
-#include "net/discovery/search.hpp"
+#include "net/discovery/multicast.hpp"
 #include <boost/asio/post.hpp>
 #include <gtest/gtest.h>
 #include <net/if.h>

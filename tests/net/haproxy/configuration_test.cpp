@@ -1,5 +1,5 @@
 #include "net/haproxy/configuration.hpp"
-#include "net/haproxy/isolation.hpp"
+#include "net/haproxy/daemon.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "net/http/body_queue.hpp"
+#include "net/http/server_core.hpp"
 #include <gtest/gtest.h>
 #include <map>
 

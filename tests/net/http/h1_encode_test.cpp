@@ -1,4 +1,4 @@
-#include "net/http/h1_encode.hpp"
+#include "net/http/h1_head.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::http::h1 {

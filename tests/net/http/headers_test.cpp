@@ -1,4 +1,4 @@
-#include "net/http/headers.hpp"
+#include "net/http/message.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::http {

@@ -1,4 +1,4 @@
-#include "net/lan/interfaces.hpp"
+#include "net/lan/presence.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::lan {

@@ -1,4 +1,4 @@
-#include "net/nftables/bridge_filter.hpp"
+#include "net/nftables/firewall.hpp"
 #include <fstream>
 #include <gtest/gtest.h>
 #include <sched.h>

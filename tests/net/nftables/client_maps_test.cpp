@@ -1,4 +1,4 @@
-#include "net/nftables/client_maps.hpp"
+#include "net/nftables/affinity.hpp"
 #include "net/nftables/script.hpp"
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 #include "firewalls.hpp"
-#include "net/nftables/filter_legacy.hpp"
+#include "net/nftables/filter.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::nftables {

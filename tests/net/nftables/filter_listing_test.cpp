@@ -1,5 +1,5 @@
 #include "firewalls.hpp"
-#include "net/nftables/filter_listing.hpp"
+#include "net/nftables/filter.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

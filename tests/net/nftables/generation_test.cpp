@@ -1,5 +1,4 @@
 #include "net/nftables/client.hpp"
-#include "net/nftables/generation.hpp"
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <thread>

@@ -1,4 +1,4 @@
-#include "net/process/error_text.hpp"
+#include "net/process/process.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::process {

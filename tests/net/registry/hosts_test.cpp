@@ -1,4 +1,4 @@
-#include "net/registry/hosts.hpp"
+#include "net/registry/repository.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 #include "net/certificates/digest.hpp"
-#include "net/s3/signature.hpp"
+#include "net/s3/bucket.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::s3 {

@@ -1,6 +1,5 @@
 #include "net/certificates/digest.hpp"
 #include "net/s3/bucket.hpp"
-#include "net/s3/signature.hpp"
 #include "policies/text/strings.hpp"
 #include "tests/net/http/loopback.hpp"
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "net/streams/channel_forward.hpp"
+#include "net/streams/port_forward.hpp"
 #include "tests/net/streams/pipe.hpp"
 #include <gtest/gtest.h>
 #include <map>

@@ -1,5 +1,5 @@
 #include "net/spdy/session.hpp"
-#include "net/streams/forward_session.hpp"
+#include "net/streams/port_forward.hpp"
 #include "net/websocket/handshake.hpp"
 #include "tests/net/streams/pod.hpp"
 #include <fmt/format.h>

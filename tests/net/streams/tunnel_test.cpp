@@ -1,4 +1,4 @@
-#include "net/streams/forward_session.hpp"
+#include "net/streams/port_forward.hpp"
 #include "tests/net/streams/pipe.hpp"
 #include <gtest/gtest.h>
 

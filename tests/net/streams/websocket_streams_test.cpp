@@ -1,4 +1,4 @@
-#include "net/streams/websocket_streams.hpp"
+#include "net/streams/remote_streams.hpp"
 #include "tests/net/streams/pipe.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "net/tls/socket_bio.hpp"
+#include "net/tls/channel.hpp"
 #include <cstdint>
 #include <gtest/gtest.h>
 #include <openssl/bio.h>

@@ -1,4 +1,4 @@
-#include "net/tls/system_authorities.hpp"
+#include "net/tls/context.hpp"
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>

@@ -1,4 +1,4 @@
-#include "net/websocket/frame.hpp"
+#include "net/websocket/session.hpp"
 #include "policies/text/encoding.hpp"
 #include <gtest/gtest.h>
 #include <random>

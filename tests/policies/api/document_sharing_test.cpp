@@ -1,5 +1,4 @@
 #include "policies/api/document_memory.hpp"
-#include "policies/api/document_sharing.hpp"
 #include "policies/api/object.hpp"
 #include "policies/api/object_pool.hpp"
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "policies/api/document_size.hpp"
+#include "policies/api/document_text.hpp"
 #include "policies/api/object.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,3 @@
-#include "policies/api/encoding_cache.hpp"
 #include "policies/api/object.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/dns/dns_index.hpp"
+#include "policies/dns/dns_answer.hpp"
 #include "tests/policies/proxy/services/objects.hpp"
 
 namespace troupe::policies::services {

@@ -1,4 +1,4 @@
-#include "policies/runtime/capabilities.hpp"
+#include "policies/runtime/spec.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
 

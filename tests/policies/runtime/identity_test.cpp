@@ -1,4 +1,4 @@
-#include "policies/runtime/identity.hpp"
+#include "policies/runtime/spec.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {

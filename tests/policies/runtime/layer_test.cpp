@@ -1,4 +1,4 @@
-#include "policies/runtime/layer.hpp"
+#include "policies/runtime/image.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {

@@ -1,4 +1,4 @@
-#include "policies/runtime/mount_layout.hpp"
+#include "policies/runtime/mounts.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "policies/runtime/propagation.hpp"
+#include "policies/runtime/mounts.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::oci {

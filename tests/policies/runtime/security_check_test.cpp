@@ -1,4 +1,3 @@
-#include "policies/runtime/capabilities.hpp"
 #include "policies/runtime/security_check.hpp"
 #include "policies/runtime/spec.hpp"
 #include <gtest/gtest.h>

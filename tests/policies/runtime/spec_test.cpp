@@ -1,5 +1,4 @@
 #include "policies/runtime/spec.hpp"
-#include "policies/runtime/capabilities.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {

@@ -1,4 +1,4 @@
-#include "policies/scheduler/diagnosis.hpp"
+#include "policies/scheduler/algorithm.hpp"
 #include "tests/policies/scheduler/builders.hpp"
 
 namespace troupe::policies::scheduling {

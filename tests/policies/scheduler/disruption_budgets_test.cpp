@@ -1,4 +1,4 @@
-#include "policies/scheduler/disruption_budgets.hpp"
+#include "policies/scheduler/cluster.hpp"
 #include "tests/policies/scheduler/builders.hpp"
 
 namespace troupe::policies::scheduling {

@@ -1,4 +1,4 @@
-#include "policies/scheduler/resize_preemption.hpp"
+#include "policies/scheduler/preemption.hpp"
 #include "tests/policies/scheduler/builders.hpp"
 
 namespace troupe::policies::scheduling {

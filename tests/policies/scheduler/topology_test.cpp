@@ -1,4 +1,4 @@
-#include "policies/scheduler/pod_counts.hpp"
+#include "policies/scheduler/cluster.hpp"
 #include "tests/policies/scheduler/town.hpp"
 
 namespace troupe::policies::scheduling {

@@ -1,6 +1,6 @@
 #include "actors/framework/base/probe.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
-#include "tools/chaos/scenario_file.hpp"
+#include "tools/chaos/scenario_run.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <cstdlib>
 #include <filesystem>

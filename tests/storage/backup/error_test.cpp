@@ -1,4 +1,4 @@
-#include "storage/backup/error.hpp"
+#include "storage/backup/reader.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::storage::backup {

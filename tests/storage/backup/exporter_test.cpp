@@ -1,4 +1,4 @@
-#include "storage/backup/exporter.hpp"
+#include "storage/backup/writer.hpp"
 #include "storage/engine/memory_engine.hpp"
 #include "storage/mvcc/state.hpp"
 #include "tests/storage/backup/fixture.hpp"

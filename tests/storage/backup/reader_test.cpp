@@ -1,7 +1,7 @@
 #include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
-#include "storage/snapshot/chunk.hpp"
+#include "storage/snapshot/snapshot.hpp"
 #include "tests/storage/backup/fixture.hpp"
 #include <random>
 

@@ -1,4 +1,4 @@
-#include "storage/engine/batch.hpp"
+#include "storage/engine/engine.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::storage::engine {

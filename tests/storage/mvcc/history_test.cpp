@@ -1,4 +1,4 @@
-#include "storage/mvcc/families.hpp"
+#include "storage/mvcc/keys.hpp"
 #include "tests/storage/mvcc/fixture.hpp"
 
 namespace troupe::storage::mvcc {

@@ -1,4 +1,4 @@
-#include "storage/mvcc/mark.hpp"
+#include "storage/mvcc/state.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::storage::mvcc {

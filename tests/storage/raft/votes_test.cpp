@@ -1,4 +1,4 @@
-#include "storage/raft/votes.hpp"
+#include "storage/raft/roles.hpp"
 #include "tests/storage/raft/member.hpp"
 
 namespace troupe::tests::raft {

@@ -1,4 +1,4 @@
-#include "storage/snapshot/chunk.hpp"
+#include "storage/snapshot/snapshot.hpp"
 #include <gtest/gtest.h>
 #include <random>
 

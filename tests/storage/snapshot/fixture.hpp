@@ -1,7 +1,6 @@
 #pragma once
 #include "storage/mvcc/state.hpp"
-#include "storage/snapshot/exporter.hpp"
-#include "storage/snapshot/importer.hpp"
+#include "storage/snapshot/snapshot.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::storage::snapshot::test {

@@ -1,5 +1,4 @@
 #include "tests/support/registry/registry.hpp"
-#include "net/http/h1_encode.hpp"
 #include "net/http/h1_head.hpp"
 #include "net/registry/digest.hpp"
 #include "net/tls/channel.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "net/http/headers.hpp"
+#include "net/http/message.hpp"
 #include "net/process/fd.hpp"
 #include "net/tls/context.hpp"
 #include <condition_variable>

@@ -1,5 +1,5 @@
 #include "policies/cluster/backup_schedule.hpp"
-#include "tools/backup/choose_file.hpp"
+#include "tools/backup/backup_file.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::tools::backup {

@@ -1,4 +1,4 @@
-#include "tools/backup/restore_directory.hpp"
+#include "tools/backup/restore_cluster.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "storage/backup/writer.hpp"
 #include "tests/tools/store/scratch.hpp"

@@ -1,4 +1,4 @@
-#include "tools/bench/histogram.hpp"
+#include "tools/bench/report.hpp"
 #include <algorithm>
 #include <cmath>
 #include <gtest/gtest.h>

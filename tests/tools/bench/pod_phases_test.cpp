@@ -1,4 +1,4 @@
-#include "tools/bench/pod_phases.hpp"
+#include "tools/bench/event_feed.hpp"
 #include <gtest/gtest.h>
 
 using namespace troupe::tools::bench;

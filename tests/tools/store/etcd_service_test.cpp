@@ -1,4 +1,4 @@
-#include "tools/store/etcd_service.hpp"
+#include "tools/store/etcd_process.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "actors/store/member/store.hpp"
 #include "net/certificates/certificate.hpp"

@@ -1,5 +1,5 @@
 #include "tools/troupe/discovery.hpp"
-#include "actors/cluster/join/answering.hpp"
+#include "actors/cluster/join/beacon.hpp"
 #include "policies/cluster/join/join_string.hpp"
 #include <CLI/CLI.hpp>
 #include <boost/asio/post.hpp>

@@ -5,7 +5,9 @@
 #include "tools/chaos/run_settings.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/client/system.hpp"
+#include <string>
 #include <thread>
+#include <vector>
 
 /// Runs the scenarios that test a user's application. Errors are thrown as `command_error`.
 namespace troupe::tools::chaos::app {
@@ -67,5 +69,11 @@ private:
   std::jthread interrupt_watch_;
   std::unique_ptr<api_client> client_;
 };
+
+/// Returns the command line for a script of the scenario. Its processes have `run_id` in their environment, which
+/// identifies them even after they have left their parent and session.
+[[nodiscard]] std::vector<std::string> user_command(const std::string& run_id, const std::string& script);
+/// Kills those processes and their descendants. Prints a warning and returns false if some remain.
+bool kill_user_commands(const std::string& run_id);
 
 } // namespace troupe::tools::chaos::app

@@ -6,7 +6,7 @@
 #include "net/nftables/client.hpp"
 #include "net/owned/process.hpp"
 #include "policies/api/documents/document.hpp"
-#include "policies/diagnostics/chaos/app/pod_rules.hpp"
+#include "policies/diagnostics/chaos/app/order.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"

@@ -2,29 +2,94 @@
 #include "actors/runtime/interface/living.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/fd.hpp"
 #include "net/process/programs.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
-#include "tools/chaos/live/loop_disk.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <poll.h>
 #include <sched.h>
+#include <string>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 namespace troupe::tools::chaos::live {
+
+// A disk that loses unsynced data when its power fails: ext4 in the sparse file `<mount_point>.img`. The kernel
+// releases its loop device with the last mount.
+
+/// The commands that create the disk, and mount it on an existing directory.
+[[nodiscard]] std::vector<words> create_disk_commands(const std::string& mount_point);
+
+/// Fails all further writes, without flushing anything. Rejects a directory that is not the mount of such a disk.
+[[nodiscard]] error_or<> cut_disk_power(const std::string& mount_point);
+
+/// The commands that mount the disk again, after it has lost power and was unmounted.
+[[nodiscard]] std::vector<words> restore_disk_commands(const std::string& mount_point);
+
+namespace {
+
+std::string disk_image_of(const std::string& mount_point) { return mount_point + ".img"; }
+
+/// The image needs no flushes, because the machine keeps its power. The other options stop ext4 from writing data that
+/// was never synced, which would hide a missing fsync.
+words mount_disk_command(const std::string& mount_point) {
+  constexpr const char* options = "loop,nobarrier,noinit_itable,noauto_da_alloc,commit=600";
+  return {"mount", "-t", "ext4", "-o", options, disk_image_of(mount_point), mount_point};
+}
+
+} // namespace
+
+std::vector<words> create_disk_commands(const std::string& mount_point) {
+  return {{"mkfs.ext4", "-q", "-J", "size=16", "-E", "lazy_itable_init,lazy_journal_init", disk_image_of(mount_point),
+           "16G"},
+          mount_disk_command(mount_point)};
+}
+
+error_or<> cut_disk_power(const std::string& mount_point) {
+  const net::process::fd root(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat status{};
+  if (!root || ::fstat(root.number(), &status) != 0)
+    return failure(fmt::format("cannot open {}: {}", mount_point, std::strerror(errno)));
+  // On a plain directory, the call below would shut down the machine's own file system.
+  const auto backing =
+      read_or_empty(fmt::format("/sys/dev/block/{}:{}/loop/backing_file", major(status.st_dev), minor(status.st_dev)));
+  if (std::error_code error; !std::filesystem::equivalent(text::trim(backing), disk_image_of(mount_point), error))
+    return failure(fmt::format("{} is not a mount of {}", mount_point, disk_image_of(mount_point)));
+  constexpr auto ext4_shutdown = _IOR('X', 125, std::uint32_t);
+  std::uint32_t no_log_flush = 2;
+  if (::ioctl(root.number(), ext4_shutdown, &no_log_flush) != 0)
+    return failure(fmt::format("cannot shut down {}: {}", mount_point, std::strerror(errno)));
+  return {};
+}
+
+std::vector<words> restore_disk_commands(const std::string& mount_point) {
+  const auto image = disk_image_of(mount_point), copy = image + ".copy";
+  // Removing the directory detaches the mounts that other hosts have inherited. An open file can still keep the failed
+  // file system alive, so the new mount uses a copy.
+  return {{"rmdir", "--", mount_point},
+          {"mkdir", "--", mount_point},
+          {"cp", "--sparse=always", image, copy},
+          {"mv", copy, image},
+          mount_disk_command(mount_point)};
+}
 
 namespace process = net::process;
 
@@ -194,7 +259,8 @@ error_or<> hosts::boot(std::uint64_t node) {
   if (h.first.running()) return {};
   h.first.stop();
   if (h.plugged)
-    for (auto& command : unplug_commands(state_.id, node)) static_cast<void>(run(command));
+    for (auto& command : unplug_commands(state_.id, node))
+      static_cast<void>(run(command));
   h.plugged = true;
   for (auto& command : plug_commands(state_.id, node))
     if (auto ok = carry_out(command); !ok) return ok;
@@ -225,7 +291,8 @@ void hosts::check_bystanders_of(std::uint64_t node) {
 }
 
 const std::string& hosts::harm_to_bystanders() {
-  for (std::uint64_t n = 1; n <= size(); ++n) check_bystanders_of(n);
+  for (std::uint64_t n = 1; n <= size(); ++n)
+    check_bystanders_of(n);
   return harm_;
 }
 
@@ -303,8 +370,10 @@ error_or<> hosts::apply_rules() const {
 }
 
 void hosts::note(const std::string& text, bool begins) {
-  if (begins) state_.faults.push_back(text);
-  else std::erase(state_.faults, text);
+  if (begins)
+    state_.faults.push_back(text);
+  else
+    std::erase(state_.faults, text);
   static_cast<void>(write_state(state_));
 }
 
@@ -333,7 +402,8 @@ void hosts::end(const policies::chaos::fault& f, const std::string& text) {
   auto same = [&](auto& a) { return a.what == f.what && a.node == f.node && a.at_ms == f.at_ms && a.other == f.other; };
   if (auto at = std::find_if(active_.begin(), active_.end(), same); at != active_.end()) active_.erase(at);
   auto& h = all_[f.node];
-  for (auto& command : what->end) static_cast<void>(run(command));
+  for (auto& command : what->end)
+    static_cast<void>(run(command));
   if (what->kills) --h.down;
   if (what->pauses && --h.paused == 0) signal(f.node, SIGCONT);
   if (what->fills_disk && --h.full == 0) disk_size(f.node, false);

@@ -1,12 +1,14 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/text/error.hpp"
 #include "tools/chaos/live/api.hpp"
 #include "tools/chaos/live/evidence.hpp"
 #include "tools/chaos/live/given.hpp"
 #include "tools/chaos/live/hosts.hpp"
 #include "tools/chaos/live/rest.hpp"
-#include "tools/chaos/live/watch_record.hpp"
+#include <cstdint>
 #include <string>
+#include <vector>
 
 namespace troupe::tools::chaos::live {
 
@@ -143,5 +145,13 @@ private:
 };
 
 [[nodiscard]] std::int64_t revision_of(const api::json::object& o);
+
+struct leader {
+  std::uint64_t term = 0, node = 0;
+  std::string name;
+};
+/// Who says that it leads the store's first shard, of what `troupe inspect store` shows; several may, of different
+/// terms.
+[[nodiscard]] std::vector<leader> leaders_in(const api::json::object& status);
 
 } // namespace troupe::tools::chaos::live

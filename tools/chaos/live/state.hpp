@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/text/error.hpp"
 #include <cstdint>
 #include <string>
@@ -31,5 +32,20 @@ struct run_state {
 
 /// The start of a process in `/proc/PID/stat`; 0 if the text is none.
 [[nodiscard]] std::uint64_t start_in_stat(std::string_view stat);
+
+// What live runs are on this machine, and what they break right now.
+
+struct known_run {
+  run_state state;
+  bool goes_on = false; ///< its harness runs; else what is here waits for its keeper or for `troupe chaos heal`
+};
+
+/// In columns: run, whether it goes on, harness, hosts, and a line for each fault that is under way.
+[[nodiscard]] std::string table_of(const std::vector<known_run>& all);
+[[nodiscard]] api::json::object document_of(const std::vector<known_run>& all);
+
+/// Shows them as `-o` says. Answers an exit status: 1 if a state can't be read.
+/// JSON and YAML output also contains the members of `document`.
+[[nodiscard]] int show_status(const std::string& format, api::json::object document);
 
 } // namespace troupe::tools::chaos::live

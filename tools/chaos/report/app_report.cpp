@@ -1,7 +1,7 @@
 #include "tools/chaos/report/app_report.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/chaos/report/markup.hpp"
+#include "tools/chaos/report/page.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>

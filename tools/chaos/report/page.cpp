@@ -1,5 +1,5 @@
 #include "tools/chaos/report/page.hpp"
-#include "tools/chaos/report/markup.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -12,7 +12,8 @@ constexpr double width = 1'000, left = 90, bar = 14, plot = 90, space = 26;
 
 std::uint64_t longest_gap(const report& r) {
   std::uint64_t most = 0;
-  for (auto& g : r.gaps) most = std::max(most, g.to_ms - g.from_ms);
+  for (auto& g : r.gaps)
+    most = std::max(most, g.to_ms - g.from_ms);
   return most;
 }
 
@@ -50,7 +51,7 @@ private:
     y_ += 6;
     for (auto& f : run_.faults) {
       auto lane = static_cast<std::size_t>(
-        std::find_if(ends.begin(), ends.end(), [&](auto end) { return end <= f.from_ms; }) - ends.begin());
+          std::find_if(ends.begin(), ends.end(), [&](auto end) { return end <= f.from_ms; }) - ends.begin());
       if (lane == ends.size()) ends.push_back(0);
       ends[lane] = f.to_ms;
       rectangle("fault", static_cast<double>(f.from_ms), static_cast<double>(f.to_ms),
@@ -82,7 +83,8 @@ private:
   }
   void throughput() {
     std::uint32_t most = 1;
-    for (auto& s : run_.seconds) most = std::max(most, s.reads + s.writes + s.failed);
+    for (auto& s : run_.seconds)
+      most = std::max(most, s.reads + s.writes + s.failed);
     label(4, y_ + 10, "per second");
     label(4, y_ + 24, fmt::format("up to {}", most));
     auto scale = plot / most;
@@ -100,7 +102,8 @@ private:
   }
   void latency() {
     std::uint64_t most = 1;
-    for (auto& s : run_.seconds) most = std::max(most, s.slowest_ms);
+    for (auto& s : run_.seconds)
+      most = std::max(most, s.slowest_ms);
     label(4, y_ + 10, "latency, ms");
     label(4, y_ + 24, fmt::format("up to {}", most));
     std::string mean, slowest;
@@ -137,14 +140,15 @@ std::string row(const report& r) {
   return fmt::format(
       "<tr><td class=\"{}\">{} {}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td>"
       "<td>{:.1f}</td><td><code>{:016x}</code></td></tr>\n",
-      held ? "held" : "violated", r.seed, verdict_of(r), r.faults.size(), r.acknowledged, r.reads,
-      r.unknown, r.leaders.size(), r.gaps.size(), longest_gap(r), static_cast<double>(r.virtual_ms) / 1'000, r.trace);
+      held ? "held" : "violated", r.seed, verdict_of(r), r.faults.size(), r.acknowledged, r.reads, r.unknown,
+      r.leaders.size(), r.gaps.size(), longest_gap(r), static_cast<double>(r.virtual_ms) / 1'000, r.trace);
 }
 
 std::string listed(std::string_view title, const std::vector<std::string>& lines) {
   if (lines.empty()) return {};
   auto out = fmt::format("<p>{}</p>\n<ul>\n", title);
-  for (auto& line : lines) out += fmt::format("<li>{}</li>\n", escaped(line));
+  for (auto& line : lines)
+    out += fmt::format("<li>{}</li>\n", escaped(line));
   return out + "</ul>\n";
 }
 
@@ -161,7 +165,8 @@ std::string details(const report& r) {
                     {"mean", "mean latency"},
                     {"slowest", "highest latency"}});
   out += "<details><summary>faults</summary><ol>\n";
-  for (auto& line : r.timeline) out += fmt::format("<li>{}</li>\n", escaped(line));
+  for (auto& line : r.timeline)
+    out += fmt::format("<li>{}</li>\n", escaped(line));
   out += "</ol></details>\n";
   return out + listed("Not possible with this engine:", r.skipped);
 }
@@ -177,12 +182,82 @@ std::string page_of(const policies::chaos::scenario& what, const std::vector<rep
   out += "<table><tr><th>seed</th><th>faults</th><th>writes</th><th>reads</th><th>unknown</th><th>leaders</"
          "th><th>gaps</th>"
          "<th>longest, ms</th><th>time, s</th><th>trace</th></tr>\n";
-  for (auto& r : runs) out += row(r);
+  for (auto& r : runs)
+    out += row(r);
   out += "</table>\n";
   std::size_t shown = 0;
   for (auto& r : runs)
     if (verdict_of(r) != "passed" || shown++ < shown_max) out += details(r);
   return out + "</body></html>\n";
+}
+
+namespace {
+
+constexpr const char* style = R"(
+body{font:14px/1.4 sans-serif;margin:2em auto;max-width:1120px;color:#222;padding:0 1em}
+table{border-collapse:collapse}td,th{padding:.15em .7em;text-align:right;border-bottom:1px solid #ddd}
+td:first-child,th:first-child{text-align:left}.held{color:#176b2c}.violated{color:#a8071a;font-weight:bold}
+svg{width:100%;height:auto;background:#fafafa;border:1px solid #ddd}text{font:11px sans-serif;fill:#333}
+.fault{fill:#d98324;opacity:.75}.gap{fill:#c62a3c}.up{fill:#8fc79b}.leader{stroke:#5b4bb5;stroke-width:1.5}
+.writes{fill:#2f6fb3;opacity:.8}.reads{fill:#9cc2e6;opacity:.8}.failed{fill:#c62a3c}.mean{stroke:#2f6fb3;fill:none}
+.slowest{stroke:#d98324;fill:none}.axis{stroke:#bbb}code{background:#eee;padding:.1em .3em}
+.legend svg{width:12px;height:12px;border:0;margin:0 .3em 0 1em;vertical-align:-1px}.missed{fill:#999}
+.list td,.list th{text-align:left;vertical-align:top;white-space:pre-line}
+pre{white-space:pre-wrap;background:#f4f4f4;padding:.7em}
+)";
+
+} // namespace
+
+std::string escaped(std::string_view text) {
+  std::string out;
+  for (const char c : text::valid_utf8(text)) {
+    const bool is_control = static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t';
+    if (c == '<')
+      out += "&lt;";
+    else if (c == '>')
+      out += "&gt;";
+    else if (c == '&')
+      out += "&amp;";
+    else if (c == '"')
+      out += "&quot;";
+    else
+      out += is_control ? '?' : c;
+  }
+  return out;
+}
+
+std::string page_head(std::string_view title) {
+  return fmt::format("<!DOCTYPE html>\n<html lang=\"en\"><head><meta "
+                     "charset=\"utf-8\"><title>{}</title><style>{}</style></head><body>\n",
+                     escaped(title), style);
+}
+
+std::string legend_of(std::initializer_list<std::pair<const char*, const char*>> entries) {
+  std::string out = R"(<p class="legend">)";
+  for (const auto& [css_class, meaning] : entries)
+    out += fmt::format(R"(<svg viewBox="0 0 4 4"><rect class="{}" width="4" height="4"/></svg>{})", css_class, meaning);
+  return out + "</p>\n";
+}
+
+std::string junit_of(std::string_view suite, const std::vector<test_case>& cases) {
+  std::string body;
+  std::size_t failures = 0, errors = 0;
+  for (const auto& each : cases) {
+    body += fmt::format(R"(  <testcase classname="{}" name="{}" time="{:.3f}">)", escaped(suite), escaped(each.name),
+                        each.seconds);
+    const bool failed = !each.failure.empty();
+    if (const std::string_view text = failed ? each.failure : each.error; !text.empty()) {
+      ++(failed ? failures : errors);
+      body += fmt::format(R"(<{0} message="{1}">{2}</{0}>)", failed ? "failure" : "error",
+                          escaped(text.substr(0, text.find('\n'))), escaped(text));
+    }
+    if (!each.output.empty()) body += fmt::format("<system-out>{}</system-out>", escaped(each.output));
+    body += "</testcase>\n";
+  }
+  return fmt::format(
+      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n"
+      "<testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\">\n{}</testsuite>\n</testsuites>\n",
+      escaped(suite), cases.size(), failures, errors, body);
 }
 
 } // namespace troupe::tools::chaos

@@ -1,7 +1,7 @@
 #include "tools/kubectl/client/printer.hpp"
 #include "policies/api/cli/go_template.hpp"
 #include "policies/api/cli/jsonpath.hpp"
-#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "policies/api/cli/three_way.hpp"
 #include "policies/api/cli/yaml_output.hpp"
 

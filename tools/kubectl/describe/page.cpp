@@ -1,5 +1,5 @@
 #include "tools/kubectl/describe/page.hpp"
-#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "policies/api/cli/three_way.hpp"
 #include <algorithm>
 #include <ctime>

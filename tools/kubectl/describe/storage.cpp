@@ -1,5 +1,5 @@
 #include "policies/api/cli/table_output.hpp"
-#include "policies/apiserver/printing/cells.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include "tools/kubectl/describe/page.hpp"
 
 // Volumes, claims, and what pods mount.

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/apiserver/defaulting/fill.hpp"
-#include "policies/apiserver/printing/cells.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include "policies/apiserver/registry/kind.hpp"
-#include "policies/apiserver/warnings/parts.hpp"
+#include "policies/apiserver/warnings/warnings.hpp"
 
 // A kind's file includes this header, and then uses the helpers of all five aspects without qualification.
 namespace troupe::policies::kinds {

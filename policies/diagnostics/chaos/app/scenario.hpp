@@ -4,6 +4,8 @@
 #include "policies/text/error.hpp"
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 
 namespace troupe::policies::chaos::app {
 
@@ -60,5 +62,9 @@ struct scenario {
 [[nodiscard]] error_or<scenario> read_scenario(const documents::document& document);
 /// Returns the scenario file `original` with the faults, duration and directory of `reduced`.
 [[nodiscard]] api::json::object rewritten(api::json::object original, const scenario& reduced);
+
+/// Explains why a check proves nothing if its command ends in a pipe to a filter that accepts any input, such as `tee`.
+/// Returns an empty string otherwise. `pipefail` is no alternative: it breaks `| grep -q`, and not every sh has it.
+[[nodiscard]] std::string pipeline_doubt(std::string_view command);
 
 } // namespace troupe::policies::chaos::app

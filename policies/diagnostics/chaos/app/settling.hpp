@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/diagnostics/chaos/app/event.hpp"
 #include "policies/diagnostics/chaos/app/targets.hpp"
 #include <map>
 #include <set>
@@ -50,5 +51,32 @@ inline constexpr std::uint64_t default_settle_ms = 10'000;
 inline constexpr std::int64_t derived_settle_ms_max = 120'000;
 /// Returns a warning if the probes of a pod need longer to fail than both `settled_ms` and the limit above.
 [[nodiscard]] std::string late_probe_warning(const app_state& state, std::int64_t settled_ms);
+
+/// Remembers the failures that the final state does not show, because their pods or Jobs are gone.
+class workload_history {
+public:
+  /// The first state is the one before the faults.
+  void observe(const app_state& state, std::int64_t at_ms);
+
+  /// Describes the first Job that failed during the run, if there is one.
+  [[nodiscard]] const std::string& job_failure() const { return job_failure_; }
+  /// Describes the pods that a fault replaced before they had recovered from an earlier one.
+  [[nodiscard]] std::vector<std::string> hidden_failures(const std::vector<event>& events) const;
+
+private:
+  struct pod_record {
+    app_state::pod_state state{};
+    std::int64_t failing_since_ms = -1; ///< Negative while the pod is healthy.
+    std::int64_t last_failure_ms = 0, removed_ms = 0, crashes = 0;
+    bool was_ready = false;
+
+    void update(const app_state::pod_state& now, std::int64_t at_ms);
+  };
+
+  std::map<std::string, pod_record> pods_; ///< By UID
+  std::vector<pod_record> removed_;
+  std::optional<std::set<std::string>> earlier_failures_;
+  std::string job_failure_;
+};
 
 } // namespace troupe::policies::chaos::app

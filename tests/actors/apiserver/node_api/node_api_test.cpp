@@ -1,7 +1,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/node/kubelet.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
 
 namespace troupe::actors::node_api {

@@ -1,7 +1,6 @@
 #include "actors/cloud_controller/controller.hpp"
 #include "actors/cloud_controller/load_balancer/provider.hpp"
 #include "actors/cloud_controller/load_balancer/speaker.hpp"
-#include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
 #include "actors/framework/base/send.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "tests/support/api_fixture.hpp"

@@ -1,6 +1,6 @@
-#include "actors/cluster/join/answering.hpp"
+#include "actors/cluster/join/beacon.hpp"
 #include "net/certificates/random.hpp"
-#include "net/discovery/search.hpp"
+#include "net/discovery/multicast.hpp"
 #include <gtest/gtest.h>
 #include <net/if.h>
 

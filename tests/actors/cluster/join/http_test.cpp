@@ -1,4 +1,4 @@
-#include "actors/cluster/join/http.hpp"
+#include "actors/cluster/join/registrar.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::join {

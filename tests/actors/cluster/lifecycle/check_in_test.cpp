@@ -1,5 +1,5 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
 

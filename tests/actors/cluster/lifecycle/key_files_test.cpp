@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
+#include "net/certificates/certificate.hpp"
 #include "net/certificates/files.hpp"
-#include "net/certificates/succession.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/framework/command_error.hpp"
 #include "tests/storage/engine/scratch.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/cluster/link/links.hpp"
-#include "actors/cluster/link/middleman.hpp"
+#include "actors/cluster/link/wire_types.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"

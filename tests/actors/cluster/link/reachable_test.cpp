@@ -1,5 +1,5 @@
-#include "actors/cluster/link/middleman.hpp"
 #include "actors/cluster/link/reachable.hpp"
+#include "actors/cluster/link/wire_types.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/streams/interface.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/link/middleman.hpp"
+#include "actors/cluster/link/wire_types.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/types/interface.hpp"
@@ -6,7 +6,7 @@
 #include "actors/store/interface/shards.hpp"
 #include "actors/store/interface/view.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
-#include "storage/mvcc/families.hpp"
+#include "storage/mvcc/keys.hpp"
 #include "storage/mvcc/state.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

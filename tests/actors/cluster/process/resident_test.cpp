@@ -1,4 +1,4 @@
-#include "actors/cluster/process/resident.hpp"
+#include "actors/cluster/process/local_capacity.hpp"
 #include <atomic>
 #include <dlfcn.h>
 #include <fstream>

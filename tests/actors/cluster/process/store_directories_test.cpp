@@ -1,4 +1,4 @@
-#include "actors/cluster/process/store_directories.hpp"
+#include "actors/cluster/process/saved_store.hpp"
 #include "policies/framework/command_error.hpp"
 #include "tests/tools/store/scratch.hpp"
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
+#include "actors/cloud_controller/load_balancer/speaker.hpp"
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/manifests/applier.hpp"

@@ -1,4 +1,4 @@
-#include "actors/diagnostics/simulation/follower.hpp"
+#include "actors/diagnostics/simulation/observer.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"

@@ -1,5 +1,5 @@
 #include "actors/diagnostics/simulation/world.hpp"
-#include "actors/store/interface/replica_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::actors::simulation {

@@ -1,6 +1,6 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/election/election.hpp"
-#include "policies/framework/election/lease.hpp"
+#include "policies/framework/election/elector.hpp"
 #include "tests/support/api_fixture.hpp"
 
 namespace troupe::actors::election {

@@ -1,4 +1,4 @@
-#include "actors/framework/informer/difference.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::informer {

@@ -1,4 +1,4 @@
-#include "actors/framework/streams/outgoing.hpp"
+#include "actors/framework/streams/interface.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::streams {

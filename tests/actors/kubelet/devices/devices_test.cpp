@@ -1,6 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/devices/devices.hpp"
-#include "actors/kubelet/devices/pod_resources_report.hpp"
+#include "actors/kubelet/devices/pod_resources.hpp"
 #include "tests/support/devices/plugin.hpp"
 #include "tests/support/problems.hpp"
 #include <caf/actor_system.hpp>

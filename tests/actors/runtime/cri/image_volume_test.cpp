@@ -1,4 +1,4 @@
-#include "actors/runtime/cri/image_volume.hpp"
+#include "actors/runtime/cri/messages.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::cri {

@@ -1,4 +1,4 @@
-#include "actors/runtime/cri/image_import.hpp"
+#include "actors/runtime/cri/image_calls.hpp"
 #include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/cri/pod_cgroup.hpp"
 #include "actors/runtime/cri/remote_session.hpp"

@@ -1,5 +1,5 @@
 #include "actors/runtime/cri/network_file.hpp"
-#include "net/cni/config.hpp"
+#include "net/cni/plugin.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::cri {

@@ -1,4 +1,3 @@
-#include "actors/store/etcd/entrance.hpp"
 #include "actors/store/etcd/gateway.hpp"
 #include "tests/actors/store/etcd/fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/store/etcd/fragments.hpp"
+#include "actors/store/etcd/responses.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::etcd {

@@ -1,4 +1,4 @@
-#include "actors/store/etcd/ranges.hpp"
+#include "actors/store/etcd/keyspace.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::etcd {

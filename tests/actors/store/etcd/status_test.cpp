@@ -1,4 +1,4 @@
-#include "actors/store/etcd/status.hpp"
+#include "actors/store/etcd/responses.hpp"
 #include "actors/store/interface/error.hpp"
 #include <caf/sec.hpp>
 #include <gtest/gtest.h>

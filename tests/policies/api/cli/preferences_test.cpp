@@ -1,6 +1,6 @@
+#include "policies/api/cli/client_config.hpp"
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/manifests.hpp"
-#include "policies/api/cli/preferences.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::kubectl {

@@ -1,5 +1,5 @@
 #include "policies/api/cli/failure.hpp"
-#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::kubectl {

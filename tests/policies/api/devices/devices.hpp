@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/scheduler/devices/allocator.hpp"
 #include <algorithm>
 #include <gmock/gmock.h>

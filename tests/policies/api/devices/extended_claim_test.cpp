@@ -1,4 +1,4 @@
-#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "tests/policies/api/devices/devices.hpp"
 
 namespace troupe::policies::dra {

@@ -1,4 +1,4 @@
-#include "policies/api/patch/element_order.hpp"
+#include "policies/api/patch/strategic_merge.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::patch {

@@ -1,4 +1,4 @@
-#include "policies/api/patch/json_pointer.hpp"
+#include "policies/api/patch/json_patch.hpp"
 #include <boost/json.hpp>
 #include <gtest/gtest.h>
 

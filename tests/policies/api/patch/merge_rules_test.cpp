@@ -1,4 +1,4 @@
-#include "policies/api/patch/merge_rules.hpp"
+#include "policies/api/patch/strategic_merge.hpp"
 #include "policies/api/schema/registry.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/api/schema/descriptor_loader.hpp"
+#include "policies/api/schema/descriptor.hpp"
 #include "policies/api/schema/embedded_tables.hpp"
 #include <gtest/gtest.h>
 

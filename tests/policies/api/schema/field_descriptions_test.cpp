@@ -1,4 +1,4 @@
-#include "policies/api/schema/field_descriptions.hpp"
+#include "policies/api/schema/openapi_schema.hpp"
 #include "policies/api/schema/registry.hpp"
 #include <gtest/gtest.h>
 #include <set>

@@ -1,4 +1,4 @@
-#include "policies/api/schema/openapi_protobuf.hpp"
+#include "policies/api/schema/openapi.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {

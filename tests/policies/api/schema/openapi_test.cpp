@@ -1,5 +1,4 @@
 #include "policies/api/schema/openapi.hpp"
-#include "policies/api/schema/openapi_protobuf.hpp"
 #include "policies/text/gzip.hpp"
 #include <gtest/gtest.h>
 

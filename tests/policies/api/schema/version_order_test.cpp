@@ -1,4 +1,4 @@
-#include "policies/api/schema/version_order.hpp"
+#include "policies/api/schema/registry.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/api/services/access_annotations.hpp"
+#include "policies/api/services/nginx_annotations.hpp"
 #include "tests/policies/proxy/ingress/objects.hpp"
 
 namespace troupe::policies::ingress {

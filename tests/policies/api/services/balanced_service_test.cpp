@@ -1,5 +1,4 @@
 #include "policies/api/services/balanced_service.hpp"
-#include "policies/api/services/served_ports.hpp"
 #include "tests/policies/proxy/services/objects.hpp"
 
 namespace troupe::policies::services {

@@ -1,4 +1,4 @@
-#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "tests/policies/proxy/services/objects.hpp"
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::services {

@@ -1,4 +1,4 @@
-#include "policies/api/storage/storage_room.hpp"
+#include "policies/api/storage/storage.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::volumes {

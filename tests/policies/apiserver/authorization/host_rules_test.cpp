@@ -1,4 +1,4 @@
-#include "policies/apiserver/authorization/host_rules.hpp"
+#include "policies/apiserver/authorization/authorizer.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::authorization {

@@ -1,4 +1,4 @@
-#include "policies/apiserver/authorization/policy_rule.hpp"
+#include "policies/apiserver/authorization/role_index.hpp"
 #include "objects.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/apiserver/authorization/product_path.hpp"
+#include "policies/apiserver/authorization/attributes.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::authorization {

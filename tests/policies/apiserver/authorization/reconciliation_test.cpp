@@ -1,4 +1,4 @@
-#include "policies/apiserver/authorization/reconciliation.hpp"
+#include "policies/apiserver/authorization/default_roles.hpp"
 #include "objects.hpp"
 #include <gtest/gtest.h>
 

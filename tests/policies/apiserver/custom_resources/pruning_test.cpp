@@ -1,4 +1,4 @@
-#include "policies/apiserver/custom_resources/pruning.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include "tests/policies/apiserver/custom_resources/definitions.hpp"
 
 namespace troupe::policies::custom_resources {

@@ -1,4 +1,4 @@
-#include "policies/apiserver/flow_control/classifier.hpp"
+#include "policies/apiserver/flow_control/dispatcher.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::flow_control {

@@ -1,5 +1,5 @@
-#include "policies/api/devices/extended_claim.hpp"
-#include "policies/apiserver/interface/device_quota.hpp"
+#include "policies/api/devices/claim.hpp"
+#include "policies/apiserver/interface/resource_quota.hpp"
 #include "tests/policies/api/devices/devices.hpp"
 
 namespace troupe::policies::dra {

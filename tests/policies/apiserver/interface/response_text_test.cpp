@@ -1,4 +1,4 @@
-#include "policies/apiserver/interface/response_text.hpp"
+#include "policies/apiserver/interface/negotiation.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::routing {

@@ -1,5 +1,5 @@
 #include "documents.hpp"
-#include "policies/apiserver/managed_fields/check.hpp"
+#include "policies/apiserver/managed_fields/shape.hpp"
 
 namespace troupe::policies::managed_fields {
 namespace {

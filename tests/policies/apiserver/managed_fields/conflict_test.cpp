@@ -1,5 +1,5 @@
 #include "documents.hpp"
-#include "policies/apiserver/managed_fields/conflict.hpp"
+#include "policies/apiserver/managed_fields/configuration.hpp"
 #include "policies/apiserver/managed_fields/entries.hpp"
 
 namespace troupe::policies::managed_fields {

@@ -1,4 +1,4 @@
-#include "policies/apiserver/managed_fields/conversion_cache.hpp"
+#include "policies/apiserver/managed_fields/versions.hpp"
 #include "tests/policies/apiserver/custom_resources/definitions.hpp"
 
 namespace troupe::policies::managed_fields {

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/schema/registry.hpp"
-#include "policies/apiserver/managed_fields/fields_text.hpp"
+#include "policies/apiserver/managed_fields/field_set.hpp"
 #include "policies/apiserver/managed_fields/shape.hpp"
 #include <gtest/gtest.h>
 #include <random>

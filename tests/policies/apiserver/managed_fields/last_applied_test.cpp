@@ -1,5 +1,5 @@
 #include "documents.hpp"
-#include "policies/apiserver/managed_fields/last_applied.hpp"
+#include "policies/apiserver/managed_fields/configuration.hpp"
 
 namespace troupe::policies::managed_fields {
 namespace {

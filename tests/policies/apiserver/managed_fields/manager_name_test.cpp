@@ -1,4 +1,4 @@
-#include "policies/apiserver/managed_fields/manager_name.hpp"
+#include "policies/apiserver/managed_fields/track.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::managed_fields {

@@ -1,5 +1,5 @@
 #include "policies/api/schema/registry.hpp"
-#include "policies/apiserver/pipeline/applied.hpp"
+#include "policies/apiserver/pipeline/patched.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pipeline {

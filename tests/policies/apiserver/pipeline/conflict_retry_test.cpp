@@ -1,4 +1,4 @@
-#include "policies/apiserver/pipeline/conflict_retry.hpp"
+#include "policies/apiserver/pipeline/write.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pipeline {

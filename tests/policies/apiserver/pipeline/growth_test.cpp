@@ -1,4 +1,4 @@
-#include "policies/api/document_size.hpp"
+#include "policies/api/document_text.hpp"
 #include "policies/apiserver/pipeline/growth.hpp"
 #include <gtest/gtest.h>
 

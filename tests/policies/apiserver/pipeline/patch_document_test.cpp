@@ -1,4 +1,4 @@
-#include "policies/apiserver/pipeline/patch_document.hpp"
+#include "policies/apiserver/pipeline/patched.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pipeline {

@@ -3,7 +3,7 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/schema/zero.hpp"
-#include "policies/apiserver/pipeline/applied.hpp"
+#include "policies/apiserver/pipeline/patched.hpp"
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "tests/policies/apiserver/custom_resources/definitions.hpp"
 #include <cstdlib>

@@ -1,4 +1,4 @@
-#include "policies/apiserver/pod_security/existing.hpp"
+#include "policies/apiserver/pod_security/evaluate.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/apiserver/pod_security/subject.hpp"
+#include "policies/apiserver/pod_security/checks.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pod_security {

@@ -1,4 +1,4 @@
-#include "policies/apiserver/printing/cells.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::printing {

@@ -1,4 +1,4 @@
-#include "policies/apiserver/routing/kubelet_endpoint.hpp"
+#include "policies/apiserver/routing/proxy_target.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

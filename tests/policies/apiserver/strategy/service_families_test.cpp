@@ -1,4 +1,4 @@
-#include "policies/apiserver/strategy/service_families.hpp"
+#include "policies/apiserver/strategy/service_allocator.hpp"
 #include <cstring>
 #include <gtest/gtest.h>
 

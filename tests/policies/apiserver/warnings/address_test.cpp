@@ -1,4 +1,4 @@
-#include "policies/apiserver/warnings/parts.hpp"
+#include "policies/apiserver/warnings/warnings.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::warnings {

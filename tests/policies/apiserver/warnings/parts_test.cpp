@@ -1,4 +1,4 @@
-#include "policies/apiserver/warnings/parts.hpp"
+#include "policies/apiserver/warnings/warnings.hpp"
 #include "tests/policies/apiserver/warnings/said.hpp"
 
 namespace troupe::policies::warnings {

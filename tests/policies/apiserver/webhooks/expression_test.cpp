@@ -1,4 +1,4 @@
-#include "policies/apiserver/webhooks/admission_request.hpp"
+#include "policies/apiserver/webhooks/admission_review.hpp"
 #include "tests/policies/apiserver/webhooks/hooks.hpp"
 
 namespace troupe::policies::webhooks {

@@ -1,4 +1,4 @@
-#include "policies/apiserver/webhooks/patch_failure.hpp"
+#include "policies/apiserver/webhooks/admission_review.hpp"
 #include "tests/policies/apiserver/webhooks/hooks.hpp"
 
 namespace troupe::policies::webhooks {

@@ -1,4 +1,4 @@
-#include "policies/cloud_controller/load_balancer/address_election.hpp"
+#include "policies/cloud_controller/load_balancer/announcements.hpp"
 #include <gtest/gtest.h>
 #include <random>
 

@@ -1,4 +1,4 @@
-#include "policies/cloud_controller/load_balancer/address_request.hpp"
+#include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::load_balancer {

@@ -1,4 +1,4 @@
-#include "policies/cloud_controller/load_balancer/api_vip.hpp"
+#include "policies/cloud_controller/load_balancer/announcements.hpp"
 #include <gtest/gtest.h>
 #include <set>
 

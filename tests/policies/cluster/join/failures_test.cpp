@@ -1,4 +1,4 @@
-#include "policies/cluster/join/failures.hpp"
+#include "policies/cluster/join/admission.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::joining {

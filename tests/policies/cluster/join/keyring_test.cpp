@@ -1,5 +1,5 @@
 #include "policies/api/trust_anchors.hpp"
-#include "policies/cluster/join/keyring.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::joining {

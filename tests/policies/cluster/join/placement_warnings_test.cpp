@@ -1,4 +1,4 @@
-#include "policies/cluster/join/placement_warnings.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

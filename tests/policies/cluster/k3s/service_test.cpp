@@ -1,6 +1,6 @@
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/manifests.hpp"
-#include "policies/cluster/k3s/service.hpp"
+#include "policies/cluster/k3s/settings.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::k3s {

@@ -1,4 +1,4 @@
-#include "policies/cluster/settings/status.hpp"
+#include "policies/cluster/settings/rollout.hpp"
 #include "tests/policies/cluster/settings/sample_catalog.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/autoscaler/horizontal_limits.hpp"
+#include "policies/controller_manager/autoscaler/horizontal_autoscaler.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/autoscaler/horizontal_sources.hpp"
+#include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
 #include "policies/api/trust_anchors.hpp"
-#include "policies/controller_manager/certificates/bundle_publisher.hpp"
+#include "policies/controller_manager/certificates/root_certificate.hpp"
 #include "tests/policies/api/sample_certificates.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/certificates/cluster_info.hpp"
+#include "policies/controller_manager/certificates/bootstrap_token.hpp"
 #include "policies/text/base64.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>

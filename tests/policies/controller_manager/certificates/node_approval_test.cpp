@@ -1,4 +1,4 @@
-#include "policies/controller_manager/certificates/node_approval.hpp"
+#include "policies/controller_manager/certificates/signing_request.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

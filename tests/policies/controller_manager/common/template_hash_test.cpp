@@ -1,4 +1,4 @@
-#include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/controller_manager/common/controller_revisions.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

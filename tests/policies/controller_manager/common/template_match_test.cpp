@@ -1,5 +1,4 @@
 #include "policies/controller_manager/common/controller_revisions.hpp"
-#include "policies/controller_manager/common/template_hash.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"

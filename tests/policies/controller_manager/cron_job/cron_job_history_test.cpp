@@ -1,4 +1,3 @@
-#include "policies/controller_manager/cron_job/cron_job_history.hpp"
 #include "policies/controller_manager/cron_job/cron_job.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>

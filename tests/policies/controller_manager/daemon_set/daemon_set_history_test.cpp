@@ -1,5 +1,5 @@
 #include "policies/controller_manager/common/pods.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

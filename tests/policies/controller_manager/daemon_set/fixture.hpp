@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/deployment/deployment_conditions.hpp"
+#include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>

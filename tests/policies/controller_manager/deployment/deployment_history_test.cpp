@@ -1,4 +1,4 @@
-#include "policies/controller_manager/deployment/deployment_history.hpp"
+#include "policies/controller_manager/deployment/deployment_rollout.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

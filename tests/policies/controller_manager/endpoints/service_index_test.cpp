@@ -1,4 +1,4 @@
-#include "policies/controller_manager/endpoints/service_index.hpp"
+#include "policies/controller_manager/endpoints/service_backends.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::controllers {

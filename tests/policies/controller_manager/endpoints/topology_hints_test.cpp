@@ -1,4 +1,4 @@
-#include "policies/controller_manager/endpoints/topology_hints.hpp"
+#include "policies/controller_manager/endpoints/endpoint_slices.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

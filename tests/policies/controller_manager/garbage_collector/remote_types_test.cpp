@@ -1,4 +1,4 @@
-#include "policies/controller_manager/garbage_collector/remote_types.hpp"
+#include "policies/controller_manager/garbage_collector/garbage.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 #include "policies/api/cli/text.hpp"
-#include "policies/controller_manager/helm/helm_pod.hpp"
+#include "policies/controller_manager/helm/helm_chart.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/job/job_failure_policy.hpp"
+#include "policies/controller_manager/job/job_pod.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/job/job_indexes.hpp"
+#include "policies/controller_manager/job/job_census.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::controllers {

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/job/job_outcome.hpp"
+#include "policies/controller_manager/job/job_status.hpp"
 #include "tests/policies/controller_manager/job_builders.hpp"
 #include <gtest/gtest.h>
 

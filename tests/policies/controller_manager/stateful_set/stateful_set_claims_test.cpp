@@ -1,4 +1,4 @@
-#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

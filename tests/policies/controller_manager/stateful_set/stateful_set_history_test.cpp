@@ -1,5 +1,5 @@
-#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
-#include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set.hpp"
+#include "policies/controller_manager/common/controller_revisions.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

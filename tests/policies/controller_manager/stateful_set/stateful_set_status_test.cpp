@@ -1,4 +1,4 @@
-#include "policies/controller_manager/stateful_set/stateful_set_status.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

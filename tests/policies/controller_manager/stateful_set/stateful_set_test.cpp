@@ -1,6 +1,5 @@
 #include "policies/controller_manager/stateful_set/stateful_set.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <algorithm>

@@ -1,5 +1,5 @@
 #include "policies/api/storage/storage.hpp"
-#include "policies/controller_manager/volume/unused_claims.hpp"
+#include "policies/controller_manager/volume/storage_protection.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/chaos/pod_effects.hpp"
+#include "policies/diagnostics/chaos/objects.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::chaos {

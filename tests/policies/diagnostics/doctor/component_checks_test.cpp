@@ -1,4 +1,4 @@
-#include "policies/diagnostics/doctor/component_checks.hpp"
+#include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::doctor {

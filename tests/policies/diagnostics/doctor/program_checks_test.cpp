@@ -1,4 +1,4 @@
-#include "policies/diagnostics/doctor/program_checks.hpp"
+#include "policies/diagnostics/doctor/host_checks.hpp"
 #include "tests/policies/diagnostics/doctor/verdicts.hpp"
 
 namespace troupe::policies::doctor {

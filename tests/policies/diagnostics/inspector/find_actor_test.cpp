@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/find_actor.hpp"
+#include "policies/diagnostics/inspector/sample.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/hops.hpp"
+#include "policies/diagnostics/inspector/follow.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {

@@ -1,4 +1,4 @@
-#include "policies/framework/capacity/controller_pause.hpp"
+#include "policies/framework/capacity/pressure.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::capacity {

@@ -1,4 +1,4 @@
-#include "policies/framework/controller/change_fingerprint.hpp"
+#include "policies/framework/controller/loop_guard.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::controllers {

@@ -1,4 +1,4 @@
-#include "policies/framework/election/lease.hpp"
+#include "policies/framework/election/elector.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::election {

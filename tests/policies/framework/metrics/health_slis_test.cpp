@@ -1,4 +1,4 @@
-#include "policies/framework/metrics/health_slis.hpp"
+#include "policies/framework/metrics/exposition.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::metrics {

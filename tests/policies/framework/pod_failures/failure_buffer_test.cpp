@@ -1,4 +1,4 @@
-#include "policies/framework/pod_failures/failure_buffer.hpp"
+#include "policies/framework/pod_failures/failure_log.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pod_failures {

@@ -1,4 +1,4 @@
-#include "policies/framework/queueing/retry_queue.hpp"
+#include "policies/framework/queueing/work_queue.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::queueing {

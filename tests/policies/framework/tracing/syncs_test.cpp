@@ -1,4 +1,4 @@
-#include "policies/framework/tracing/syncs.hpp"
+#include "policies/framework/tracing/latency.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {

@@ -1,4 +1,4 @@
-#include "policies/kubelet/images/pull_secret.hpp"
+#include "policies/kubelet/images/image_access.hpp"
 #include "policies/text/base64.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "policies/kubelet/node/extended_resources.hpp"
+#include "policies/kubelet/node/node_object.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

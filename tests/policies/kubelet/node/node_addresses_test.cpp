@@ -1,4 +1,4 @@
-#include "policies/kubelet/node/node_addresses.hpp"
+#include "policies/kubelet/node/node_object.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::node {

@@ -1,4 +1,4 @@
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
 #include "policies/kubelet/offline/checkpoint.hpp"
-#include "policies/kubelet/offline/saved_objects.hpp"
+#include "policies/kubelet/offline/state_file.hpp"
 #include "tests/policies/kubelet/offline/objects.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

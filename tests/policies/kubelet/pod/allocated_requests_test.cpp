@@ -1,4 +1,3 @@
-#include "policies/kubelet/pod/allocated_requests.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 

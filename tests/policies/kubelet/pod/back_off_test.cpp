@@ -1,4 +1,4 @@
-#include "policies/kubelet/pod/back_off.hpp"
+#include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/text/duration.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 

@@ -1,4 +1,4 @@
-#include "policies/kubelet/pod/env_file.hpp"
+#include "policies/kubelet/pod/environment.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

@@ -1,4 +1,4 @@
-#include "policies/kubelet/pod/pod_phase.hpp"
+#include "policies/kubelet/pod/pod_status.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

@@ -1,5 +1,5 @@
 #include "policies/kubelet/pod/pod_status.hpp"
-#include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

@@ -1,6 +1,5 @@
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
-#include "policies/kubelet/pod/restart_all.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

@@ -1,4 +1,4 @@
-#include "policies/kubelet/pod/sandbox_config.hpp"
+#include "policies/kubelet/pod/container_config.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

@@ -1,4 +1,4 @@
-#include "policies/kubelet/pod/sysctl.hpp"
+#include "policies/kubelet/pod/admission.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

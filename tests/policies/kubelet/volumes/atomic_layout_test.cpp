@@ -1,4 +1,4 @@
-#include "policies/kubelet/volumes/atomic_layout.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {

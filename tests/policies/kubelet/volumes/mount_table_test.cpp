@@ -1,4 +1,4 @@
-#include "policies/kubelet/volumes/mount_table.hpp"
+#include "policies/kubelet/volumes/host_mount.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::volumes {

@@ -1,6 +1,5 @@
 #include "policies/api/services/custom_dns.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
-#include "policies/proxy/hosts/dns_settings.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::traffic {

@@ -1,5 +1,5 @@
 #include "objects.hpp"
-#include "policies/proxy/ingress/service_lookup.hpp"
+#include "policies/proxy/ingress/translation.hpp"
 
 namespace troupe::policies::ingress {
 namespace {

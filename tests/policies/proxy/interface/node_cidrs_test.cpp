@@ -1,4 +1,4 @@
-#include "policies/proxy/interface/node_cidrs.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::network {

@@ -1,4 +1,4 @@
-#include "policies/proxy/interface/route_options.hpp"
+#include "policies/proxy/interface/routing_table.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::http_routes {

@@ -1,5 +1,5 @@
 #include "objects.hpp"
-#include "policies/proxy/network_policy/address_sets.hpp"
+#include "policies/proxy/network_policy/planner.hpp"
 
 namespace troupe::policies::network_policy {
 namespace {

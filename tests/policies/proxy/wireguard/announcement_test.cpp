@@ -1,4 +1,4 @@
-#include "policies/proxy/wireguard/announcement.hpp"
+#include "policies/proxy/wireguard/mesh.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::wireguard {

@@ -1,4 +1,4 @@
-#include "policies/proxy/wireguard/device.hpp"
+#include "policies/proxy/wireguard/mesh.hpp"
 #include "policies/text/strings.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/runtime/interface/challenge.hpp"
+#include "policies/runtime/interface/registry_response.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {

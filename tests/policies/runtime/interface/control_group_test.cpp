@@ -1,4 +1,4 @@
-#include "policies/runtime/interface/control_group.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <gtest/gtest.h>
 #include <map>
 

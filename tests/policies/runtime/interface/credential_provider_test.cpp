@@ -1,4 +1,4 @@
-#include "policies/runtime/interface/credential_provider.hpp"
+#include "policies/runtime/interface/registry_login.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {

@@ -1,4 +1,4 @@
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::metrics {

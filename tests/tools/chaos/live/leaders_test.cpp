@@ -1,4 +1,4 @@
-#include "tools/chaos/live/leaders.hpp"
+#include "tools/chaos/live/live_run.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::chaos::live {

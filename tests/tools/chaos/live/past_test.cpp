@@ -1,4 +1,4 @@
-#include "tools/chaos/live/watch_record.hpp"
+#include "tools/chaos/live/evidence.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "tools/chaos/live/status.hpp"
+#include "tools/chaos/live/state.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::tools::chaos::live {

@@ -1,4 +1,4 @@
-#include "tools/chaos/live/watch_record.hpp"
+#include "tools/chaos/live/evidence.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::tools::chaos::live {

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/chaos/app/pipeline.hpp"
+#include "policies/diagnostics/chaos/app/scenario.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::chaos::app {

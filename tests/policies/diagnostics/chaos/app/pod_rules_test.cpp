@@ -1,4 +1,4 @@
-#include "policies/diagnostics/chaos/app/pod_rules.hpp"
+#include "policies/diagnostics/chaos/app/order.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::chaos::app {

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/chaos/app/workload_history.hpp"
+#include "policies/diagnostics/chaos/app/settling.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::chaos::app {
