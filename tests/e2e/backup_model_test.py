@@ -1,4 +1,4 @@
-"""Random operations and faults with real nodes and restic. tests/actors/cluster/backup/model has the fast version.
+"""Random operations and faults with real nodes and restic. tests/actors/volumes/model has the fast version.
 
 After each step, the test checks:
  1. Every backup that is listed as verified restores the content that the model recorded.

@@ -12,7 +12,7 @@
 #include "policies/apiserver/managed_fields/track.hpp"
 #include "policies/apiserver/routing/health.hpp"
 #include "policies/apiserver/routing/request_path.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/dns/dns_answer.hpp"
 #include "policies/text/duration.hpp"
 #include "tests/net/http/loopback.hpp"

@@ -1,5 +1,5 @@
 #include "tools/backup/backup_file.hpp"
-#include "policies/cluster/backup_schedule.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/troupe/master.hpp"
 #include <algorithm>

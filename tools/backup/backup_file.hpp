@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/backup/whole_file.hpp"
+#include "actors/backup/whole_file.hpp"
 #include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
 #include <cstdint>

@@ -15,7 +15,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/trust_anchors.hpp"
-#include "policies/cluster/backup_schedule.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/framework/node_record.hpp"

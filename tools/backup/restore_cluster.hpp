@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "policies/cluster/backup_history.hpp"
-#include "policies/cluster/join/identity.hpp"
+#include "policies/backup/interface/backup_history.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/text/error.hpp"
 #include "storage/backup/restore.hpp"

@@ -1,4 +1,4 @@
-#include "policies/cluster/join/identity.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/troupe/master.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/apiserver/interface/extension.hpp"
-#include "actors/cluster/backup/session.hpp"
-#include "actors/cluster/backup/volume_routes.hpp"
-#include "policies/cluster/join/identity.hpp"
+#include "actors/backup/interface/session.hpp"
+#include "actors/volumes/interface/volume_routes.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <set>
 

@@ -1,12 +1,12 @@
 #include "actors/cluster/backup/schedule.hpp"
-#include "actors/cluster/backup/interface.hpp"
-#include "actors/cluster/backup/volume_schedule.hpp"
+#include "actors/backup/interface/schedule_client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/host_reporter.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "actors/volumes/interface/volume_schedule.hpp"
 
 namespace troupe::actors::backup {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/backup/cluster_backups.hpp"
+#include "actors/backup/interface/cluster_backups.hpp"
 
 namespace troupe::actors::backup {
 

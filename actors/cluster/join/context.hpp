@@ -10,7 +10,7 @@
 #include "actors/store/interface/stores.hpp"
 #include "actors/store/interface/values.hpp"
 #include "net/certificates/certificate.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/text/error.hpp"
 #include <map>
 #include <set>

@@ -1,4 +1,4 @@
-#include "actors/cluster/backup/interface.hpp"
+#include "actors/backup/interface/schedule_client.hpp"
 #include "actors/cluster/join/services.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/health/reporter.hpp"

@@ -28,7 +28,7 @@ struct answer {
 /// Lets nodes into the cluster and takes them out. One on each API server host, directory role "registrar"; they
 /// share nothing but the store.
 ///   GET    ca            the cluster's CA, the time and the version: for anybody, to be compared with a join string
-///   POST   join          a node with a token becomes a member (policies/cluster/join/messages.hpp)
+///   POST   join          a node with a token becomes a member (policies/cluster/interface/join_messages.hpp)
 ///   POST   renew         a member, known by its certificate, says where it is and gets a new certificate
 ///   GET, POST, DELETE    tokens, tokens/<id>    for whom the authorizers allow it, as all below
 ///   GET, DELETE          nodes, nodes/<name>

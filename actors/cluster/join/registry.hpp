@@ -2,7 +2,7 @@
 #include "actors/store/interface/messages.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/status.hpp"
-#include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/node_record.hpp"
 #include <cstdint>

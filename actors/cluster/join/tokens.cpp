@@ -1,5 +1,5 @@
 #include "actors/cluster/join/services.hpp"
-#include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "policies/cluster/join/placement_change.hpp"
 #include <spdlog/spdlog.h>
 

@@ -8,7 +8,7 @@
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"

@@ -3,7 +3,7 @@
 #include "actors/cluster/join/standing.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/text/error.hpp"
 
 /// A member's requests to the registrar. The tasks throw a `command_error`, and `config` must outlive them.

@@ -6,7 +6,7 @@
 #include "actors/framework/base/task.hpp"
 #include "net/certificates/certificate.hpp"
 #include "net/certificates/files.hpp"
-#include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "policies/cluster/node_address.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/invariant.hpp"

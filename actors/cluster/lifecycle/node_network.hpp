@@ -2,7 +2,7 @@
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/lifecycle/step.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/text/error.hpp"
 
 /// Fits a node to the IP families of its cluster at each start. `flags` is the configuration from the command line.

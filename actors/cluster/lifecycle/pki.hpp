@@ -2,7 +2,7 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "net/certificates/certificate.hpp"
-#include "policies/cluster/join/identity.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include "policies/text/error.hpp"
 #include <chrono>
 #include <string>

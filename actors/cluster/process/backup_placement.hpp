@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/cluster/backup_protection.hpp"
+#include "policies/backup/interface/backup_protection.hpp"
 #include "policies/text/ip.hpp"
 #include <functional>
 #include <string>

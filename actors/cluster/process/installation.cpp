@@ -7,7 +7,7 @@
 #include "net/registry/digest.hpp"
 #include "net/user_files/text_file.hpp"
 #include "policies/api/documents/document.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/text/strings.hpp"

@@ -1,7 +1,7 @@
 #include "actors/cluster/process/process.hpp"
 #include "actors/apiserver/settings.hpp"
+#include "actors/backup/interface/cluster_backups.hpp"
 #include "actors/cluster/assembly/host.hpp"
-#include "actors/cluster/backup/cluster_backups.hpp"
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"

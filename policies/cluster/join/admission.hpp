@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/status.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "policies/framework/queueing/token_bucket.hpp"
 #include "policies/text/error.hpp"
 #include <chrono>

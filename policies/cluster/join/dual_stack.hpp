@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/text/error.hpp"
 
 /// The one change that a cluster's network allows: from one IP family to both.

@@ -1,4 +1,4 @@
-#include "policies/cluster/backup_schedule.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
 #include "tools/backup/backup_file.hpp"
 #include <gmock/gmock.h>
 

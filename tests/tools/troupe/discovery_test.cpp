@@ -1,6 +1,6 @@
 #include "tools/troupe/discovery.hpp"
 #include "actors/cluster/join/beacon.hpp"
-#include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include <CLI/CLI.hpp>
 #include <boost/asio/post.hpp>
 #include <filesystem>

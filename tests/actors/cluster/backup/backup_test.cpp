@@ -1,5 +1,5 @@
 #include "actors/framework/base/inspect.hpp"
-#include "tests/actors/cluster/backup/scene.hpp"
+#include "tests/actors/backup/scene.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::actors::backup {

@@ -2,8 +2,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
-#include "tests/actors/cluster/backup/memory_archive.hpp"
-#include "tests/actors/cluster/backup/scene.hpp"
+#include "tests/actors/backup/memory_archive.hpp"
+#include "tests/actors/backup/scene.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::actors::backup {

@@ -1,4 +1,4 @@
-#include "policies/cluster/join/join_string.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
 
 namespace troupe::actors::join {

@@ -8,7 +8,7 @@
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/server.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/text/error.hpp"
 #include <filesystem>

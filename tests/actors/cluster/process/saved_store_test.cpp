@@ -1,7 +1,7 @@
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/saved_store.hpp"
-#include "policies/cluster/backup_schedule.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
 #include "storage/backup/writer.hpp"
 #include "tests/tools/store/scratch.hpp"
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/process/data_directory.hpp"
 #include "actors/cluster/process/store_drill.hpp"
-#include "policies/cluster/join/identity.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include "storage/backup/writer.hpp"
 #include "tests/tools/store/scratch.hpp"
 #include <future>

@@ -5,7 +5,7 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "net/certificates/certificate.hpp"
-#include "tests/actors/cluster/backup/memory_archive.hpp"
+#include "tests/actors/backup/memory_archive.hpp"
 #include "tests/support/problems.hpp"
 #include <caf/scoped_actor.hpp>
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 #include "policies/api/storage/local_volume.hpp"
-#include "policies/cluster/volume_move/move_group.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
+#include "policies/volumes/move_group.hpp"
 #include "tests/policies/controller_manager/storage_world.hpp"
 
 namespace troupe::policies::controllers {

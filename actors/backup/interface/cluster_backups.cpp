@@ -1,0 +1,321 @@
+#include "actors/backup/interface/cluster_backups.hpp"
+#include "actors/backup/interface/destination.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
+#include "policies/text/encoding.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::backup {
+
+using policies::cluster::backup_health;
+using policies::cluster::backup_names;
+
+std::string cluster_backups::record_file(const backup_entry& backup) const {
+  return fmt::format("{}checks/{}.json", metadata_folder(cluster_id_), backup.id);
+}
+
+backup_list cluster_backups::list(std::string_view node) const {
+  const backup_names names(cluster_id_);
+  backup_list backups;
+  for (const auto& [name, size] : place_.list_top_level(names.prefix() + std::string(node))) {
+    const auto parsed = names.parse(name);
+    if (!parsed || (!node.empty() && parsed->source != node)) continue;
+    auto& backup = backups.emplace_back(*parsed);
+    backup.bytes = static_cast<std::int64_t>(size);
+    const auto check = api::parse_or_empty(place_.read(record_file(backup), 0, 0).value_or(""));
+    backup.verified = api::parse_time(api::string_at(check, {"time"}));
+    if (!backup.verified) continue;
+    backup.health = backup_health::verified;
+    if (api::int_at(check, {"bytes"}) != backup.bytes) backup.set_damaged("its size has changed");
+    backup.key_revision = api::int_at(check, {"keyRevision"});
+    backup.failed_drill = api::bool_at(check, {"failedDrill"});
+    if (check.contains("problem")) backup.set_damaged(std::string(api::string_at(check, {"problem"})));
+  }
+  policies::cluster::sort_backups(backups);
+  return backups;
+}
+
+void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
+  if (backup.failed_drill) {
+    backup.verified = now;
+    return;
+  }
+  const auto read_all = [&](const storage::backup::reader::source& from) -> error_or<> {
+    storage::backup::reader file(from);
+    if (const auto head = file.open(); !head) return tl::unexpected(head.error().text());
+    for (;;) {
+      const auto next = file.next();
+      if (!next) return tl::unexpected(next.error().text());
+      const auto& record = *next;
+      if (!record) return {};
+      const auto* kv = std::get_if<storage::mvcc::key_value>(&*record);
+      if (kv && kv->key == policies::cluster::volume_key_record) backup.key_revision = kv->create_revision;
+    }
+  };
+  auto verified = place_.stream(backup.id, read_all);
+  // An outage of the destination is no damage. It makes the listing throw.
+  if (!verified && place_.list_top_level(backup.id).contains(backup.id)) verified = place_.stream(backup.id, read_all);
+  backup.verified = now;
+  backup.health = backup_health::verified;
+  if (verified) return;
+  backup.set_damaged(text::valid_utf8(verified.error().message()));
+  spdlog::warn("backup: damaged name={} error={:?}", backup.id, backup.problem);
+}
+
+void cluster_backups::record(const backup_entry& backup) const {
+  api::json::object check{{"time", api::format_micro_time(backup.verified.value())},
+                          {"bytes", backup.bytes},
+                          {"keyRevision", backup.key_revision}};
+  if (backup.is_damaged()) {
+    check["problem"] = backup.problem;
+    check["failedDrill"] = backup.failed_drill;
+    place_.remove(record_file(backup)); // The earlier result must not remain if the destination is full.
+  }
+  place_.write(record_file(backup), api::json::serialize(check));
+}
+
+void cluster_backups::remove(const backup_entry& backup) const {
+  place_.remove(record_file(backup));
+  place_.remove(backup.id);
+}
+
+backup_series::backup_series(archive& place, const schedule_config& config, std::string lineage)
+    : place_(place), config_(config), lineage_(std::move(lineage)), all_(place, config.cluster_id),
+      history_(policies::cluster::backups_of(all_.list(config.node_name), lineage_)) {}
+
+void backup_series::expire(api::time_point now) {
+  // Nothing is deleted until a backup that stays has been read again.
+  for (auto each = history_.rbegin(); each != history_.rend(); ++each) {
+    if (policies::cluster::expired_backups(history_, config_.retention).empty()) return;
+    if (each->is_damaged()) continue;
+    if (each->verified != now) all_.verify(*each, now);
+    if (each->is_verified()) break;
+    all_.record(*each);
+  }
+  // A backup that was never read may have the last copy of a key.
+  for (auto& each : history_)
+    if (!each.verified) all_.verify(each, now);
+  for (const auto& backup : policies::cluster::expired_backups(history_, config_.retention)) {
+    all_.remove(backup);
+    std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
+  }
+}
+
+void backup_series::maintain(api::time_point now) {
+  const backup_names names(config_.cluster_id);
+  for (const auto& [name, size] : place_.list_top_level(names.prefix() + config_.node_name)) {
+    const auto partial = name.ends_with(".part") ? names.parse(name.substr(0, name.rfind('.'))) : std::nullopt;
+    if (partial && partial->source == config_.node_name && partial->lineage == lineage_) place_.remove(name);
+  }
+  // The backup that has waited longest is next, and among equals the newest.
+  const auto waits_since = [&](const backup_entry& each) {
+    return each.verified <= now ? each.verified.value_or(api::time_point()) : api::time_point();
+  };
+  const auto due = std::ranges::min_element(history_.rbegin(), history_.rend(), {}, waits_since);
+  const bool verifies = due != history_.rend() && now - waits_since(*due) >= config_.interval;
+  if (verifies) all_.verify(*due, now);
+  expire(now);
+  for (const auto& each : history_)
+    if (each.verified == now) all_.record(each);
+}
+
+backup_entry backup_series::next(api::time_point taken) const {
+  backup_entry backup{.taken = std::chrono::floor<std::chrono::seconds>(taken), .source = config_.node_name};
+  backup.lineage = lineage_;
+  backup.sequence = backup.taken.time_since_epoch().count();
+  const backup_names names(config_.cluster_id);
+  for (const auto& file : place_.list_top_level(names.prefix())) {
+    const auto other = names.parse(file.first);
+    if (!other || other->lineage != lineage_) continue;
+    // Hosts take their backups at about the same time, and the order of those does not matter.
+    const api::time_point position{api::duration(other->sequence)};
+    if (other->source == backup.source || policies::cluster::is_from_the_future(position, taken))
+      backup.sequence = std::max(backup.sequence, other->sequence + 1);
+  }
+  backup.id = names.name_of(backup);
+  return backup;
+}
+
+void backup_series::add(backup_entry backup, api::time_point now) {
+  const auto files = place_.list_top_level(backup.id);
+  if (!files.contains(backup.id)) throw command_error(place_.location() + backup.id + " has disappeared");
+  backup.bytes = static_cast<std::int64_t>(files.at(backup.id));
+  if (backup.is_verified())
+    backup.verified = now;
+  else
+    all_.verify(backup, now);
+  if (backup.is_damaged()) throw command_error(fmt::format("verify {}: {}", backup.id, backup.problem));
+  std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
+  history_.push_back(backup);
+  policies::cluster::sort_backups(history_);
+  all_.record(backup);
+  expire(now);
+}
+
+void backup_series::upload(remote_archive& bucket, const backup_series& local, bool is_new, api::time_point now) {
+  std::exception_ptr failure;
+  try {
+    maintain(now);
+  } catch (const std::runtime_error&) {
+    failure = std::current_exception(); // Credentials that cannot delete can still upload.
+  }
+  const auto newest = policies::cluster::newest_usable(local.history());
+  const auto uploaded = policies::cluster::newest_usable(history_);
+  if (newest && (is_new || !uploaded || uploaded->sequence < newest->sequence)) {
+    // The bucket has higher numbers if the directory was replaced after the clock had been ahead.
+    auto copy = *newest;
+    if (is_new) copy.sequence = std::max(copy.sequence, next(copy.taken).sequence);
+    copy.id = backup_names(config_.cluster_id).name_of(copy);
+    unwrap(bucket.copy(*config_.local, newest->id, copy.id));
+    spdlog::info("backup: uploaded name={}", copy.id);
+    renew_markers(bucket, config_.cluster_id);
+    add(copy, now);
+  }
+  if (failure) std::rethrow_exception(failure);
+}
+
+namespace {
+
+/// Writes a session's output to a draft. The round calls `commit` after the session has exited.
+class draft_outlet final : public outlet {
+public:
+  explicit draft_outlet(std::unique_ptr<draft> to) : draft_(std::move(to)) {}
+
+  void refuse(const api::status& reason) override { written_ = failure(reason.message); }
+  void begin(std::function<void()>, std::function<void()>) override {}
+  bool write(std::string piece) override { return (written_ = draft_->write(piece)).has_value(); }
+  [[nodiscard]] std::size_t pending() const override { return 0; }
+  void finish() override { finished_ = true; }
+
+  error_or<> commit() {
+    const auto complete = std::move(draft_);
+    if (!written_) return written_;
+    if (!finished_) return failure("the store stopped responding during the backup");
+    return complete->commit();
+  }
+
+private:
+  std::unique_ptr<draft> draft_;
+  error_or<> written_;
+  bool finished_ = false;
+};
+
+struct round_state {
+  static inline const char* name = "backup_round";
+  using self_pointer = stateful<round_state, task_actor::base>*;
+  explicit round_state(self_pointer s) : self(s) {}
+  ~round_state() {
+    if (writer) actors::notify(writer, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
+  }
+
+  [[nodiscard]] destinations places() const { return {self->core(), *env, directory, config, request.canceled}; }
+  [[nodiscard]] backup_series series(archive& place) const { return {place, config, lineage.value().id}; }
+  task<> attempt(const char* reason, task<> step);
+  task<> begin();
+  task<> commit();
+  task<> upload();
+  task<> start();
+  task<> finish();
+
+  self_pointer self;
+  environment_ptr env;
+  directory::directory_actor directory;
+  schedule_config config;
+  round_request request;
+  std::optional<policies::cluster::backup_lineage> lineage;
+  std::optional<backup_series> local;
+  backup_entry next;
+  std::shared_ptr<draft_outlet> output;
+  caf::actor writer;
+  policies::cluster::backup_result result;
+};
+
+task<> round_state::attempt(const char* reason, task<> step) {
+  try {
+    co_await step;
+  } catch (const std::runtime_error& error) {
+    if (result.failure.reason.empty()) result.failure = {reason, error.what()};
+  }
+}
+
+/// Starts `writer` if a backup is due.
+task<> round_state::begin() {
+  const auto known = places();
+  lineage = co_await known.lineage();
+  const auto use = request.list_only ? destination_use::read : destination_use::write;
+  co_await known.open_directory(use);
+  auto& own = local.emplace(series(*config.local));
+  if (request.list_only) co_return;
+  if (const auto problem = env->clock_problem(); !problem.empty()) throw command_error(problem);
+  try {
+    own.maintain(env->now());
+  } catch (const std::runtime_error& error) {
+    result.failure = {"BackupFailed", error.what()}; // A file that cannot be deleted must not stop new backups.
+  }
+  if (!request.forced && !policies::cluster::is_backup_due(own.history(), config.interval, env->now())) co_return;
+  next = own.next(env->now());
+  output = std::make_shared<draft_outlet>(unwrap(config.local->create(next.id)));
+  writer = any_actor(spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output))).handle();
+  self->monitor(writer);
+}
+
+task<> round_state::commit() {
+  writer = nullptr;
+  result.failure = {};
+  unwrap(output->commit());
+  result.created = config.local->location() + next.id;
+  spdlog::info("backup: saved name={}", next.id);
+  local.value().add(next, env->now());
+  co_return;
+}
+
+task<> round_state::upload() {
+  const auto known = places();
+  const auto bucket = co_await known.open_bucket(destination_use::write);
+  auto own = series(*bucket);
+  result.uploaded = policies::cluster::last_success(own.history(), env->now());
+  own.upload(*bucket, local.value(), !result.created.empty(), env->now());
+  result.uploaded = policies::cluster::last_success(own.history(), env->now());
+}
+
+task<> round_state::start() {
+  result.saved = request.last.saved;
+  result.uploaded = request.last.uploaded;
+  co_await attempt("BackupFailed", begin());
+  if (request.list_only) result.failure = {}; // The store may still be starting.
+  if (!writer) co_await finish();
+}
+
+task<> round_state::finish() {
+  if (writer) co_await attempt("BackupFailed", commit());
+  if (local) result.saved = policies::cluster::last_success(local->history(), env->now());
+  if (local && config.open_remote && !request.list_only) co_await attempt("UploadFailed", upload());
+  request.done(result);
+  self->quit();
+}
+
+task_actor::behavior_type backup_round(round_state::self_pointer self, environment_ptr env,
+                                       directory::directory_actor directory, schedule_config config,
+                                       round_request request) {
+  auto& s = self->state;
+  s.env = std::move(env);
+  s.directory = std::move(directory);
+  s.config = std::move(config);
+  s.request = std::move(request);
+  self->set_down_handler([&s](caf::down_msg&) { start_task(s.finish()); });
+  tell_state(self, [&s] { return api::json::object{{"writing", static_cast<bool>(s.writer)}}; });
+  self->defer("start", [&s] { start_task(s.start()); });
+  return no_messages();
+}
+
+} // namespace
+
+caf::actor spawn_round(caf::local_actor& parent, const environment_ptr& env,
+                       const directory::directory_actor& directory, schedule_config config, round_request request) {
+  return any_actor(spawn_blocking(parent, *env, backup_round, env, directory, std::move(config), std::move(request)))
+      .handle();
+}
+
+} // namespace troupe::actors::backup

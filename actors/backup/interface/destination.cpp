@@ -1,0 +1,176 @@
+#include "actors/backup/interface/destination.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/store/interface/client.hpp"
+#include "policies/framework/node_record.hpp"
+#include "policies/text/strings.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::backup {
+
+namespace {
+
+constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
+
+std::string last_backup_key(const api::object_key& claim) { return "/troupe/backup/last/" + claim.text(); }
+
+std::string destination_key(const std::string& owner, const object_store& place) {
+  return "/troupe/backup/destinations/" + owner + place.location();
+}
+
+task<store::client> connect_to_store(const destinations& places) {
+  const auto timeout = places.config.session.timeout;
+  const directory::client providers(places.core, places.host_directory, timeout);
+  const auto member = co_await providers.find(roles::store_shard(0));
+  co_return store::client(places.core, member, timeout);
+}
+
+/// Returns an empty string for a missing key.
+task<std::string> read_backup_record(const destinations& places, std::string key) {
+  storage::mvcc::range_request query;
+  query.keys.key = std::move(key);
+  try {
+    const auto client = co_await connect_to_store(places);
+    const auto found = co_await client.range(query);
+    co_return found->kvs.empty() ? std::string() : std::string(*found->kvs.front()->value);
+  } catch (const request_error& error) {
+    throw command_error(fmt::format("the store has no quorum, or does not respond: {}", error.what()));
+  }
+}
+
+task<> write_backup_record(const destinations& places, std::string key, std::string value) {
+  storage::mvcc::put_request record;
+  record.key = std::move(key);
+  record.value = storage::mvcc::make_bytes(value);
+  storage::mvcc::txn_request change;
+  change.success.emplace_back(std::move(record));
+  const auto client = co_await connect_to_store(places);
+  co_await client.txn(change);
+}
+
+/// `owner` is empty for a bucket.
+task<> check_identity(const destinations& places, object_store& place, std::string owner, destination_use use,
+                      directory_kind kind) {
+  if (use == destination_use::unchecked) co_return;
+  const auto key = destination_key(owner, place), mounted_key = destination_key("*:", place);
+  const auto remembered = co_await read_backup_record(places, key);
+  auto expected = remembered;
+  // Another host has a file system mounted here, so this one has probably not mounted it yet.
+  if (expected.empty() && kind == directory_kind::plain) expected = co_await read_backup_record(places, mounted_key);
+  auto id = identify_destination(place, places.config.cluster_id, expected, use, places.env.random()());
+  if (kind == directory_kind::disposable) id.clear();
+  if (id == remembered || use == destination_use::read) co_return;
+  if (kind == directory_kind::mounted) co_await write_backup_record(places, mounted_key, id);
+  co_await write_backup_record(places, key, id);
+  spdlog::info("backup: destination_initialized location={:?} id={}", place.location(), id);
+}
+
+} // namespace
+
+std::string metadata_folder(std::string_view cluster_id) { return fmt::format(".troupe-{:.8}/", cluster_id); }
+
+std::string identify_destination(object_store& place, std::string_view cluster_id, const std::string& remembered,
+                                 destination_use use, std::uint64_t random) {
+  // The ID is the marker's name, so hosts that initialize a destination at the same time do not overwrite each other.
+  const auto folder = metadata_folder(cluster_id) + "markers/";
+  const auto markers = place.list(folder);
+  const bool is_known = !remembered.empty() && markers.contains(folder + remembered);
+  if (!is_known && !remembered.empty() && use != destination_use::accept)
+    throw unknown_destination(
+        fmt::format("{} is not the destination of the earlier backups, because its marker {}{} is "
+                    "missing; mount its disk or file server, or run 'troupe backup init' if you have "
+                    "replaced it",
+                    place.location(), folder, remembered));
+  if (is_known || use == destination_use::read) return remembered;
+  for (const auto& each : markers)
+    if (auto id = each.first.substr(folder.size()); std::ranges::all_of(id, text::is_hex)) return id;
+  auto id = fmt::format("{:016x}", random);
+  place.write(folder + id, destination_marker_text);
+  return id;
+}
+
+void renew_markers(object_store& place, std::string_view cluster_id) {
+  for (const auto& each : place.list(metadata_folder(cluster_id) + "markers/"))
+    place.write(each.first, destination_marker_text);
+}
+
+task<policies::cluster::backup_lineage> destinations::lineage() const {
+  const auto encoded = co_await read_backup_record(*this, std::string(policies::cluster::backup_lineage_key));
+  if (encoded.empty()) co_return policies::cluster::backup_lineage();
+  co_return unwrap(policies::cluster::backup_lineage::decode(encoded));
+}
+
+task<std::shared_ptr<archive>> destinations::open_directory(destination_use use) const {
+  if (!config.local) throw command_error("this host has no destination for backups");
+  const auto kind = config.host ? config.host->kind_of_directory() : directory_kind::plain;
+  co_await check_identity(*this, *config.local, config.node_name + ":", use, kind);
+  co_return config.local;
+}
+
+task<std::shared_ptr<remote_archive>> destinations::open_bucket(destination_use use) const {
+  std::shared_ptr<remote_archive> bucket = unwrap(config.open_remote({.given_up = canceled}));
+  co_await check_identity(*this, *bucket, "", use, directory_kind::plain);
+  co_return bucket;
+}
+
+task<std::shared_ptr<archive>> destinations::open_primary(destination_use use) const {
+  if (config.open_remote) co_return co_await open_bucket(use);
+  co_return co_await open_directory(use);
+}
+
+task<std::vector<std::shared_ptr<archive>>> destinations::open_all(destination_use use,
+                                                                   api::json::array& errors) const {
+  std::vector<task<std::shared_ptr<archive>>> steps;
+  steps.push_back(open_directory(use));
+  if (config.open_remote) steps.push_back(open_primary(use));
+  std::vector<std::shared_ptr<archive>> opened;
+  for (auto& each : steps) {
+    try {
+      auto step = std::move(each);
+      auto place = co_await step;
+      opened.push_back(std::move(place));
+    } catch (const std::runtime_error& error) {
+      errors.emplace_back(error.what());
+    }
+  }
+  co_return opened;
+}
+
+task<std::vector<std::string>> destinations::separate_hosts() const {
+  std::vector<std::string> names;
+  if (config.open_remote) co_return names;
+  storage::mvcc::range_request query;
+  query.keys = storage::mvcc::key_range::prefix(policies::cluster::node_records_prefix);
+  const auto client = co_await connect_to_store(*this);
+  const auto records = co_await client.range(query);
+  const auto folder = metadata_folder(config.cluster_id) + "markers/";
+  const auto markers = config.local->list(folder);
+  for (const auto& each : records->kvs) {
+    const auto host = unwrap(policies::cluster::decode_node_record(*each->value));
+    if (host.removed || host.name == config.node_name || !host.has(policies::cluster::component::apiserver)) continue;
+    const auto id = co_await read_backup_record(*this, destination_key(host.name + ":", *config.local));
+    if (!markers.contains(folder + id)) names.push_back(host.name);
+  }
+  co_return names;
+}
+
+task<> destinations::remember_last_backup(const object_store& place,
+                                          const policies::cluster::backup_entry& backup) const {
+  const api::json::object record{
+      {"sequence", backup.sequence}, {"time", api::format_time(backup.taken)}, {"location", place.location()}};
+  return write_backup_record(*this, last_backup_key(backup.claim), api::json::serialize(record));
+}
+
+task<std::string> destinations::check_last_backup(api::object_key claim,
+                                                  const policies::cluster::backup_list& index) const {
+  const auto encoded = co_await read_backup_record(*this, last_backup_key(claim));
+  const auto last = api::parse_or_empty(encoded);
+  const auto sequence = api::int_at(last, {"sequence"});
+  const auto is_as_new = [&](const auto& each) { return each.sequence >= sequence && each.claim == claim; };
+  if (last.empty() || std::ranges::any_of(index, is_as_new)) co_return "";
+  co_return fmt::format("the last backup of {} went to {} at {}, but is not in this destination", claim.text(),
+                        api::string_at(last, {"location"}), api::string_at(last, {"time"}));
+}
+
+} // namespace troupe::actors::backup

@@ -1,0 +1,55 @@
+#pragma once
+#include "actors/backup/interface/settings.hpp"
+
+namespace troupe::actors::backup {
+
+enum class destination_use : std::uint8_t {
+  unchecked, ///< Reads it even if its marker is missing.
+  read,
+  write,  ///< Initializes or adopts a destination that the cluster has not used before.
+  accept, ///< Also does that if its marker is missing.
+};
+
+class unknown_destination : public command_error {
+public:
+  using command_error::command_error;
+};
+
+/// The hidden folder of a destination that has its markers, and the results of verifying cluster backups.
+[[nodiscard]] std::string metadata_folder(std::string_view cluster_id);
+
+/// Returns the ID that the cluster must remember for the destination. Throws `unknown_destination` if the marker with
+/// the `remembered` ID is missing, as it is while a file server is not mounted.
+[[nodiscard]] std::string identify_destination(object_store& place, std::string_view cluster_id,
+                                               const std::string& remembered, destination_use use,
+                                               std::uint64_t random);
+/// Keeps a bucket's lifecycle rule, which expires old backups, from deleting the markers.
+void renew_markers(object_store& place, std::string_view cluster_id);
+
+/// Opens a host's destinations. The store has their IDs, so a restored cluster knows them too. Its methods block, and
+/// throw a `command_error`.
+struct destinations {
+  task<policies::cluster::backup_lineage> lineage() const;
+  task<std::shared_ptr<archive>> open_directory(destination_use use) const;
+  /// There must be a bucket.
+  task<std::shared_ptr<remote_archive>> open_bucket(destination_use use) const;
+  /// Opens the bucket if there is one, and otherwise the directory.
+  task<std::shared_ptr<archive>> open_primary(destination_use use) const;
+  /// Adds the error of each one that cannot be opened to `errors`.
+  task<std::vector<std::shared_ptr<archive>>> open_all(destination_use use, api::json::array& errors) const;
+
+  /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
+  task<std::vector<std::string>> separate_hosts() const;
+  /// The store remembers the last backup of each PVC name, which shows if a destination was changed or rolled back.
+  task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup) const;
+  /// Returns a warning if `index` has neither that backup nor a later one of the PVC.
+  task<std::string> check_last_backup(api::object_key claim, const policies::cluster::backup_list& index) const;
+
+  actor_core& core;
+  environment& env;
+  directory::directory_actor host_directory;
+  const schedule_config& config;
+  std::shared_ptr<const std::atomic<bool>> canceled;
+};
+
+} // namespace troupe::actors::backup

@@ -1,0 +1,233 @@
+#include "actors/backup/interface/cluster_backups.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/volumes/operations.hpp"
+#include "actors/volumes/volume_catalog.hpp"
+#include "policies/api/storage/local_volume.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+#include <span>
+
+namespace troupe::actors::backup {
+
+namespace {
+
+/// The backups of all lineages in one place.
+struct listed_place {
+  std::shared_ptr<object_store> store;
+  backup_list backups;
+  std::function<void(const backup_entry&)> remove;
+};
+
+task<> list_volume_place(const volume_operation& operation, api::object_key scope, operation_report& report,
+                         std::vector<listed_place>& places) {
+  const auto destination = co_await open_volume_destination(operation, destination_use::read);
+  places.push_back({destination.store, destination.list(scope, &report.warnings),
+                    [destination](const backup_entry& backup) { destination.remove_repository(backup); }});
+}
+
+task<std::vector<listed_place>> list_places(const volume_operation& operation, api::object_key scope,
+                                            operation_report& report) {
+  std::vector<listed_place> places;
+  if (scope.ns.empty()) {
+    const auto known = destinations_of(operation);
+    const auto opened = co_await known.open_all(destination_use::read, report.errors);
+    for (const auto& place : opened) {
+      const cluster_backups files(*place, operation.settings.cluster_id);
+      places.push_back({place, files.list(), [files](const backup_entry& backup) { files.remove(backup); }});
+    }
+  }
+  co_await report.attempt("", list_volume_place(operation, scope, report, places));
+  co_return places;
+}
+
+policies::cluster::survived_loss survived_by_volume(const schedule_config& settings, const api::object& volume,
+                                                    const api::object_table& nodes) {
+  const std::string name(policies::volumes::node_of(volume));
+  std::vector<std::string> addresses;
+  if (const auto node = nodes.find({"", name}))
+    for (const auto each : corev1::node(*node).status().addresses())
+      addresses.emplace_back(each.address());
+  const auto path = std::filesystem::path("volumes") / policies::volumes::handle_of(volume);
+  return settings.host->survives(name == settings.node_name ? path.string() : "", addresses);
+}
+
+/// A deleted PVC has no row, but its backup may be the only copy of its data.
+void warn_of_damaged_leftovers(std::map<std::string, backup_list> by_uid, const std::vector<local_claim>& claims,
+                               const policies::cluster::backup_lineage& lineage, operation_report& report) {
+  for (const auto& each : claims)
+    by_uid.erase(std::string(each.claim->uid()));
+  for (const auto& each : by_uid)
+    if (const auto backup = default_backup(each.second, lineage); backup && backup->is_damaged())
+      report.warnings.emplace_back(
+          fmt::format("the backups of the deleted PVC {} are damaged: {}", backup->claim.text(), backup->problem));
+}
+
+task<> report_volume_protection(const volume_operation& operation, policies::cluster::protection_facts facts,
+                                operation_report& report) {
+  const auto found = co_await find_local_claims(operation.api_client(), "");
+  const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
+  auto claims = found.claims;
+  claims.insert(claims.end(), found.unsupported.begin(), found.unsupported.end());
+
+  std::map<std::string, backup_list> by_uid;
+  try {
+    const auto destination = co_await open_volume_destination(operation, destination_use::read);
+    const auto index = destination.list({}, &report.warnings);
+    for (const auto& each : index)
+      by_uid[each.source].push_back(each);
+    warn_of_damaged_leftovers(by_uid, claims, facts.lineage, report);
+    std::vector<api::object_key> saved;
+    for (const auto& each : found.claims)
+      if (each.selected || by_uid.contains(std::string(each.claim->uid()))) saved.push_back(each.claim->key());
+    co_await warn_of_other_backups(operation, index, saved, report);
+  } catch (const std::runtime_error& error) {
+    facts.error = error.what();
+  }
+  for (const auto& each : claims) {
+    facts.backups = by_uid[std::string(each.claim->uid())];
+    facts.selected = each.selected;
+    facts.excluded = each.excluded;
+    facts.supported = policies::volumes::is_local(*each.volume);
+    if (!facts.backups.empty()) facts.survives = survived_by_volume(operation.settings, *each.volume, nodes);
+    auto row = protection_row(facts, operation.env->now());
+    if (const auto last = default_backup(facts.backups, facts.lineage); last && !last->caveat.empty())
+      report.warnings.emplace_back(fmt::format("in the last backup of {}, {}", last->claim.text(), last->caveat));
+    else if (last && last->bytes == 0 && std::ranges::any_of(facts.backups, &backup_entry::bytes))
+      report.warnings.emplace_back("the last backup of " + last->claim.text() + " is empty, but an older one has data");
+    row["kind"] = "Volume";
+    row["namespace"] = each.claim->ns();
+    row["name"] = each.claim->name();
+    if (facts.supported) row["node"] = policies::volumes::node_of(*each.volume);
+    report.items.push_back(std::move(row));
+  }
+  report.warnings.insert(report.warnings.end(), found.errors.begin(), found.errors.end());
+}
+
+/// Throws unless `lineage` has backups, and seems to have stopped.
+void check_retirement(const volume_operation& operation, const std::vector<listed_place>& places,
+                      std::string_view lineage, bool forced) {
+  // That cluster may have a longer interval than this one.
+  const auto idle = std::max<api::duration>(2 * operation.settings.interval, std::chrono::hours(24));
+  bool exists = false;
+  for (const auto& place : places)
+    for (const auto& each : backups_of(place.backups, lineage)) {
+      exists = true;
+      if (!forced && operation.env->now() - each.taken < idle)
+        throw command_error(fmt::format("lineage {} took a backup at {}, so its cluster may still be running; if it "
+                                        "no longer exists, add --force",
+                                        lineage, api::format_time(each.taken)));
+    }
+  if (!exists) throw command_error(fmt::format("lineage {:?} has no backups; see 'troupe backup list'", lineage));
+}
+
+/// Returns whether it kept any backup.
+bool retire_backups(const volume_operation& operation, const listed_place& place, std::string_view retired,
+                    std::string_view own, bool keeps_newest, operation_report& report) {
+  const auto backups = backups_of(place.backups, retired);
+  const auto newest = newest_usable(backups).value_or(backup_entry()).id;
+  std::set<std::string> kept;
+  for (const auto& backup : backups) {
+    const auto subject = backup.claim.name.empty() ? "the cluster" : backup.claim.text();
+    if (!is_superseded(backup, place.backups, own)) {
+      kept.insert(fmt::format(
+          "kept backups of {}, because this lineage has no newer verified backup of the same object", subject));
+    } else if (keeps_newest && backup.id == newest) {
+      kept.insert(fmt::format("kept {}, which has the key of the remaining volume backups", backup.id));
+    } else {
+      operation.progress("deleting backups of " + subject);
+      place.remove(backup);
+      report.items.push_back(describe_backup(backup, *place.store));
+    }
+  }
+  report.warnings.insert(report.warnings.end(), kept.begin(), kept.end());
+  return !kept.empty();
+}
+
+} // namespace
+
+task<api::json::object> list_backups(volume_operation& operation, api::json::object request) {
+  const auto known = destinations_of(operation);
+  const auto lineage = co_await known.lineage();
+  operation_report report;
+  const auto places = co_await list_places(operation, requested_claims(request), report);
+  for (const auto& place : places)
+    for (const auto& backup : place.backups)
+      report.items.push_back(describe_backup(backup, *place.store));
+  auto result = report.result();
+  result["lineage"] = lineage.id;
+  co_return result;
+}
+
+task<api::json::object> report_protection(volume_operation& operation, api::json::object) {
+  const auto& settings = operation.settings;
+  const auto known = destinations_of(operation);
+  policies::cluster::protection_facts common;
+  common.lineage = co_await known.lineage();
+  common.interval = settings.interval;
+  auto facts = common;
+  std::string location;
+  try {
+    const auto place = co_await known.open_primary(destination_use::read);
+    location = place->location();
+    facts.backups = cluster_backups(*place, settings.cluster_id).list();
+    facts.survives = settings.host->survives("store", {});
+    const auto key = co_await read_backup_key(operation);
+    facts.needs_key = !key.empty();
+  } catch (const std::runtime_error& error) {
+    facts.error = error.what();
+  }
+  operation_report report;
+  auto& row = report.items.emplace_back(protection_row(facts, operation.env->now())).as_object();
+  row["kind"] = "Cluster";
+  row["node"] = settings.node_name;
+  co_await report.attempt("", report_volume_protection(operation, common, report));
+  if (std::ranges::any_of(report.items,
+                          [](const auto& each) { return api::string_at(each, {"survives"}) == "unknown"; }))
+    report.warnings.emplace_back(
+        location +
+        " may be stored on the same disk as the data, or inside this cluster; check that it survives their loss");
+  for (const auto& each : health::problems_of(operation.core->self().system()))
+    if (each.reason == health::backup_degraded.reason && each.ongoing)
+      report.warnings.emplace_back("the last attempt failed: " + each.cause);
+  auto result = report.result();
+  result["lineage"] = common.lineage.id;
+  result["node"] = settings.node_name;
+  result["destination"] = location;
+  co_return result;
+}
+
+task<api::json::object> accept_destinations(volume_operation& operation, api::json::object) {
+  const auto known = destinations_of(operation);
+  operation_report report;
+  const auto opened = co_await known.open_all(destination_use::accept, report.errors);
+  for (const auto& place : opened)
+    report.items.emplace_back(api::json::object_kind).as_object()["location"] = place->location();
+  co_return report.result();
+}
+
+task<api::json::object> retire_lineage(volume_operation& operation, api::json::object request) {
+  const auto known = destinations_of(operation);
+  const auto own = co_await known.lineage();
+  const auto retired = api::string_at(request, {"lineage"});
+  if (retired == own.id) throw command_error("this is the lineage of this cluster, so it cannot be retired");
+  operation_report report;
+  const api::object_key everything;
+  auto places = co_await list_places(operation, everything, report);
+  if (!report.errors.empty()) co_return report.result();
+  check_retirement(operation, places, retired, api::bool_at(request, {"force"}));
+  // Only backups that have just been read completely can replace others.
+  const auto started = operation.env->now();
+  const auto verified = co_await verify_backups(operation, api::json::object());
+  std::ranges::copy(api::list_at(verified, {"errors"}), std::back_inserter(report.warnings));
+  places = co_await list_places(operation, everything, report);
+  if (!report.errors.empty()) co_return report.result();
+  for (auto& place : places)
+    std::erase_if(place.backups, [&](const auto& each) { return each.lineage == own.id && each.verified < started; });
+  // The volumes are first, because those that stay need a cluster backup with their key.
+  const bool keeps_volumes = retire_backups(operation, places.back(), retired, own.id, false, report);
+  for (const auto& place : std::span(places).first(places.size() - 1))
+    retire_backups(operation, place, retired, own.id, keeps_volumes, report);
+  co_return report.result();
+}
+
+} // namespace troupe::actors::backup

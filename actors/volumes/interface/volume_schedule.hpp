@@ -1,0 +1,21 @@
+#pragma once
+#include "actors/framework/metrics/instruments.hpp"
+#include "actors/volumes/interface/volume_operation.hpp"
+#include "policies/framework/events/component_conditions.hpp"
+
+namespace troupe::actors::backup {
+
+inline constexpr metrics::family last_success_metric{
+    "troupe_backup_last_success_timestamp_seconds", "gauge",
+    "When the newest usable backup of each target was taken, or 0. For volumes, this is the oldest such time."};
+
+/// The part of the backup schedule's state that backs up volumes. It starts no actor if that is not in use.
+struct volume_schedule {
+  /// Runs until the actor stops. `changed` is called after `failure` has been set.
+  task<> run(std::function<void()> changed);
+
+  volume_operation context{}; ///< The owner sets all members except for the status.
+  policies::node::component_failure failure{};
+};
+
+} // namespace troupe::actors::backup

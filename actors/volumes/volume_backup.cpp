@@ -1,0 +1,309 @@
+#include "actors/backup/interface/cluster_backups.hpp"
+#include "actors/backup/interface/schedule_client.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/volumes/node_session.hpp"
+#include "actors/volumes/operations.hpp"
+#include "actors/volumes/volume_catalog.hpp"
+#include "policies/api/storage/local_volume.hpp"
+#include "policies/volumes/volume_restore.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::actors::backup {
+
+namespace {
+
+/// Runs a round without the schedule's actor, which exists only if there is an interval.
+task<std::string> run_unscheduled_round(const volume_operation& operation) {
+  const auto status = std::make_shared<operation_status>();
+  round_request request;
+  request.forced = true;
+  request.canceled = destinations_of(operation).canceled;
+  request.done = [status](const policies::cluster::backup_result& result) {
+    status->set("error", api::json::string(result.failure.message));
+  };
+  const auto round =
+      spawn_round(operation.core->self(), operation.env, operation.host_directory, operation.settings, request);
+  constexpr std::chrono::milliseconds step{50};
+  for (auto waited = step; status->get().empty() && waited < requested_backup_timeout; waited += step)
+    co_await wait_for(*operation.core, step);
+  actors::notify(round, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
+  co_return std::string(api::string_at(status->get(), {"error"}, "it did not finish in time"));
+}
+
+task<> take_cluster_backup(const volume_operation& operation) {
+  std::string error;
+  if (operation.settings.interval.count() == 0) {
+    error = co_await run_unscheduled_round(operation);
+  } else {
+    const directory::client providers(*operation.core, operation.host_directory, requested_backup_timeout);
+    const auto schedule = co_await providers.find(roles::backup_schedule);
+    const schedule_client client(*operation.core, schedule, requested_backup_timeout);
+    const auto taken = co_await client.take();
+    error = std::get<1>(taken);
+    if (error.empty() && std::get<0>(taken).empty()) error = "it was interrupted";
+  }
+  if (!error.empty()) throw command_error("the cluster backup failed: " + error);
+}
+
+bool is_stored_in(const object_store& store, const api::object& volume) {
+  if (!store.location().starts_with('/')) return false;
+  const auto path = std::filesystem::weakly_canonical(store.location());
+  return std::find(path.begin(), path.end(), volume.name()) != path.end();
+}
+
+/// One command or scheduled round.
+class volume_backup_round {
+public:
+  volume_backup_round(const volume_operation& operation, operation_report& report, bool only_due)
+      : operation_(operation), report_(report), only_due_(only_due) {}
+
+  /// Checks that the destination is the right one.
+  task<> open() { destination = co_await open_volume_destination(operation_, destination_use::write); }
+  task<> prepare_key();
+  [[nodiscard]] volume_repository repository_of(const local_claim& local) const;
+  task<> back_up(const local_claim& first, const std::vector<local_claim>& candidates);
+  /// Verifies a repository and deletes its expired backups, if that is due on `node`.
+  task<> maintain(const backup_entry& owner, const std::vector<local_claim>& claims, std::string node);
+
+  volume_destination destination;
+
+private:
+  [[nodiscard]] bool is_due(const local_claim& local) const {
+    return !only_due_ || is_backup_due(repository_of(local).backups(), destination.interval, operation_.env->now());
+  }
+  task<> save(node_session& session, const std::vector<local_claim>& group);
+  task<> maintain_in(node_session& session, const backup_entry& owner, api::json::object volume);
+  void report_damage(const volume_repository& repository) const;
+
+  const volume_operation& operation_;
+  operation_report& report_;
+  bool only_due_;
+  std::set<api::object_ptr> attempted_;
+};
+
+/// A destination gets its first volume backup only after a cluster backup that contains the key and the lineage.
+task<> volume_backup_round::prepare_key() {
+  if (destination.key.empty() && backups_of(destination.index({}), destination.lineage.id).empty())
+    destination.key = co_await create_backup_key(operation_);
+  destination.require_key();
+  const auto marker =
+      fmt::format("key-{}{}.txt", destination.key_hash(), policies::cluster::lineage_suffix(destination.lineage.id));
+  if (destination.interval.count() == 0 || destination.store->read(marker, 0, 0)) co_return;
+  operation_.progress("taking a cluster backup, which contains the key");
+  co_await take_cluster_backup(operation_);
+  destination.store->write(marker,
+                           fmt::format("The key is in the last cluster backup before {}, and in all later ones.\n",
+                                       api::format_time(operation_.env->now())));
+}
+
+volume_repository volume_backup_round::repository_of(const local_claim& local) const {
+  backup_entry owner{.claim = local.claim->key(), .source = std::string(local.claim->uid())};
+  owner.lineage = destination.lineage.id;
+  return {destination, std::move(owner), job_volume(*local.volume)};
+}
+
+void volume_backup_round::report_damage(const volume_repository& repository) const {
+  const auto damaged = std::ranges::find_if(repository.backups(), &backup_entry::is_damaged);
+  if (damaged == repository.backups().end()) return;
+  health::reporter(operation_.core->self())
+      .record(health::volume_backup_damaged, "persistentvolumeclaims/" + damaged->claim.text(),
+              fmt::format("backup {} is damaged: {}", damaged->id, damaged->problem));
+}
+
+task<> volume_backup_round::save(node_session& session, const std::vector<local_claim>& group) {
+  // The round may have started hours ago, and another host with the same destination may have been faster.
+  co_await open();
+  if (!is_due(group.front())) co_return;
+  if (const auto problem = operation_.env->clock_problem(); !problem.empty()) throw command_error(problem);
+  std::vector<volume_to_save> volumes;
+  for (const auto& each : group) {
+    const auto current = co_await operation_.find(volumes_path, "", std::string(each.volume->name()));
+    if (!current || policies::volumes::node_of(*current) != policies::volumes::node_of(*each.volume))
+      throw command_error("the volume was moved or deleted while the backup waited; try again");
+    const auto move = policies::volumes::move_of(*current);
+    if (move && move->phase != policies::volumes::volume_move::stage::deleting)
+      throw command_error("the volume is moving; try again afterwards");
+    if (is_stored_in(*destination.store, *each.volume))
+      throw command_error(
+          "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
+    volumes.push_back({repository_of(each), describe_claim(each)});
+    for (const auto& other : group)
+      api::ensure_array(volumes.back().claim, "group").emplace_back(other.claim->name());
+  }
+  co_await save_volumes_together(session, destination, volumes);
+  for (const auto& each : volumes) {
+    const auto& backup = each.repository.backups().back();
+    report_damage(each.repository);
+    if (!each.error.empty()) report_.errors.emplace_back(fmt::format("{}: {}", backup.claim.text(), each.error));
+    if (const auto warning = api::string_at(each.result, {"warning"}); !warning.empty())
+      report_.warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
+    if (!backup.caveat.empty()) report_.warnings.emplace_back(backup.claim.text() + ": " + backup.caveat);
+    if (backup.bytes == 0 && std::ranges::any_of(each.repository.backups(), &backup_entry::bytes))
+      report_.warnings.emplace_back(backup.claim.text() + " is now empty, so its last backup with data is kept");
+    auto item = describe_backup(backup, *destination.store);
+    item["addedBytes"] = api::int_at(each.result, {"addedBytes"});
+    if (!backup.is_damaged()) report_.items.push_back(std::move(item));
+  }
+  const auto places = destinations_of(operation_);
+  for (const auto& each : volumes)
+    co_await places.remember_last_backup(*destination.store, each.repository.backups().back());
+}
+
+task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {
+  if (attempted_.contains(first.claim) || !is_due(first)) co_return;
+  const auto claim = first.claim->key();
+  const auto pods = co_await list_table(operation_.api_client(), pods_path, claim.ns);
+  const auto group = policies::cluster::consistency_group(first, candidates, pods);
+  for (const auto& each : group)
+    attempted_.insert(each.claim);
+  const auto files = destination.store; // `open` replaces the member.
+  node_session session(operation_, *files, std::string(policies::volumes::node_of(*first.volume)), claim.text());
+  co_await session.hold(save(session, group));
+}
+
+task<> volume_backup_round::maintain_in(node_session& session, const backup_entry& owner, api::json::object volume) {
+  co_await open();
+  const bool has_claim = volume.contains("volume");
+  volume_repository repository(destination, owner, std::move(volume));
+  if (repository.time_to_maintenance(has_claim).count() > 0) co_return;
+  co_await repository.maintain(session, has_claim);
+  report_damage(repository);
+}
+
+task<> volume_backup_round::maintain(const backup_entry& owner, const std::vector<local_claim>& claims,
+                                     std::string node) {
+  const auto placement = co_await place_jobs(operation_, destination, claims, owner);
+  if (placement.node != node) co_return;
+  const auto files = destination.store;
+  node_session session(operation_, *files, node, owner.claim.text());
+  co_await session.hold(maintain_in(session, owner, placement.volume));
+}
+
+/// Returns whether the request selects a volume.
+task<bool> back_up_requested(const volume_operation& operation, api::json::object request, operation_report& report) {
+  const auto scope = requested_claims(request);
+  const auto found = co_await find_local_claims(operation.api_client(), scope.ns);
+  const bool is_named = !scope.name.empty();
+  std::vector<local_claim> wanted, candidates;
+  for (const auto& each : found.claims) {
+    if (is_named ? each.claim->name() == scope.name : each.selected) wanted.push_back(each);
+    if (is_named ? !each.excluded : each.selected) candidates.push_back(each);
+  }
+  if (is_named && wanted.empty())
+    throw command_error(scope.text() + " is not a PVC with a local volume; see 'troupe volume list'");
+  if (!is_named) {
+    report.errors.insert(report.errors.end(), found.errors.begin(), found.errors.end());
+    for (const auto& name : found.left_out())
+      report.warnings.emplace_back(name + " is not backed up; see 'troupe backup status'");
+  }
+  if (wanted.empty()) co_return !found.errors.empty();
+  volume_backup_round round(operation, report, api::bool_at(request, {"onlyDue"}));
+  co_await round.open();
+  co_await round.prepare_key();
+  for (const auto& each : wanted)
+    co_await report.attempt(each.claim->key().text(), round.back_up(each, candidates));
+  co_return true;
+}
+
+task<> back_up_cluster(const volume_operation& operation, operation_report& report) {
+  operation.progress("backing up the cluster");
+  co_await take_cluster_backup(operation);
+  const auto places = destinations_of(operation);
+  const auto lineage = co_await places.lineage();
+  const auto opened = co_await places.open_all(destination_use::read, report.errors);
+  for (const auto& place : opened)
+    if (const auto newest = newest_usable(backup_series(*place, operation.settings, lineage.id).history()))
+      report.items.push_back(describe_backup(*newest, *place));
+}
+
+} // namespace
+
+task<api::json::object> plan_volume_backups(volume_operation& operation, api::json::object) {
+  const auto found = co_await find_local_claims(operation.api_client(), "");
+  operation_report report;
+  volume_backup_round round(operation, report, true);
+  co_await round.open();
+  if (std::ranges::any_of(found.claims, &local_claim::selected)) co_await round.prepare_key();
+  const auto now = operation.env->now();
+  const auto interval = operation.settings.interval;
+  std::set<std::string> due;
+  std::map<std::string, backup_list, std::less<>> histories;
+  auto quiet = std::min<api::duration>(interval, policies::cluster::backup_listing_period);
+  const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
+  for (const auto& owner : owners) {
+    try {
+      const auto placement = co_await place_jobs(operation, round.destination, found.claims, owner);
+      const volume_repository repository(round.destination, owner);
+      histories[owner.source] = repository.backups();
+      if (placement.node.empty()) continue;
+      const auto remaining = repository.time_to_maintenance(placement.volume.contains("volume"));
+      if (remaining.count() <= 0) due.insert(placement.node);
+      quiet = std::min(quiet, remaining);
+    } catch (const std::runtime_error& error) {
+      report.errors.emplace_back(fmt::format("{}: {}", owner.claim.text(), error.what()));
+    }
+  }
+  auto oldest = now;
+  for (const auto& each : found.claims) {
+    if (!each.selected) continue;
+    const auto& history = histories[std::string(each.claim->uid())];
+    if (is_backup_due(history, interval, now)) due.emplace(policies::volumes::node_of(*each.volume));
+    oldest = std::min(oldest, last_success(history, now).value_or(api::time_point()));
+  }
+  report.errors.insert(report.errors.end(), found.errors.begin(), found.errors.end());
+  quiet = due.empty() && report.errors.empty() ? std::min(quiet, oldest + interval - now) : api::duration();
+  auto result = report.result();
+  result["nodes"] = api::json::array(due.begin(), due.end());
+  result["oldestBackup"] = std::chrono::floor<std::chrono::seconds>(oldest).time_since_epoch().count();
+  result["quietSeconds"] = std::chrono::floor<std::chrono::seconds>(quiet).count();
+  co_return result;
+}
+
+task<api::json::object> back_up_node_volumes(volume_operation& operation, api::json::object request) {
+  const std::string node(api::string_at(request, {"node"}));
+  const auto found = co_await find_local_claims(operation.api_client(), "");
+  std::vector<local_claim> wanted;
+  for (const auto& each : found.claims)
+    if (each.selected && policies::volumes::node_of(*each.volume) == node) wanted.push_back(each);
+  operation_report report;
+  volume_backup_round round(operation, report, true);
+  co_await round.open();
+  if (!wanted.empty()) co_await round.prepare_key();
+  for (const auto& each : wanted)
+    co_await report.attempt(each.claim->key().text(), round.back_up(each, wanted));
+  const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
+  for (const auto& owner : owners)
+    co_await report.attempt(owner.claim.text(), round.maintain(owner, found.claims, node));
+  co_return report.result();
+}
+
+task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request) {
+  operation_report report;
+  const bool has_volumes = co_await back_up_requested(operation, request, report);
+  if (!has_volumes && !api::bool_at(request, {"onlyDue"}))
+    throw command_error("no volume is selected; annotate a PVC, namespace or StorageClass with troupe.dev/backup=true");
+  if (operation.settings.interval.count() == 0)
+    report.warnings.emplace_back("scheduled backups are disabled, so run 'troupe backup create' too: volume backups "
+                                 "cannot be read without the key in a cluster backup");
+  co_return report.result();
+}
+
+task<api::json::object> create_backups(volume_operation& operation, api::json::object request) {
+  if (!requested_claims(request).name.empty()) co_return co_await back_up_volumes(operation, request);
+  operation_report report;
+  try {
+    const bool has_volumes = co_await back_up_requested(operation, request, report);
+    if (const auto ns = requested_claims(request).ns; !has_volumes && !ns.empty())
+      throw command_error(fmt::format("namespace {} has no selected volume", ns));
+  } catch (const std::runtime_error& error) {
+    report.errors.emplace_back(fmt::format("the volume backups failed: {}", error.what()));
+  }
+  // The cluster is last, so that its backup has the key and the PVC of each volume backup.
+  co_await report.attempt("", back_up_cluster(operation, report));
+  co_return report.result();
+}
+
+} // namespace troupe::actors::backup

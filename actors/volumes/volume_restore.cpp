@@ -1,0 +1,309 @@
+#include "policies/volumes/volume_restore.hpp"
+#include "actors/volumes/node_session.hpp"
+#include "actors/volumes/operations.hpp"
+#include "actors/volumes/volume_catalog.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/storage/local_volume.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::backup {
+
+namespace {
+
+/// Restores one backup. The data is in place before a PersistentVolume points to it, so no pod sees an empty directory.
+struct volume_restorer {
+  task<> run();
+  task<> extract(api::object_ptr volume) const;
+  task<> run_job(node_session& session, api::object_ptr volume) const;
+  task<> look_for_data(std::string handle, std::string expected_node);
+  task<std::string> look_for_former_volume(const api::json::object& saved);
+  task<> into_bound_claim(api::object_ptr claim, api::object_ptr volume);
+  task<> into_new_volume(api::object_ptr claim);
+  task<api::object_ptr> find_node() const;
+  task<api::object_ptr> find_class(std::string name) const;
+  task<> wait_until_bound(std::string volume) const;
+  void require_backup() const;
+
+  const volume_operation& operation;
+  const volume_destination& source;
+  operation_report& report;
+  backup_list& restored;
+  backup_entry backup{}; ///< Has only the PVC if there is no backup
+  std::string target{}, node{};
+  bool overwrite{}, is_chosen{};
+  bool reuses_data{}; ///< `node` still has the volume's directory.
+};
+
+void volume_restorer::require_backup() const {
+  if (backup.id.empty())
+    throw command_error(fmt::format("{} has no backup of {} in this cluster's lineage; see 'troupe backup list'",
+                                    source.store->location(), backup.claim.text()));
+}
+
+task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) const {
+  volume_repository repository(source, backup, job_volume(*volume));
+  api::json::array volumes;
+  volumes.emplace_back(repository.restore_job(backup)).as_object()["overwrite"] = overwrite;
+  std::string failure;
+  try {
+    const auto results = co_await session.run("restore", volumes);
+    if (!results.empty() && api::bool_at(results[0], {"staleMount"}))
+      report.warnings.emplace_back(
+          fmt::format("a pod still uses the former directory of {}/{}; delete the pod", backup.claim.ns, target));
+    co_return;
+  } catch (const unreadable_backup& error) {
+    failure = error.what();
+  }
+  if (!backup.is_damaged()) co_await report.attempt(backup.claim.text(), repository.verify(session, scrub_scope::all));
+  throw command_error(
+      fmt::format("{}; if backup {} is damaged, an older one may work with --backup", failure, backup.id));
+}
+
+task<> volume_restorer::extract(api::object_ptr volume) const {
+  if (reuses_data) co_return;
+  require_backup();
+  for (const auto& each : backup_caveats(backup, source.saved_claim(backup), source.index({backup.claim.ns, ""})))
+    report.warnings.emplace_back(each);
+  node_session session(operation, *source.store, node, fmt::format("{}/{}", backup.claim.ns, target));
+  co_await session.hold(run_job(session, volume));
+}
+
+/// A restored cluster does not know of later moves and PVCs, so a node may have newer data than any backup.
+task<> volume_restorer::look_for_data(std::string handle, std::string expected_node) {
+  if (is_chosen || target != backup.claim.name) co_return;
+  const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
+  api::json::object request;
+  api::ensure_array(request, "handles").emplace_back(handle);
+  std::map<std::string, api::json::object> sizes;
+  std::vector<task<>> searches;
+  for (const auto& each : nodes) {
+    const std::string name(each->name());
+    searches.push_back(measure_on_node(operation, name, request, sizes[name]));
+  }
+  co_await when_all(std::move(searches));
+  std::vector<std::string> holders;
+  for (const auto& [name, found] : sizes)
+    if (const auto& size = found.at(handle); !size.is_string() && size != -1) holders.push_back(name);
+  // The volume is not lost if its own node has the directory, or may have it.
+  if (sizes.contains(expected_node) && sizes[expected_node].at(handle) != -1) co_return;
+  for (const auto& [name, found] : sizes)
+    if (const auto* error = found.at(handle).if_string())
+      report.warnings.emplace_back(
+          fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, error->c_str()));
+  if (overwrite) std::erase(holders, node);
+  reuses_data = !unwrap(choose_existing_data(backup, holders, node)).empty();
+}
+
+/// Returns the name of the volume that the PVC had.
+task<std::string> volume_restorer::look_for_former_volume(const api::json::object& saved) {
+  std::string name(api::string_at(saved, {"spec", "volumeName"}));
+  if (name.empty() || target != backup.claim.name) co_return name;
+  const auto former = co_await operation.find(volumes_path, "", name);
+  const std::string handle(api::string_at(saved, {"handle"}, name));
+  if (!former)
+    co_await look_for_data(handle, "");
+  else if (policies::cluster::must_have_directory(*former) &&
+           corev1::persistent_volume(*former).spec().persistent_volume_reclaim_policy() == "Retain")
+    report.warnings.emplace_back(fmt::format("the retained PersistentVolume {} on node {} may have newer data of {}",
+                                             name, policies::volumes::node_of(*former), backup.claim.text()));
+  co_return name;
+}
+
+task<api::object_ptr> volume_restorer::find_class(std::string name) const {
+  api::object_ptr type;
+  if (!name.empty()) type = co_await operation.find(classes_path, "", name);
+  if (!type || storagev1::storage_class(*type).provisioner() != policies::volumes::local_provisioner)
+    throw command_error(
+        fmt::format("\"{}\" is not a StorageClass of local volumes; create the PVC with one first", name));
+  co_return type;
+}
+
+task<api::object_ptr> volume_restorer::find_node() const {
+  auto found = co_await operation.find(nodes_path, "", node);
+  if (!found) throw command_error(fmt::format("node {} does not exist; join it, or choose one with --node", node));
+  co_return found;
+}
+
+task<> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr volume) {
+  if (!policies::volumes::is_local(*volume) || !policies::volumes::belongs_to(*volume, *claim))
+    throw command_error("the PVC has no local volume; delete it, or use --to NAME to restore into a new PVC");
+  const std::string former(policies::volumes::node_of(*volume));
+  co_await look_for_data(std::string(policies::volumes::handle_of(*volume)), former);
+  if (node.empty()) node = former;
+  // In a restored cluster, a decided move can be waiting for the data.
+  if (const auto move = policies::volumes::move_of(*volume); move && (!move->decided() || node != former))
+    throw command_error("the volume is moving; wait, or use --to NAME");
+  const auto destination = co_await find_node();
+  if (node == former) co_return co_await extract(volume);
+  const auto former_node = co_await operation.find(nodes_path, "", former);
+  if (former_node && !reuses_data)
+    throw command_error(fmt::format("the volume is on node {0}; use --to NAME for a copy, 'troupe volume move' to move "
+                                    "it, or 'troupe node remove {0}' if that node is lost",
+                                    former));
+  co_await extract(volume);
+  auto body = volume->body();
+  policies::volumes::set_node(body, *destination);
+  const auto reply = co_await operation.api_client().resource(volumes_path).update(std::move(body));
+  if (!reply->ok())
+    throw command_error(fmt::format("update the volume: {}; repeat the command with --overwrite", reply->message()));
+}
+
+task<> volume_restorer::wait_until_bound(std::string volume) const {
+  for (int attempt = 0; attempt < 600; ++attempt) {
+    const auto claim = co_await operation.find(claims_path, backup.claim.ns, target);
+    if (!claim) break;
+    if (policies::volumes::is_bound(*claim)) {
+      if (corev1::persistent_volume_claim(*claim).spec().volume_name() == volume) co_return;
+      throw command_error("the PVC got another volume meanwhile; stop its pods, and repeat with --overwrite");
+    }
+    co_await wait_for(*operation.core, std::chrono::milliseconds(100));
+  }
+  throw command_error(fmt::format("the data is in the PersistentVolume {}, but the PVC did not bind to it", volume));
+}
+
+task<> volume_restorer::into_new_volume(api::object_ptr claim) {
+  require_backup();
+  const auto saved = source.saved_claim(backup);
+  if (saved.empty()) throw command_error(source.store->location() + index_file(backup) + " is missing or damaged");
+  const auto former = co_await look_for_former_volume(saved);
+  if (node.empty()) node = api::string_at(saved, {"node"});
+  const auto destination = co_await find_node();
+  const auto space = co_await operation.find(namespaces_path, "", backup.claim.ns);
+  if (!space) throw command_error(fmt::format("run 'kubectl create namespace {}' first", backup.claim.ns));
+  const std::string class_name(claim ? policies::volumes::class_of(*claim)
+                                     : api::string_at(saved, {"spec", "storageClassName"}));
+  const auto type = co_await find_class(class_name);
+  auto name = reuses_data ? former : fmt::format("restored-{:016x}", operation.env->random()());
+  if (!claim) {
+    // A new PVC names its volume, so its pods wait instead of getting an empty one.
+    policies::cluster::restore_target wanted{{backup.claim.ns, target}, name, node, target != backup.claim.name};
+    const auto by_class = policies::volumes::annotation(*type, "troupe.dev/backup");
+    wanted.inherits_selection = api::string_at(space->annotations(), {"troupe.dev/backup"}, by_class) == "true";
+    claim = co_await operation.create(claims_path, restored_claim(saved, wanted));
+  }
+  if (const auto named = corev1::persistent_volume_claim(*claim).spec().volume_name(); !named.empty()) name = named;
+  if (name.find_first_of("/.") != std::string::npos) throw command_error("the PVC's volumeName is not supported");
+  auto body = policies::volumes::directory_volume(*claim, *type, *destination, name);
+  const auto spec = corev1::persistent_volume_editor(body).spec();
+  if (reuses_data) spec.csi().set_volume_handle(api::string_at(saved, {"handle"}, former));
+  if (target == backup.claim.name && api::string_at(saved, {"reclaimPolicy"}) == "Retain") {
+    spec.set_persistent_volume_reclaim_policy("Retain");
+    api::erase_at(body, {"metadata", "finalizers"});
+  }
+  const auto volume = api::object::make(std::move(body));
+  co_await extract(volume);
+  co_await operation.create(volumes_path, volume->body());
+  co_await wait_until_bound(std::string(volume->name()));
+}
+
+task<> volume_restorer::run() {
+  const auto claim = co_await operation.find(claims_path, backup.claim.ns, target);
+  if (claim && claim->deleting()) throw command_error("the PVC is being deleted; wait, or use --to NAME");
+  const std::string name(claim ? corev1::persistent_volume_claim(*claim).spec().volume_name() : "");
+  api::object_ptr volume;
+  if (!name.empty()) volume = co_await operation.find(volumes_path, "", name);
+  if (volume)
+    co_await into_bound_claim(claim, volume);
+  else
+    co_await into_new_volume(claim);
+  spdlog::info("volume_backup: restored pvc={}/{} id={} node={}", backup.claim.ns, target,
+               reuses_data ? "none" : backup.id, node);
+  api::json::object item{{"namespace", backup.claim.ns}, {"reused", true}};
+  if (!reuses_data) item = describe_backup(restored.emplace_back(backup), *source.store);
+  item["name"] = target;
+  item["node"] = node;
+  report.items.push_back(std::move(item));
+}
+
+/// `common` has the node that replaces removed ones.
+task<> restore_missing_volumes(const volume_restorer& common, const backup_list& index, std::string ns) {
+  const auto& operation = common.operation;
+  const auto found = co_await find_local_claims(operation.api_client(), ns);
+  if (!ns.empty() && found.claims.empty() && index.empty())
+    common.report.warnings.emplace_back(fmt::format("namespace {:?} has no local volumes and no backups", ns));
+  const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
+  const auto sizes = co_await measure_volumes(operation, found.claims, 0);
+  std::set<api::object_key> named;
+  for (const auto& each : found.claims) {
+    const auto claim = *named.insert(each.claim->key()).first;
+    const auto& size = sizes.at(policies::volumes::handle_of(*each.volume));
+    const bool has_node = nodes.find({"", std::string(policies::volumes::node_of(*each.volume))}) != nullptr;
+    if (has_node && size.is_string())
+      common.report.errors.emplace_back(fmt::format("{}: {}", claim.text(), size.as_string().c_str()));
+
+    auto history = index;
+    std::erase_if(history, [&](const backup_entry& backup) { return backup.source != each.claim->uid(); });
+    auto restorer = common;
+    restorer.backup = default_backup(history, common.source.lineage).value_or(backup_entry{claim});
+    if (size == 0 && restorer.backup.bytes > 0)
+      common.report.warnings.emplace_back(
+          claim.text() + " is empty, but its backup has data; to get that data, restore the PVC by name");
+    if (has_node && size != -1) continue;
+    restorer.target = claim.name;
+    if (has_node) restorer.node.clear();
+    co_await common.report.attempt(claim.text(), restorer.run());
+  }
+  for (const auto& each : index)
+    if (std::ranges::count(common.source.lineage.ancestors, each.lineage) > 0 && named.insert(each.claim).second)
+      common.report.warnings.emplace_back(each.claim.text() + " has a backup but no volume; if it was created after "
+                                                              "the cluster backup, restore it by name");
+}
+
+/// A copy of the destination may lack the hidden marker, and that must not prevent a recovery.
+task<volume_destination> open_restore_source(const volume_operation& operation, operation_report& report) {
+  std::string problem;
+  try {
+    co_return co_await open_volume_destination(operation, destination_use::read);
+  } catch (const unknown_destination& error) {
+    problem = error.what();
+  }
+  auto source = co_await open_volume_destination(operation, destination_use::unchecked);
+  if (source.index({}).empty()) throw command_error(problem);
+  report.warnings.emplace_back(problem);
+  co_return source;
+}
+
+backup_entry choose_volume_backup(const volume_destination& source, backup_list backups, const api::object_key& claim,
+                                  std::string_view wanted) {
+  std::erase_if(backups, [&](const backup_entry& each) {
+    return each.claim != claim || (!wanted.empty() && wanted != each.id && wanted != api::format_time(each.taken));
+  });
+  if (wanted.empty()) return default_backup_by_name(backups, source.lineage).value_or(backup_entry{claim});
+  if (backups.empty())
+    throw command_error(
+        fmt::format("{} has no such backup of {}; see 'troupe backup list'", source.store->location(), claim.text()));
+  return default_backup(backups, source.lineage).value_or(backups.back());
+}
+
+} // namespace
+
+task<api::json::object> restore_volumes(volume_operation& operation, api::json::object request) {
+  const auto claim = requested_claims(request);
+  operation_report report;
+  const auto source = co_await open_restore_source(operation, report);
+  const auto index = source.list({claim.ns, ""}, &report.warnings);
+
+  backup_list restored;
+  volume_restorer restorer{operation, source, report, restored};
+  restorer.node = api::string_at(request, {"node"});
+  if (claim.name.empty()) {
+    co_await restore_missing_volumes(restorer, index, claim.ns);
+  } else {
+    const auto wanted = api::string_at(request, {"backup"}), to = api::string_at(request, {"to"});
+    restorer.backup = choose_volume_backup(source, index, claim, wanted);
+    restorer.target = to.empty() ? claim.name : to;
+    restorer.overwrite = api::bool_at(request, {"overwrite"});
+    restorer.is_chosen = !wanted.empty();
+    co_await restorer.run();
+  }
+  std::vector<api::object_key> claims;
+  for (const auto& each : restored)
+    claims.push_back(each.claim);
+  if (!restorer.is_chosen) co_await report.attempt("", warn_of_other_backups(operation, index, claims, report));
+  for (const auto& warning : restore_warnings(index, restored, restorer.is_chosen, operation.env->now()))
+    report.warnings.emplace_back(warning);
+  co_return report.result();
+}
+
+} // namespace troupe::actors::backup

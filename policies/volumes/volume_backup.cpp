@@ -1,0 +1,206 @@
+#include "policies/volumes/volume_backup.hpp"
+#include "policies/api/storage/local_volume.hpp"
+#include "policies/api/storage/pod_claim.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+namespace troupe::policies::cluster {
+
+namespace {
+
+std::string_view backup_choice_of(const api::object_ptr& object) {
+  return object ? volumes::annotation(*object, "troupe.dev/backup") : std::string_view();
+}
+
+bool is_hex_id(std::string_view id, std::size_t size) {
+  return id.size() == size && std::ranges::all_of(id, text::is_hex);
+}
+
+bool read_byte_range(std::string_view range, repository_access& access) {
+  if (range.empty()) return true;
+  if (text::take_until(range, '=') != "bytes") return false;
+  const auto first = text::parse_integer<std::uint32_t>(text::take_until(range, '-'));
+  const auto last = text::parse_integer<std::uint32_t>(range);
+  if (!first || (!range.empty() && last < first)) return false;
+  access.offset = *first;
+  if (last) access.length = *last - access.offset + 1;
+  return true;
+}
+
+} // namespace
+
+volume_selection select_volumes(const storage_objects& objects) {
+  volume_selection out;
+  for (const auto& claim : objects.claims) {
+    const std::string name(corev1::persistent_volume_claim(*claim).spec().volume_name());
+    const auto volume = objects.volumes.find({"", name});
+    if (!volume || !volumes::belongs_to(*volume, *claim)) continue;
+    const bool is_ephemeral = metav1::owner_reference(claim->controller_owner()).kind() == "Pod";
+    auto choice = backup_choice_of(claim);
+    if (choice.empty() && is_ephemeral) choice = "false";
+    if (choice.empty()) choice = backup_choice_of(objects.namespaces.find({"", std::string(claim->ns())}));
+    const auto type = objects.classes.find({"", std::string(volumes::class_of(*claim))});
+    if (choice.empty()) choice = backup_choice_of(type);
+    if (type && volumes::is_outside_class_directory(*volume, *type))
+      out.warnings.push_back(claim->key().text() +
+                             ": the volume is not in the directory of its StorageClass; to get it "
+                             "there, restore a backup into a new PVC");
+    const bool selected = choice == "true", excluded = choice == "false";
+    if (!choice.empty() && !selected && !excluded)
+      out.errors.push_back(claim->key().text() + R"(: the annotation troupe.dev/backup must be "true" or "false")");
+    (volumes::is_local(*volume) ? out.claims : out.unsupported).push_back({claim, volume, selected, excluded});
+    if (selected && !volumes::is_local(*volume))
+      out.errors.push_back(claim->key().text() + ": only volumes of local.troupe.dev can be backed up; annotate the "
+                                                 "PVC with troupe.dev/backup=false");
+  }
+  return out;
+}
+
+std::vector<std::string> volume_selection::left_out() const {
+  std::vector<std::string> names;
+  for (const auto& each : claims)
+    if (!each.selected && !each.excluded) names.push_back(each.claim->key().text());
+  for (const auto& each : unsupported)
+    if (!each.excluded) names.push_back(each.claim->key().text());
+  return names;
+}
+
+bool must_have_directory(const api::object& volume) {
+  const corev1::persistent_volume view(volume);
+  if (!volumes::is_local(volume) || volumes::is_moving(view)) return false;
+  return view.status().phase() == "Bound" ||
+         (!volume.deleting() && view.spec().persistent_volume_reclaim_policy() == "Retain");
+}
+
+std::vector<local_claim> consistency_group(const local_claim& first, std::vector<local_claim> candidates,
+                                           const api::object_table& pods) {
+  std::erase_if(candidates, [&](const local_claim& each) {
+    return each.claim == first.claim || volumes::node_of(*each.volume) != volumes::node_of(*first.volume);
+  });
+  std::vector<local_claim> group{first};
+  for (std::size_t i = 0; i < group.size(); ++i)
+    for (const auto& pod : pods) {
+      if (!volumes::volume_for_claim(*pod, group[i].claim->ns(), group[i].claim->name())) continue;
+      const auto is_mounted = [&](const local_claim& each) {
+        return static_cast<bool>(volumes::volume_for_claim(*pod, each.claim->ns(), each.claim->name()));
+      };
+      std::ranges::copy_if(candidates, std::back_inserter(group), is_mounted);
+      std::erase_if(candidates, is_mounted);
+    }
+  return group;
+}
+
+std::string index_file(const backup_entry& backup) {
+  return fmt::format("index/{}/{}_{}_{}_{}{}.json", backup.claim.text(), backup.taken.time_since_epoch().count(),
+                     backup.source, backup.id, backup.bytes, backup.name_suffix());
+}
+
+std::optional<backup_entry> parse_index_file(std::string_view file) {
+  const auto folders = text::split(file, '/');
+  if (folders.size() != 4 || folders[2].empty()) return std::nullopt;
+  auto fields = folders[3].substr(0, folders[3].rfind('.'));
+  backup_entry backup{{std::string(folders[1]), std::string(folders[2])}};
+  backup.taken += api::duration(text::leading_number<std::int64_t>(text::take_until(fields, '_')));
+  backup.source = text::take_until(fields, '_');
+  backup.id = text::take_until(fields, '_');
+  backup.bytes = text::leading_number<std::int64_t>(text::take_until(fields, '_'));
+  backup.read_name_suffix(fields);
+  // These become the names of directories.
+  for (const auto& part : {backup.claim.ns, backup.claim.name, backup.source})
+    if (part.empty() || part.starts_with('.')) return std::nullopt;
+  if (!is_hex_id(backup.id, 8) || backup.taken < api::time_point() || index_file(backup) != file) return std::nullopt;
+  return backup;
+}
+
+std::string repository_folder(const backup_entry& backup) {
+  return fmt::format("repositories/{}/{}{}/", backup.claim.text(), backup.source, lineage_suffix(backup.lineage));
+}
+
+std::string check_file(const backup_entry& backup, std::string_view verifier) {
+  return fmt::format("checks/{}/{}{}{}.json", backup.claim.text(), backup.source, lineage_suffix(backup.lineage),
+                     verifier == backup.lineage ? "" : fmt::format(".by-{}", verifier));
+}
+
+void volume_backup_queue::set_due(const std::vector<std::string>& nodes) {
+  std::erase_if(waiting_, [&](const std::string& each) { return std::ranges::count(nodes, each) == 0; });
+  for (const auto& name : nodes)
+    if (!running_.contains(name) && std::ranges::count(waiting_, name) == 0) waiting_.push_back(name);
+}
+
+std::optional<std::string> volume_backup_queue::start_next(api::duration now, std::size_t running_max) {
+  constexpr std::chrono::minutes next_node_delay{1};
+  if (waiting_.empty() || running_.size() >= running_max) return std::nullopt;
+  for (const auto& each : running_)
+    if (now - each.second < next_node_delay) return std::nullopt;
+  auto name = std::move(waiting_.front());
+  waiting_.erase(waiting_.begin());
+  running_[name] = now;
+  return name;
+}
+
+api::duration volume_transfer_timeout(std::uint64_t transferred_bytes) {
+  // A node can read a large, unchanged volume for hours without sending data. A link that needs more than a minute for
+  // 1 MiB already fails the timeout of a single request.
+  const std::chrono::minutes extension(static_cast<std::int64_t>(transferred_bytes >> 20));
+  return std::min<std::chrono::minutes>(std::chrono::hours(24) + extension, std::chrono::days(30));
+}
+
+std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,
+                                                         std::string_view range) {
+  using action = repository_access::action;
+  constexpr std::array<std::string_view, 5> types{"data", "index", "keys", "locks", "snapshots"};
+  const auto number = text::parse_integer<std::size_t>(text::take_until(path, '/'));
+  if (!number) return std::nullopt;
+  repository_access access{.repository = *number, .file = std::string(path)};
+  if (method == "POST" && path.empty()) return access;
+  const auto type = text::take_until(path, '/');
+  if (access.file != "config") {
+    if (std::ranges::find(types, type) == types.end()) return std::nullopt;
+    if (method == "GET" && path.empty()) return repository_access{action::list, *number, fmt::format("{}/", type)};
+    if (!is_hex_id(path, 64)) return std::nullopt;
+    access.sha256 = path;
+    if (type == "data") access.file = fmt::format("data/{}/{}", path.substr(0, 2), path);
+  }
+  if ((method == "GET" || method == "HEAD") && read_byte_range(range, access))
+    access.verb = action::read;
+  else if (method == "POST")
+    access.verb = action::write;
+  else if (method == "DELETE" && (type == "data" || type == "index" || type == "locks"))
+    access.verb = action::remove;
+  else
+    return std::nullopt;
+  return access;
+}
+
+bool job_may_access(std::string_view kind, const repository_access& access) {
+  using action = repository_access::action;
+  if (access.verb == action::read || access.verb == action::list) return true;
+  if (kind != "backup" && kind != "prune") return false;
+  // restic can rebuild its index from the data.
+  return access.verb != action::remove || kind == "prune" || access.file.starts_with("locks/") ||
+         access.file.starts_with("index/");
+}
+
+api::json::object backup_notes(const api::json::object& previous, const api::json::value& result) {
+  const bool had_hook = api::bool_at(previous, {"hook"});
+  auto caveat = text::valid_utf8(api::string_at(result, {"caveat"}).substr(0, 500));
+  if (had_hook && !api::find(result, {"hook"})) caveat = "no pod was running, so the pre hook was skipped";
+
+  const auto before = [&](std::string_view key) { return api::int_at(previous, {"origin", key}); };
+  const auto now = [&](std::string_view key) { return api::int_at(result, {"origin", key}, before(key)); };
+  // A restore or a move creates a directory. One that existed all along was hidden by a mount.
+  const bool is_uncovered = now("mountPathLength") < before("mountPathLength") && now("created") != before("created") &&
+                            now("created") < before("seen");
+  if (is_uncovered)
+    caveat = "the volume's disk was not mounted, so the data may be outdated; mount it, or recreate the directory";
+  api::json::object origin;
+  for (const auto* key : {"mountPathLength", "created", "seen"})
+    origin[key] = is_uncovered ? before(key) : now(key);
+  return {{"hook", api::bool_at(result, {"hook"}, had_hook)}, {"caveat", caveat}, {"origin", origin}};
+}
+
+} // namespace troupe::policies::cluster

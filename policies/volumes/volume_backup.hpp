@@ -1,0 +1,91 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/backup/interface/backup_history.hpp"
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+/// Which local volumes are backed up together and when, and what the destination stores for them.
+namespace troupe::policies::cluster {
+
+struct storage_objects {
+  api::object_table claims{}, volumes{}, classes{}, namespaces{};
+};
+
+/// A bound PVC and its volume.
+struct local_claim {
+  api::object_ptr claim{}, volume{};
+  bool selected{}, excluded{}; ///< By the annotation troupe.dev/backup
+};
+
+struct volume_selection {
+  std::vector<local_claim> claims{};
+  std::vector<local_claim> unsupported{}; ///< Their volumes are not local.
+  std::vector<std::string> errors{};      ///< Annotations that request a backup in vain
+  std::vector<std::string> warnings{};    ///< Volumes that are not where their StorageClass says
+
+  /// Returns the PVCs that get no scheduled backup, although the user has not excluded them.
+  [[nodiscard]] std::vector<std::string> left_out() const;
+};
+
+/// A PVC's annotation overrides that of its namespace, which overrides that of its StorageClass.
+[[nodiscard]] volume_selection select_volumes(const storage_objects& objects);
+
+/// Whether this is a local volume whose directory must exist, because it is neither moving nor being deleted.
+[[nodiscard]] bool must_have_directory(const api::object& volume);
+
+/// Returns `first` and the candidates on its node that share a pod with it, directly or through another candidate.
+[[nodiscard]] std::vector<local_claim> consistency_group(const local_claim& first, std::vector<local_claim> candidates,
+                                                         const api::object_table& pods);
+
+/// The name of a backup's file in the index has all its fields, so one listing finds all backups.
+[[nodiscard]] std::string index_file(const backup_entry& backup);
+[[nodiscard]] std::optional<backup_entry> parse_index_file(std::string_view file);
+
+/// Each PVC has a repository in each lineage. A recreated PVC gets a new one, so backups of an empty volume cannot
+/// displace those of the lost one.
+[[nodiscard]] std::string repository_folder(const backup_entry& backup);
+/// The file with that repository's `repository_check`, as the lineage `verifier` has written it.
+[[nodiscard]] std::string check_file(const backup_entry& backup, std::string_view verifier);
+
+/// Decides when the scheduled backup of each node starts. A slow node looks like a stuck one, so it keeps running while
+/// the next node starts. All times are readings of a steady clock.
+class volume_backup_queue {
+public:
+  /// Nodes that already wait keep their place, and running nodes are not added.
+  void set_due(const std::vector<std::string>& nodes);
+  /// Returns the node whose backup must start now, if there is one.
+  [[nodiscard]] std::optional<std::string> start_next(api::duration now, std::size_t running_max);
+  void finish(const std::string& name) { running_.erase(name); }
+  [[nodiscard]] api::duration started_at(const std::string& name) const { return running_.at(name); }
+
+private:
+  std::vector<std::string> waiting_;
+  std::map<std::string, api::duration> running_;
+};
+
+/// How long a job of a node, or one pass of a move, may take. The caller must count the bytes itself.
+[[nodiscard]] api::duration volume_transfer_timeout(std::uint64_t transferred_bytes);
+
+/// A request of restic's REST protocol, which comes from a node and is not trusted.
+struct repository_access {
+  enum class action : std::uint8_t { create, list, read, write, remove };
+  action verb{};
+  std::size_t repository{};
+  std::string file{};               ///< Relative to the repository, in the layout of restic's directory and S3 backends
+  std::string sha256{};             ///< Of the file's content. Empty for "config".
+  std::uint64_t offset{}, length{}; ///< A length of 0 means the rest.
+};
+
+/// `path` starts with the repository's number. Returns nothing for a request that restic does not need.
+[[nodiscard]] std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,
+                                                                       std::string_view range);
+/// Whether a job of this kind may send the request. Only "backup" and "prune" may change the repository.
+[[nodiscard]] bool job_may_access(std::string_view kind, const repository_access& access);
+
+/// Returns what a backup's index file records besides the PVC: `hook`, `caveat` and `origin`. It compares the node's
+/// `result` with the `previous` index file, to notice a skipped hook or a disk that is no longer mounted.
+[[nodiscard]] api::json::object backup_notes(const api::json::object& previous, const api::json::value& result);
+
+} // namespace troupe::policies::cluster

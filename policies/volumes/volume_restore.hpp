@@ -1,0 +1,36 @@
+#pragma once
+#include "policies/text/error.hpp"
+#include "policies/volumes/volume_backup.hpp"
+
+/// Which data a restore of a volume uses, and the objects that it creates.
+namespace troupe::policies::cluster {
+
+/// Returns the content of a backup's file in the index.
+[[nodiscard]] api::json::object describe_claim(const local_claim& local);
+
+struct restore_target {
+  api::object_key claim{};
+  std::string volume{}, node{};
+  bool is_copy = false; ///< The PVC gets another name.
+  /// Whether its namespace or its StorageClass selects it for backups.
+  bool inherits_selection = false;
+};
+/// Returns the PVC that `describe_claim` saved, without its binding and its owners, which would get it deleted. A copy
+/// gets no labels or annotations that tie it to a workload.
+[[nodiscard]] api::json::object restored_claim(const api::json::object& saved, const restore_target& target);
+
+/// `holders` are the nodes that still have the directory of a volume that seems lost. Returns the one whose directory
+/// to use, or an empty string to use the backup. A directory can be newer or older than the backup, so it is an error
+/// unless the user has chosen its node.
+[[nodiscard]] error_or<std::string>
+choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders, std::string_view chosen_node);
+
+/// Returns the warnings that follow from `saved`, the backup's file in the index.
+[[nodiscard]] std::vector<std::string> backup_caveats(const backup_entry& backup, const api::json::object& saved,
+                                                      const backup_list& index);
+
+/// Returns why the `restored` backups may not be the intended ones.
+[[nodiscard]] std::vector<std::string> restore_warnings(const backup_list& index, const backup_list& restored,
+                                                        bool chosen_by_user, api::time_point now);
+
+} // namespace troupe::policies::cluster

@@ -1,0 +1,177 @@
+#pragma once
+#include "actors/volumes/node_session.hpp"
+#include "net/certificates/digest.hpp"
+#include "policies/text/strings.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::backup {
+
+/// The content of a volume. Each character stands for a chunk, which backups share.
+using chunks = std::string;
+
+/// Behaves as restic does where that matters for safety: it trusts its index, `check` reads no data, `rebuild-index`
+/// reads only the headers, and `prune` stops if data is missing. Its requests pass through the production proxy.
+class fake_restic {
+public:
+  using failure = unreadable_backup;
+  static constexpr std::size_t pack_bytes = 1000;
+
+  fake_restic(object_store& store, std::string kind, const api::json::value& volume, std::uint64_t& nonce)
+      : store_(store), kind_(std::move(kind)), volumes_(1, volume), nonce_(nonce) {
+    const std::string password(api::string_at(volume, {"password"}));
+    if (api::bool_at(volume, {"create"})) {
+      save("keys", "");
+      send("POST", "config", password);
+    }
+    if (send("GET", "config") != password) throw failure("wrong password or no key found");
+  }
+
+  std::string backup(const chunks& content) {
+    if (api::bool_at(volumes_[0], {"repair"}, true)) rebuild_index();
+    auto known = load_index();
+    pack_index added;
+    for (const char each : content)
+      if (!known.contains(each)) known[each] = added[each] = save("data", std::string(1, each), pack_bytes);
+    if (!added.empty()) save_index(added);
+    return save("snapshots", content);
+  }
+
+  void check() {
+    const auto index = load_index();
+    auto packs = list("data");
+    for (const auto& each : index)
+      if (packs[each.second] != pack_bytes) throw failure("a pack does not exist, or has an unexpected size");
+    used_packs(index);
+  }
+
+  void prune() {
+    check();
+    const auto used = used_packs(load_index());
+    replace_index(used);
+    for (const auto& pack : list("data"))
+      if (std::ranges::count(used, pack.first, &pack_index::value_type::second) == 0)
+        send("DELETE", "data/" + pack.first);
+  }
+
+  chunks restore() {
+    auto index = load_index();
+    for (const auto& snapshot : list("snapshots")) {
+      if (!snapshot.first.starts_with(api::string_at(volumes_[0], {"snapshot"}))) continue;
+      chunks content;
+      for (const char each : load("snapshots", snapshot.first))
+        content += load("data", index[each]);
+      return content;
+    }
+    throw failure("no such snapshot");
+  }
+
+private:
+  using pack_index = std::map<char, std::string>;
+
+  std::string send(const char* method, const std::string& path, std::string_view body = {}) {
+    api::json::object request;
+    request["method"] = method;
+    request["path"] = "0/" + path;
+    return access_repository(store_, kind_, volumes_, request, body).value_or("");
+  }
+  std::map<std::string, std::size_t> list(const std::string& type) {
+    std::map<std::string, std::size_t> sizes;
+    const auto listing = api::json::parse(send("GET", type + "/"));
+    for (const auto& each : listing.as_array())
+      sizes.emplace(api::string_at(each, {"name"}), api::int_at(each, {"size"}));
+    return sizes;
+  }
+  /// As with encryption, equal content gets a new name each time.
+  std::string save(const std::string& type, const std::string& content, std::size_t size = 0) {
+    auto body = fmt::format("{}|{}", content, ++nonce_);
+    body.resize(std::max(size, body.size()), ' ');
+    auto id = net::certificates::sha256(body);
+    send("POST", type + "/" + id, body);
+    return id;
+  }
+  std::string load(const std::string& type, const std::string& id) {
+    const auto body = send("GET", type + "/" + id);
+    if (net::certificates::sha256(body) != id) throw failure("a file in " + type + " is missing or invalid");
+    return body.substr(0, body.find('|'));
+  }
+
+  pack_index load_index() {
+    pack_index index;
+    for (const auto& file : list("index")) {
+      const auto entries = load("index", file.first);
+      for (const auto entry : text::split(entries, ' '))
+        if (!entry.empty()) index[entry[0]] = entry.substr(1);
+    }
+    return index;
+  }
+  void save_index(const pack_index& index) {
+    std::string entries;
+    for (const auto& [chunk, pack] : index)
+      entries += fmt::format("{}{} ", chunk, pack);
+    save("index", entries);
+  }
+  void replace_index(const pack_index& index) {
+    const auto former = list("index");
+    save_index(index);
+    for (const auto& file : former)
+      send("DELETE", "index/" + file.first);
+  }
+  void rebuild_index() {
+    pack_index index;
+    for (const auto& [pack, size] : list("data"))
+      if (size == pack_bytes) index[send("GET", "data/" + pack).at(0)] = pack;
+    replace_index(index);
+  }
+  pack_index used_packs(const pack_index& index) {
+    pack_index used;
+    for (const auto& snapshot : list("snapshots"))
+      for (const char each : load("snapshots", snapshot.first)) {
+        if (!index.contains(each)) throw failure("a chunk is not in the index");
+        used[each] = index.at(each);
+      }
+    return used;
+  }
+
+  object_store& store_;
+  std::string kind_;
+  api::json::array volumes_;
+  std::uint64_t& nonce_;
+};
+
+/// A node that runs jobs at once. The volume of a backup job has its "content".
+struct fake_node final : repository_jobs {
+  explicit fake_node(object_store& to) : store(to) {}
+
+  api::json::object run_one(const std::string& kind, const api::json::value& volume) {
+    api::json::object result;
+    try {
+      fake_restic restic(store, kind, volume, nonce);
+      if (kind == "backup") {
+        const chunks content(api::string_at(volume, {"content"}));
+        const auto id = restic.backup(content);
+        on_snapshot(id.substr(0, 8), content);
+        result["snapshot"] = id;
+      }
+      if (kind == "check") restic.check();
+      if (kind == "prune") restic.prune();
+      if (kind == "drill") result["content"] = restic.restore();
+    } catch (const fake_restic::failure& error) {
+      if (kind != "check" && kind != "drill") throw;
+      result["error"] = error.what();
+    }
+    return result;
+  }
+  task<api::json::array> run(std::string kind, api::json::array volumes) override {
+    api::json::array results;
+    for (const auto& volume : volumes)
+      results.push_back(run_one(kind, volume));
+    co_return results;
+  }
+  task<> keep_alive(std::string) override { co_return; }
+
+  object_store& store;
+  std::uint64_t nonce = 0;
+  std::function<void(const std::string& id, const chunks& content)> on_snapshot;
+};
+
+} // namespace troupe::actors::backup

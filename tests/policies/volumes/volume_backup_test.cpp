@@ -1,0 +1,146 @@
+#include "policies/volumes/volume_backup.hpp"
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+namespace troupe::policies::cluster {
+namespace {
+
+struct volume_selection_test : testing::Test {
+  static api::json::object annotated(const char* ns, const char* name, const char* choice) {
+    api::json::object body{{"metadata", api::json::object{{"namespace", ns}, {"name", name}, {"uid", name}}}};
+    if (*choice != '\0') api::set_at(body, {"metadata", "annotations", "troupe.dev/backup"}, choice);
+    return body;
+  }
+  void add_claim(const char* name, const char* choice, const char* driver = "local.troupe.dev") {
+    auto claim = annotated("shop", name, choice), volume = annotated("", name, "");
+    claim["spec"] = api::json::object{{"volumeName", name}, {"storageClassName", "local"}};
+    api::set_at(volume, {"spec", "claimRef"}, claim.at("metadata"));
+    api::set_at(volume, {"spec", "csi", "driver"}, driver);
+    objects.claims.put(api::object::make(claim));
+    objects.volumes.put(api::object::make(volume));
+  }
+  [[nodiscard]] std::string selected() const {
+    std::string names;
+    for (const auto& each : select_volumes(objects).claims)
+      if (each.selected) names += each.claim->name();
+    return names;
+  }
+
+  storage_objects objects;
+};
+
+TEST_F(volume_selection_test, the_most_specific_annotation_decides) {
+  add_claim("a", "");
+  add_claim("b", "true");
+  add_claim("c", "false");
+  EXPECT_EQ(selected(), "b");
+  objects.classes.put(api::object::make(annotated("", "local", "true")));
+  EXPECT_EQ(selected(), "ab");
+  objects.namespaces.put(api::object::make(annotated("", "shop", "false")));
+  EXPECT_EQ(selected(), "b");
+}
+
+TEST_F(volume_selection_test, an_annotation_without_effect_is_an_error) {
+  add_claim("a", "yes");
+  add_claim("b", "true", "nfs.example.com");
+  add_claim("c", "", "nfs.example.com");
+  EXPECT_EQ(selected(), "");
+  EXPECT_EQ(select_volumes(objects).errors.size(), 2U);
+}
+
+TEST_F(volume_selection_test, volumes_that_share_pods_form_one_group) {
+  for (const auto* name : {"a", "b", "c", "d"})
+    add_claim(name, "true");
+  api::object_table pods;
+  for (const auto* name : {"ac", "bc", "d"}) {
+    auto pod = annotated("shop", name, "");
+    for (const char claim : std::string_view(name))
+      api::ensure_array(api::ensure_object(pod, {"spec"}), "volumes")
+          .push_back(api::json::parse(fmt::format(R"({{"persistentVolumeClaim":{{"claimName":"{}"}}}})", claim)));
+    pods.put(api::object::make(pod));
+  }
+  const auto claims = select_volumes(objects).claims;
+  EXPECT_EQ(consistency_group(claims.at(0), claims, pods).size(), 3U);
+  EXPECT_EQ(consistency_group(claims.at(3), claims, pods).size(), 1U);
+}
+
+TEST_F(volume_selection_test, a_volume_outside_the_directory_of_its_class_is_reported) {
+  add_claim("a", "");
+  auto type = annotated("", "local", "");
+  objects.classes.put(api::object::make(type));
+  EXPECT_TRUE(select_volumes(objects).warnings.empty());
+  api::set_at(type, {"parameters", "directory"}, "/disk/");
+  objects.classes.put(api::object::make(type));
+  EXPECT_EQ(select_volumes(objects).warnings.size(), 1U);
+  api::json::object volume(objects.volumes.find({"", "a"})->body(), api::json::storage_ptr());
+  api::set_at(volume, {"spec", "csi", "volumeHandle"}, "/disk/troupe-volumes/a");
+  objects.volumes.put(api::object::make(volume));
+  EXPECT_TRUE(select_volumes(objects).warnings.empty());
+}
+
+TEST(volume_backup_access, depends_on_the_kind_of_job) {
+  using action = repository_access::action;
+  EXPECT_TRUE(job_may_access("restore", {action::read, 0, "data/a"}));
+  EXPECT_FALSE(job_may_access("restore", {action::remove, 0, "locks/a"}));
+  EXPECT_FALSE(job_may_access("check", {action::write, 0, "index/a"}));
+  EXPECT_FALSE(job_may_access("drill", {action::write, 0, "locks/a"}));
+  EXPECT_TRUE(job_may_access("backup", {action::remove, 0, "locks/a"}));
+  EXPECT_FALSE(job_may_access("backup", {action::remove, 0, "data/a"}));
+  EXPECT_TRUE(job_may_access("prune", {action::remove, 0, "data/a"}));
+}
+
+TEST(volume_backup_index, accepts_only_its_own_names) {
+  const std::string file = "index/shop/data/1700000000000000_u-1_0123abcd_42.json";
+  const auto backup = parse_index_file(file).value();
+  EXPECT_EQ(api::format_time(backup.taken), "2023-11-14T22:13:20Z");
+  EXPECT_EQ(backup.bytes, 42);
+  EXPECT_FALSE(parse_index_file(file + ".new"));
+  EXPECT_FALSE(parse_index_file("index/shop/data/1_u__42.json"));
+  EXPECT_FALSE(parse_index_file("index/shop/data/1_.._0123abcd_42.json"));
+  EXPECT_EQ(repository_folder(parse_index_file("index/shop/data/1_u_0123abcd_42_s2_ffffffff.json").value()),
+            "repositories/shop/data/u_ffffffff/");
+}
+
+TEST(volume_backup_queue_test, a_stuck_node_delays_the_others_once_by_a_minute) {
+  volume_backup_queue queue;
+  queue.set_due({"a", "b", "c"});
+  EXPECT_EQ(queue.start_next(std::chrono::seconds(0), 8).value_or(""), "a");
+  EXPECT_FALSE(queue.start_next(std::chrono::seconds(59), 8).has_value());
+  for (const int minute : {1, 60, 120}) {
+    queue.set_due({"a", "b", "c"});
+    for (const auto* name : {"b", "c"}) {
+      EXPECT_EQ(queue.start_next(std::chrono::minutes(minute), 8).value_or(""), name);
+      queue.finish(name);
+    }
+    EXPECT_FALSE(queue.start_next(std::chrono::minutes(minute), 8).has_value());
+  }
+  EXPECT_TRUE(queue.started_at("a") == api::duration::zero());
+}
+
+TEST(volume_backup_queue_test, a_failed_node_waits_behind_the_others) {
+  volume_backup_queue queue;
+  queue.set_due({"a", "b", "c"});
+  queue.finish(queue.start_next(api::duration::zero(), 8).value_or(""));
+  queue.set_due({"a", "c", "d"});
+  EXPECT_EQ(queue.start_next(api::duration::zero(), 8).value_or(""), "c");
+}
+
+TEST(volume_backup_queue_test, at_most_eight_nodes_run_at_once) {
+  volume_backup_queue queue;
+  queue.set_due({"a", "b", "c", "d", "e", "f", "g", "h", "i"});
+  for (int hour = 0; hour < 9; ++hour) {
+    EXPECT_EQ(queue.start_next(std::chrono::hours(hour), 8).has_value(), hour < 8);
+  }
+  queue.finish("c");
+  EXPECT_EQ(queue.start_next(std::chrono::hours(9), 8).value_or(""), "i");
+}
+
+TEST(volume_transfer_timeout_test, allows_a_slow_link_but_not_an_endless_transfer) {
+  EXPECT_TRUE(volume_transfer_timeout(0) == std::chrono::hours(24));
+  // 100 GiB take ten days at 1 Mbit/s.
+  EXPECT_TRUE(volume_transfer_timeout(std::uint64_t{100} << 30) > std::chrono::days(10));
+  EXPECT_TRUE(volume_transfer_timeout(UINT64_MAX) == std::chrono::days(30));
+}
+
+} // namespace
+} // namespace troupe::policies::cluster
