@@ -1,5 +1,5 @@
 #include "policies/framework/node_record.hpp"
-#include "policies/api/json.hpp"
+#include "policies/api/json_fields.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -12,34 +12,45 @@ namespace json = api::json;
 
 constexpr std::int64_t format_version = 1, port_max = 65535;
 
+constexpr auto node_record_fields = [](auto& node, auto field) {
+  field.write_only("version", format_version);
+  field("id", node.id);
+  field("name", node.name);
+  field("controlPlane", node.control_plane);
+  field("worker", node.worker);
+  field("address", node.address);
+  field("linkPort", node.link_port);
+  field("apiPort", node.api_port);
+  field("podCIDR", node.pod_cidr);
+  field("program", node.version);
+  field("joined", node.joined);
+  field("removed", node.removed);
+  field("encryption", node.encryption);
+  field("etcdURL", node.etcd_url);
+  field.omit_empty("leaving", node.leaving);
+  field.omit_empty("settings", node.settings_stamp);
+  field.omit_empty("addressHint", node.address_hint);
+};
+
+constexpr auto key_status_fields = [](auto& keys, auto field) {
+  field("running", keys.running.number);
+  field("runningStep", keys.running.step);
+  field("wanted", keys.wanted.number);
+  field("wantedStep", keys.wanted.step);
+  field("creates", keys.creates);
+  field("reloads", keys.reloads);
+  field("deferred", keys.deferred);
+  field("revoked", keys.revoked);
+};
+
 json::object document_of(const node_record& r) {
-  json::object out{{"version", format_version},
-          {"id", r.id},
-          {"name", r.name},
-          {"controlPlane", r.control_plane},
-          {"worker", r.worker},
-          {"address", r.address},
-          {"linkPort", r.link_port},
-          {"apiPort", r.api_port},
-          {"podCIDR", r.pod_cidr},
-          {"program", r.version},
-          {"joined", r.joined},
-          {"removed", r.removed},
-          {"encryption", r.encryption},
-          {"etcdURL", r.etcd_url}};
-  if (r.leaving != 0) out["leaving"] = r.leaving;
-  if (r.settings_stamp != 0) out["settings"] = r.settings_stamp;
-  if (!r.address_hint.empty()) out["addressHint"] = r.address_hint;
+  auto out = api::encode_fields(r, node_record_fields);
   if (r.placed) {
     out["components"] = to_text(r.placed->components);
     out["disabled"] = to_text(r.placed->disabled);
     out["generation"] = r.placed->generation;
   }
-  if (const auto& keys = r.keys)
-    out["keys"] = {{"running", keys->running.number}, {"runningStep", keys->running.step},
-                   {"wanted", keys->wanted.number},   {"wantedStep", keys->wanted.step},
-                   {"creates", keys->creates},        {"reloads", keys->reloads},
-                   {"deferred", keys->deferred},      {"revoked", keys->revoked}};
+  if (r.keys) out["keys"] = api::encode_fields(*r.keys, key_status_fields);
   return out;
 }
 
@@ -49,39 +60,17 @@ error_or<node_record> read(const json::value& value) {
   if (!o) return bad("not an object");
   auto version = api::int_at(*o, {"version"}, -1);
   if (version != format_version) return bad(fmt::format("format {} is not supported by this version", version));
-  node_record r;
-  auto id = api::int_at(*o, {"id"});
-  if (id <= 0) return bad("no id");
-  r.id = static_cast<std::uint64_t>(id);
+  if (api::int_at(*o, {"id"}) <= 0) return bad("no id");
   auto text = [&](std::string_view key) { return std::string(api::string_at(*o, {key})); };
   auto link = api::int_at(*o, {"linkPort"}), port = api::int_at(*o, {"apiPort"});
   if (link < 0 || link > port_max || port < 0 || port > port_max) return bad("a port is out of range");
-  r.name = text("name");
+  auto r = api::decode_fields<node_record>(*o, node_record_fields);
   if (r.name.empty()) return bad("no name");
-  r.control_plane = api::bool_at(*o, {"controlPlane"});
-  r.worker = api::bool_at(*o, {"worker"});
-  r.address = text("address");
-  r.address_hint = text("addressHint");
-  r.link_port = static_cast<std::uint16_t>(link);
-  r.api_port = static_cast<std::uint16_t>(port);
-  r.pod_cidr = text("podCIDR");
-  r.version = text("program");
-  r.joined = api::int_at(*o, {"joined"});
-  r.removed = api::bool_at(*o, {"removed"});
-  r.encryption = api::bool_at(*o, {"encryption"});
-  r.etcd_url = text("etcdURL");
-  r.leaving = api::int_at(*o, {"leaving"});
-  r.settings_stamp = api::int_at(*o, {"settings"});
   if (o->contains("components"))
     r.placed = placement{known_components(text("components")), known_components(text("disabled")),
                          static_cast<std::uint64_t>(api::int_at(*o, {"generation"}))};
   if (const auto* keys = api::object_at(*o, {"keys"}))
-    r.keys = {{api::int_at(*keys, {"running"}), std::string(api::string_at(*keys, {"runningStep"}))},
-              {api::int_at(*keys, {"wanted"}), std::string(api::string_at(*keys, {"wantedStep"}))},
-              api::bool_at(*keys, {"creates"}),
-              api::bool_at(*keys, {"reloads"}),
-              api::bool_at(*keys, {"deferred"}),
-              api::bool_at(*keys, {"revoked"})};
+    r.keys = api::decode_fields<key_status>(*keys, key_status_fields);
   return r;
 }
 

@@ -1,5 +1,5 @@
 #include "policies/volumes/repository_check.hpp"
-#include "policies/api/json.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 
@@ -28,6 +28,20 @@ std::vector<std::int64_t> inventory_of(const repository_files& files) {
   return inventory;
 }
 
+constexpr auto repository_check_fields = [](auto& check, auto field) {
+  field.write_only("time", api::format_micro_time(check.time));
+  field("key", check.key_hash);
+  field.write_only("problems", api::json::value_from(check.problems));
+  field("corrupt", check.corrupt);
+  field("failedDrills", check.failed_drills);
+  field("cursor", check.cursor);
+  field("scrubbed", check.scrubbed);
+  field("partial", check.is_partial);
+  field("leftovers", check.has_leftovers);
+  field("prune", check.needs_prune);
+  field.write_only("files", api::json::array(check.inventory.begin(), check.inventory.end()));
+};
+
 } // namespace
 
 std::string snapshot_file(const repository_files& files, const backup_entry& backup) {
@@ -37,39 +51,20 @@ std::string snapshot_file(const repository_files& files, const backup_entry& bac
 }
 
 std::string repository_check::encode() const {
-  return api::json::serialize(
-      api::json::object{{"time", api::format_micro_time(time)},
-                        {"key", key_hash},
-                        {"problems", api::json::value_from(problems)},
-                        {"corrupt", api::json::array(corrupt.begin(), corrupt.end())},
-                        {"failedDrills", api::json::array(failed_drills.begin(), failed_drills.end())},
-                        {"cursor", cursor},
-                        {"scrubbed", scrubbed},
-                        {"partial", is_partial},
-                        {"leftovers", has_leftovers},
-                        {"prune", needs_prune},
-                        {"files", api::json::array(inventory.begin(), inventory.end())}});
+  return api::json::serialize(api::encode_fields(*this, repository_check_fields));
 }
 
 std::optional<repository_check> repository_check::decode(std::string_view encoded) {
   const auto record = api::parse_or_null(encoded);
   const auto checked = api::parse_time(api::string_at(record, {"time"}));
   if (!checked || !api::array_at(record, {"files"})) return std::nullopt;
-  repository_check check{*checked, std::string(api::string_at(record, {"key"}))};
+  auto check = api::decode_fields<repository_check>(record, repository_check_fields);
+  check.time = *checked;
   for (const auto& each : api::object_or_empty(record, {"problems"}))
     if (const auto* problem = each.value().if_string()) check.problems.emplace(each.key(), problem->c_str());
   for (const auto& each : api::list_at(record, {"files"}))
     check.inventory.push_back(each.is_int64() ? each.get_int64() : 0);
   std::ranges::sort(check.inventory);
-  for (auto& each : api::strings_at(record, {"corrupt"}))
-    check.corrupt.insert(std::move(each));
-  for (auto& each : api::strings_at(record, {"failedDrills"}))
-    check.failed_drills.insert(std::move(each));
-  check.cursor = api::string_at(record, {"cursor"});
-  check.scrubbed = api::string_at(record, {"scrubbed"});
-  check.is_partial = api::bool_at(record, {"partial"});
-  check.has_leftovers = api::bool_at(record, {"leftovers"});
-  check.needs_prune = api::bool_at(record, {"prune"});
   return check;
 }
 

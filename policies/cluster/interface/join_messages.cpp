@@ -1,4 +1,5 @@
 #include "policies/cluster/interface/join_messages.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
@@ -21,12 +22,6 @@ error_or<json::object> read(std::string_view text, std::string_view what) {
 
 std::string text_of(const json::object& o, std::string_view name) { return std::string(api::string_at(o, {name})); }
 
-bool read_port(const json::object& o, std::string_view name, std::uint16_t& to) {
-  auto n = api::int_at(o, {name});
-  to = static_cast<std::uint16_t>(n);
-  return n >= 0 && n <= 65535;
-}
-
 void write_placement(json::object& request, const std::optional<cluster::placement>& placed) {
   if (!placed) return;
   request["placement"] = json::object{{"components", component_names(placed->components)},
@@ -44,10 +39,59 @@ std::optional<cluster::placement> read_placement(const json::object& request) {
                             static_cast<std::uint64_t>(generation)};
 }
 
-json::object version_document(const cluster::key_version& v) { return {{"number", v.number}, {"step", v.step}}; }
+constexpr auto key_version_fields = [](auto& version, auto field) {
+  field("number", version.number);
+  field("step", version.step);
+};
 
-cluster::key_version version_at(const json::object& o, std::string_view name) {
-  return {api::int_at(o, {name, "number"}), std::string(api::string_at(o, {name, "step"}))};
+constexpr auto cluster_settings_fields = [](auto& settings, auto field) {
+  field("id", settings.id);
+  field("clusterCIDR", settings.cluster_cidr);
+  field("serviceCIDR", settings.service_cidr);
+  field("dnsAddress", settings.dns_address);
+  field("domain", settings.domain);
+};
+
+constexpr auto join_token_fields = [](auto& request, auto field) {
+  field("id", request.token_id);
+  field("secret", request.secret);
+};
+
+constexpr auto join_request_fields = [](auto& request, auto field) {
+  field("protocol", request.protocol);
+  field.nested("token", request, join_token_fields);
+  field("clock", request.clock);
+  field("program", request.program);
+  field("name", request.name);
+  field.write_only("roles", exact_roles(request.components()));
+  field("address", request.address);
+  field("linkPort", request.link_port);
+  field("apiPort", request.api_port);
+  field("request", request.signing_request);
+  field("encryption", request.encryption);
+  field("keyRotation", request.key_rotation);
+  field("reloadsKeys", request.reloads_keys);
+  field("wireguard", request.wireguard);
+  field("vxlan", request.vxlan);
+  field("ipv6", request.ipv6);
+};
+
+constexpr auto renew_request_fields = [](auto& request, auto field) {
+  field("protocol", request.protocol);
+  field("program", request.program);
+  field("address", request.address);
+  field("linkPort", request.link_port);
+  field("apiPort", request.api_port);
+  field.omit_empty("request", request.signing_request);
+  if (request.process) field("process", *request.process);
+  field.omit_empty("podCIDR", request.pod_cidr);
+  field.omit_empty("keys", request.wants_keys);
+  field.omit_empty("keyRotation", request.key_rotation);
+  field.omit_empty("reloadsKeys", request.reloads_keys);
+};
+
+cluster::key_version key_version_in(const json::object& message) {
+  return api::decode_fields<cluster::key_version>(api::object_or_empty(message, {"keyVersion"}), key_version_fields);
 }
 
 /// Replies contain node records in the format of the store.
@@ -74,35 +118,23 @@ error_or<json::object> read_reply(std::string_view text) {
 }
 
 /// A host's own description is stored, logged and printed for the administrator, so it must be plain.
-std::string host_description_error(std::string_view address, std::initializer_list<std::string_view> words) {
+error_or<> validate_host_description(const json::object& request, std::initializer_list<std::string_view> words) {
   constexpr std::size_t word_bytes_max = 253;
-  if (!address.empty() && !text::parse_strict_ip(address)) return "the node's address is not an IP address";
+  for (const auto port : {api::int_at(request, {"linkPort"}), api::int_at(request, {"apiPort"})})
+    if (port < 0 || port > 65535) return failure("a port is out of range");
+  const auto address = api::string_at(request, {"address"});
+  if (!address.empty() && !text::parse_strict_ip(address)) return failure("the node's address is not an IP address");
   for (const auto word : words)
     if (word.size() > word_bytes_max || std::ranges::any_of(word, [](char c) { return c < ' ' || c > '~'; }))
-      return "a field of the request is too long or has characters other than printable ASCII";
+      return failure("a field of the request is too long or has characters other than printable ASCII");
   return {};
 }
 
 } // namespace
 
 std::string encode(const join_request& r) {
-  json::object out{{"protocol", r.protocol},
-                   {"token", {{"id", r.token_id}, {"secret", r.secret}}},
-                   {"clock", r.clock},
-                   {"program", r.program},
-                   {"name", r.name},
-                   {"roles", exact_roles(r.components())},
-                   {"address", r.address},
-                   {"linkPort", r.link_port},
-                   {"apiPort", r.api_port},
-                   {"request", r.signing_request},
-                   {"encryption", r.encryption},
-                   {"keyRotation", r.key_rotation},
-                   {"reloadsKeys", r.reloads_keys},
-                   {"wireguard", r.wireguard},
-                   {"vxlan", r.vxlan},
-                   {"ipv6", r.ipv6},
-                   {"expected", document(r.expected)}};
+  auto out = api::encode_fields(r, join_request_fields);
+  out["expected"] = document(r.expected);
   write_placement(out, r.placed);
   return json::serialize(out);
 }
@@ -110,22 +142,9 @@ std::string encode(const join_request& r) {
 error_or<join_request> decode_join_request(std::string_view text) {
   auto o = read(text, "the join request");
   if (!o) return tl::make_unexpected(o.error());
-  join_request r;
-  r.protocol = api::int_at(*o, {"protocol"});
-  r.token_id = api::string_at(*o, {"token", "id"});
-  r.secret = api::string_at(*o, {"token", "secret"});
+  auto r = api::decode_fields<join_request>(*o, join_request_fields);
   constexpr std::int64_t clock_min = -(std::int64_t{1} << 60); // The difference from our clock must not overflow.
-  r.clock = std::max(api::int_at(*o, {"clock"}), clock_min);
-  r.program = text_of(*o, "program");
-  r.name = text_of(*o, "name");
-  r.address = text_of(*o, "address");
-  r.signing_request = text_of(*o, "request");
-  r.encryption = api::bool_at(*o, {"encryption"});
-  r.key_rotation = api::bool_at(*o, {"keyRotation"});
-  r.reloads_keys = api::bool_at(*o, {"reloadsKeys"});
-  r.vxlan = api::bool_at(*o, {"vxlan"});
-  r.wireguard = api::bool_at(*o, {"wireguard"});
-  r.ipv6 = api::bool_at(*o, {"ipv6"});
+  r.clock = std::max(r.clock, clock_min);
   if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);
   r.placed = read_placement(*o);
   r.worker = false;
@@ -135,26 +154,20 @@ error_or<join_request> decode_join_request(std::string_view text) {
       else if (each == "worker") r.worker = true;
       else return failure("a role must be \"control-plane\" or \"worker\"");
     }
-  if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
-    return failure("a port is out of range");
-  if (auto error = host_description_error(r.address, {r.program}); !error.empty())
-    return tl::make_unexpected(std::move(error));
+  if (auto valid = validate_host_description(*o, {r.program}); !valid) return failure(valid.error());
   return r;
 }
 
 json::object document(const cluster_settings& s) {
-  json::object out{{"id", s.id},
-                   {"clusterCIDR", s.cluster_cidr},
-                   {"serviceCIDR", s.service_cidr},
-                   {"dnsAddress", s.dns_address},
-                   {"domain", s.domain}};
+  auto out = api::encode_fields(s, cluster_settings_fields);
   if (s.network != "auto") out["network"] = s.network;
   return out;
 }
 
 cluster_settings settings_in(const json::object& o) {
-  return {text_of(o, "id"), text_of(o, "clusterCIDR"), text_of(o, "serviceCIDR"), text_of(o, "dnsAddress"),
-          text_of(o, "domain"), o.contains("network") ? text_of(o, "network") : "auto"};
+  auto settings = api::decode_fields<cluster_settings>(o, cluster_settings_fields);
+  if (o.contains("network")) settings.network = text_of(o, "network");
+  return settings;
 }
 
 std::string encode(const join_reply& r) {
@@ -185,18 +198,8 @@ error_or<join_reply> decode_join_reply(std::string_view text) {
 }
 
 std::string encode(const renew_request& r) {
-  json::object out{{"protocol", r.protocol},
-                   {"program", r.program},
-                   {"address", r.address},
-                   {"linkPort", r.link_port},
-                   {"apiPort", r.api_port}};
-  if (!r.signing_request.empty()) out["request"] = r.signing_request;
-  if (r.process) out["process"] = *r.process;
-  if (!r.pod_cidr.empty()) out["podCIDR"] = r.pod_cidr;
-  if (r.wants_keys) out["keys"] = true;
-  if (r.key_rotation) out["keyRotation"] = true;
-  if (r.reloads_keys) out["reloadsKeys"] = true;
-  if (r.running_keys.number != 0) out["keyVersion"] = version_document(r.running_keys);
+  auto out = api::encode_fields(r, renew_request_fields);
+  if (r.running_keys.number != 0) out["keyVersion"] = api::encode_fields(r.running_keys, key_version_fields);
   if (r.oldest_keys != 0) out["oldestKeys"] = r.oldest_keys;
   write_placement(out, r.placed);
   return json::serialize(out);
@@ -205,25 +208,13 @@ std::string encode(const renew_request& r) {
 error_or<renew_request> decode_renew_request(std::string_view text) {
   auto o = read(text, "the renewal request");
   if (!o) return tl::make_unexpected(o.error());
-  renew_request r;
-  r.protocol = api::int_at(*o, {"protocol"});
-  r.program = text_of(*o, "program");
-  r.address = text_of(*o, "address");
-  r.signing_request = text_of(*o, "request");
+  auto r = api::decode_fields<renew_request>(*o, renew_request_fields);
+  if (!o->contains("process")) r.process.reset();
   r.placed = read_placement(*o);
-  r.process = o->contains("process") ? std::optional(text_of(*o, "process")) : std::nullopt;
-  r.pod_cidr = text_of(*o, "podCIDR");
-  r.wants_keys = api::bool_at(*o, {"keys"});
-  r.key_rotation = api::bool_at(*o, {"keyRotation"});
-  r.reloads_keys = api::bool_at(*o, {"reloadsKeys"});
-  r.running_keys = version_at(*o, "keyVersion");
+  r.running_keys = key_version_in(*o);
   r.oldest_keys = api::int_at(*o, {"oldestKeys"});
-  if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
-    return failure("a port is out of range");
-  if (auto error =
-          host_description_error(r.address, {r.program, r.pod_cidr, r.process.value_or(""), r.running_keys.step});
-      !error.empty())
-    return tl::make_unexpected(std::move(error));
+  auto valid = validate_host_description(*o, {r.program, r.pod_cidr, r.process.value_or(""), r.running_keys.step});
+  if (!valid) return failure(valid.error());
   return r;
 }
 
@@ -234,7 +225,7 @@ std::string encode(const renew_reply& r) {
                    {"roster", parsed(cluster::encode(r.nodes))}};
   if (!r.settings.id.empty()) out["cluster"] = document(r.settings);
   if (!r.certificate.empty()) out["certificate"] = r.certificate;
-  if (r.key_version.number != 0) out["keyVersion"] = version_document(r.key_version);
+  if (r.key_version.number != 0) out["keyVersion"] = api::encode_fields(r.key_version, key_version_fields);
   if (!r.authority_key.empty()) out["authorityKey"] = r.authority_key;
   if (!r.service_account_key.empty()) out["serviceAccountKey"] = r.service_account_key;
   return json::serialize(out);
@@ -249,7 +240,7 @@ error_or<renew_reply> decode_renew_reply(std::string_view text) {
   r.authority = text_of(*o, "authority");
   r.authority_key = text_of(*o, "authorityKey");
   r.service_account_key = text_of(*o, "serviceAccountKey");
-  r.key_version = version_at(*o, "keyVersion");
+  r.key_version = key_version_in(*o);
   if (const auto* settings = api::object_at(*o, {"cluster"})) r.settings = settings_in(*settings);
   return r;
 }

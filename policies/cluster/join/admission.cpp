@@ -77,7 +77,7 @@ std::vector<node_record> stock_nodes_in(const cluster_view& c) {
 }
 
 api::result<void> check_name(const join_request& r, const cluster_view& c) {
-  if (auto error = node_name_error(r.name); !error.empty()) return refused(api::bad_request(std::move(error)));
+  if (auto valid = validate_node_name(r.name); !valid) return refused(api::bad_request(valid.error().message()));
   for (auto& n : c.nodes)
     if (!n.removed && n.name == r.name)
       return refused(taken(fmt::format("the name {0} is taken by a node of the cluster (id {1}, {2}): choose another "
@@ -92,16 +92,18 @@ api::result<void> check_name(const join_request& r, const cluster_view& c) {
 
 } // namespace
 
-std::string node_name_error(const std::string& name) {
+error_or<> validate_node_name(const std::string& name) {
   if (auto errors = validation::is_dns_subdomain(name); !errors.empty())
-    return fmt::format("\"{}\" is not a valid node name: {}; choose another with --node-name", name, errors.front());
+    return failure(
+        fmt::format("\"{}\" is not a valid node name: {}; choose another with --node-name", name, errors.front()));
   if (name.size() > name_max)
-    return fmt::format("the node name \"{}\" is too long: the limit is {} characters; choose another with --node-name",
-                       name, name_max);
+    return failure(
+        fmt::format("the node name \"{}\" is too long: the limit is {} characters; choose another with --node-name",
+                    name, name_max));
   return {};
 }
 
-std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual) {
+error_or<> validate_network_flags(const cluster_settings& expected, const cluster_settings& actual) {
   for (const auto& [flag, member] : {std::pair("--cluster-cidr", &cluster_settings::cluster_cidr),
                                      std::pair("--service-cidr", &cluster_settings::service_cidr),
                                      std::pair("--cluster-domain", &cluster_settings::domain),
@@ -109,21 +111,24 @@ std::string network_conflict(const cluster_settings& expected, const cluster_set
     // A flag from before the change to dual-stack names only the primary CIDR.
     if (!(expected.*member).empty() && expected.*member != actual.*member &&
         expected.*member != services::primary_item(actual.*member))
-      return fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
-                         flag, expected.*member, actual.*member);
+      return failure(
+          fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
+                      flag, expected.*member, actual.*member));
   return {};
 }
 
-std::string join_network_conflict(const join_request& request, const cluster_settings& actual) {
+error_or<> validate_join_network(const join_request& request, const cluster_settings& actual) {
   if ((actual.network == "wireguard" && !request.wireguard) || (actual.network == "vxlan" && !request.vxlan))
-    return fmt::format("troupe on this host does not support --network {}: install the version that the cluster runs",
-                       actual.network);
+    return failure(
+        fmt::format("troupe on this host does not support --network {}: install the version that the cluster runs",
+                    actual.network));
   if (services::has_ipv6(actual.cluster_cidr) && !request.ipv6)
-    return "troupe on this host does not support IPv6: install the version that the cluster runs";
+    return failure("troupe on this host does not support IPv6: install the version that the cluster runs");
   if (const auto family = text::family_of(request.address); services::item_for(family, actual.cluster_cidr).empty())
-    return fmt::format("the cluster does not use {}, so the node address {} is unusable; set another with --node-ip",
-                       text::name_of(family), request.address);
-  return network_conflict(request.expected, actual);
+    return failure(
+        fmt::format("the cluster does not use {}, so the node address {} is unusable; set another with --node-ip",
+                    text::name_of(family), request.address));
+  return validate_network_flags(request.expected, actual);
 }
 
 api::result<void> check_token(const token_record* token, std::int64_t now) {

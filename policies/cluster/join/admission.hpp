@@ -50,13 +50,12 @@ struct cluster_view {
 [[nodiscard]] error_or<cluster::node_record> readmit(const cluster::node_identity& node, const renew_request& request,
                                                      const cluster_view& view);
 
-/// Why a node cannot have this name; empty if it can.
-[[nodiscard]] std::string node_name_error(const std::string& name);
+[[nodiscard]] error_or<> validate_node_name(const std::string& name);
 
-/// Names the first network flag in `expected` that differs from the cluster's setting; empty if none does.
-[[nodiscard]] std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual);
+/// The error names the first network flag in `expected` that differs from the cluster's setting.
+[[nodiscard]] error_or<> validate_network_flags(const cluster_settings& expected, const cluster_settings& actual);
 /// Also rejects a release that would send unencrypted pod traffic in a WireGuard cluster.
-[[nodiscard]] std::string join_network_conflict(const join_request& request, const cluster_settings& actual);
+[[nodiscard]] error_or<> validate_join_network(const join_request& request, const cluster_settings& actual);
 
 /// An id that no node ever had; `last` is the highest that was given to one that joined.
 [[nodiscard]] std::uint64_t next_id(const std::vector<cluster::node_record>& nodes, std::uint64_t last);

@@ -1,5 +1,5 @@
 #include "policies/cluster/join/key_rotation.hpp"
-#include "policies/api/json.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
@@ -226,6 +226,17 @@ namespace json = api::json;
 constexpr std::string_view keyring_block = "TROUPE KEYRING";
 constexpr std::int64_t keyring_format = 1;
 
+constexpr auto keyring_fields = [](auto& keys, auto field) {
+  field.write_only("format", keyring_format);
+  field("version", keys.version.number);
+  field("step", keys.version.step);
+  field("otherAuthorityKey", keys.other_authority_key);
+  field("otherServiceAccountKey", keys.other_service_account_key);
+  field("crossCertificates", keys.cross_certificates);
+  field("successions", keys.successions);
+  field("canceled", keys.canceled);
+};
+
 json::array base64_list(const std::vector<std::string>& secrets) {
   json::array out;
   for (const auto& secret : secrets)
@@ -247,17 +258,9 @@ std::optional<std::vector<std::string>> secrets_at(const json::value& document, 
 
 std::string keyring_pem(const keyring& keys) {
   if (keys == keyring{}) return {};
-  const json::object document{
-      {"format", keyring_format},
-      {"version", keys.version.number},
-      {"step", keys.version.step},
-      {"otherAuthorityKey", keys.other_authority_key},
-      {"otherServiceAccountKey", keys.other_service_account_key},
-      {"crossCertificates", json::array(keys.cross_certificates.begin(), keys.cross_certificates.end())},
-      {"successions", json::array(keys.successions.begin(), keys.successions.end())},
-      {"canceled", keys.canceled},
-      {"encryptionSecrets", base64_list(keys.encryption_secrets)},
-      {"formerEncryptionRoots", base64_list(keys.former_encryption_roots)}};
+  auto document = api::encode_fields(keys, keyring_fields);
+  document["encryptionSecrets"] = base64_list(keys.encryption_secrets);
+  document["formerEncryptionRoots"] = base64_list(keys.former_encryption_roots);
   return trust::encode_pem(keyring_block, json::serialize(document));
 }
 
@@ -272,19 +275,12 @@ error_or<keyring> find_keyring(std::string_view pem) {
   if (error) return damaged;
   if (api::int_at(document, {"format"}) != keyring_format)
     return failure("its keyring has a format that this version does not support");
-  const auto text_at = [&](std::string_view name) { return std::string(api::string_at(document, {name})); };
   const auto secrets = secrets_at(document, "encryptionSecrets"), roots = secrets_at(document, "formerEncryptionRoots");
   if (!secrets || !roots) return damaged;
-  const auto chain = api::strings_at(document, {"crossCertificates"});
-  const auto successions = api::strings_at(document, {"successions"});
-  return keyring{.version = {api::int_at(document, {"version"}), text_at("step")},
-                 .other_authority_key = text_at("otherAuthorityKey"),
-                 .other_service_account_key = text_at("otherServiceAccountKey"),
-                 .cross_certificates = {chain.begin(), chain.end()},
-                 .encryption_secrets = *secrets,
-                 .former_encryption_roots = *roots,
-                 .successions = {successions.begin(), successions.end()},
-                 .canceled = api::bool_at(document, {"canceled"})};
+  auto keys = api::decode_fields<keyring>(document, keyring_fields);
+  keys.encryption_secrets = *secrets;
+  keys.former_encryption_roots = *roots;
+  return keys;
 }
 
 } // namespace troupe::policies::joining

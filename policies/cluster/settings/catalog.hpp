@@ -46,4 +46,16 @@ struct catalog {
 [[nodiscard]] api::json::object to_json(const value_map& values);
 [[nodiscard]] value_map values_at(const api::json::object& document, std::string_view member);
 
+/// Codecs for the field lists of policies/api/json_fields.hpp.
+struct values_codec {
+  static api::json::object write(const value_map& values) { return to_json(values); }
+  static value_map read(const api::json::object& document, std::string_view key) { return values_at(document, key); }
+};
+struct components_codec {
+  static std::string write(component_set components) { return cluster::to_text(components); }
+  static component_set read(const api::json::object& document, std::string_view key) {
+    return cluster::known_components(api::string_at(document, {key}));
+  }
+};
+
 } // namespace troupe::policies::stored_settings

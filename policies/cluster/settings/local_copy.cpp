@@ -1,4 +1,5 @@
 #include "policies/cluster/settings/local_copy.hpp"
+#include "policies/api/json_fields.hpp"
 #include <algorithm>
 
 namespace troupe::policies::stored_settings {
@@ -8,15 +9,21 @@ namespace {
 /// One interrupted start may be a power failure.
 constexpr std::int64_t trial_starts_max = 2;
 
-api::json::object host_values_to_json(const host_values& from) {
-  return {{"values", to_json(from.values)}, {"components", cluster::to_text(from.components)}};
-}
+constexpr auto host_values_fields = [](auto& host, auto field) {
+  field.custom("values", host.values, values_codec());
+  field.custom("components", host.components, components_codec());
+};
 
-std::optional<host_values> host_values_at(const api::json::object& document, std::string_view member) {
-  const auto* found = api::object_at(document, {member});
-  if (!found) return std::nullopt;
-  return host_values{values_at(*found, "values"), cluster::known_components(api::string_at(*found, {"components"}))};
-}
+constexpr auto local_copy_fields = [](auto& copy, auto field) {
+  field.write_only("version", 1);
+  field("clusterID", copy.cluster_id);
+  field("serial", copy.serial);
+  field.nested("applied", copy.applied, host_values_fields);
+  field("trialStarts", copy.trial_starts);
+  field.custom("knownProblems", copy.known_problems, values_codec());
+  field("failed", copy.failure.digest);
+  field("cause", copy.failure.cause);
+};
 
 } // namespace
 
@@ -43,15 +50,8 @@ bool local_copy::note_failure(const value_map& overrides, std::string cause) {
 }
 
 std::string encode(const local_copy& copy) {
-  api::json::object out{{"version", 1},
-                        {"clusterID", copy.cluster_id},
-                        {"serial", copy.serial},
-                        {"applied", host_values_to_json(copy.applied)},
-                        {"trialStarts", copy.trial_starts},
-                        {"knownProblems", to_json(copy.known_problems)},
-                        {"failed", copy.failure.digest},
-                        {"cause", copy.failure.cause}};
-  if (copy.trial) out["trial"] = host_values_to_json(*copy.trial);
+  auto out = api::encode_fields(copy, local_copy_fields);
+  if (copy.trial) out["trial"] = api::encode_fields(*copy.trial, host_values_fields);
   const auto checksum = digest_of(api::json::serialize(out));
   out["checksum"] = checksum;
   return api::json::serialize(out) + "\n";
@@ -66,16 +66,12 @@ error_or<local_copy> decode_local_copy(std::string_view content, std::string_vie
   document.erase("checksum");
   if (checksum != digest_of(api::json::serialize(document))) return failure("it is damaged");
   if (api::int_at(document, {"version"}) != 1) return failure("a newer release wrote it");
-  if (api::string_at(document, {"clusterID"}) != cluster_id) return failure("it belongs to another cluster");
-  if (api::int_at(document, {"serial"}) < serial) return failure("it is an outdated copy");
-  return local_copy{
-      std::string(cluster_id),
-      api::int_at(document, {"serial"}),
-      host_values_at(document, "applied").value_or(host_values()),
-      host_values_at(document, "trial"),
-      api::int_at(document, {"trialStarts"}),
-      values_at(document, "knownProblems"),
-      {std::string(api::string_at(document, {"failed"})), std::string(api::string_at(document, {"cause"}))}};
+  auto copy = api::decode_fields<local_copy>(document, local_copy_fields);
+  if (copy.cluster_id != cluster_id) return failure("it belongs to another cluster");
+  if (copy.serial < serial) return failure("it is an outdated copy");
+  if (const auto* trial = api::object_at(document, {"trial"}))
+    copy.trial = api::decode_fields<host_values>(*trial, host_values_fields);
+  return copy;
 }
 
 host_values restricted_to(const catalog& known, host_values from, component_set components) {

@@ -1,4 +1,5 @@
 #include "policies/cluster/settings/messages.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/api/untrusted_json.hpp"
 #include <algorithm>
 
@@ -7,6 +8,40 @@ namespace troupe::policies::stored_settings {
 namespace {
 
 constexpr std::size_t cause_bytes_max = 2048;
+
+constexpr auto host_report_fields = [](auto& report, auto field) {
+  field("running", report.running);
+  field.custom("overrides", report.overrides, values_codec());
+  field.custom("flagsOnly", report.flags_only, components_codec());
+  field("failed", report.failure.digest);
+  field("cause", report.failure.cause);
+};
+
+constexpr auto sync_request_fields = [](auto& request, auto field) {
+  host_report_fields(request.report, field);
+  field.custom("flags", request.flags, values_codec());
+  field("starting", request.is_starting);
+  field("wantsTurn", request.wants_turn);
+  field("degraded", request.is_degraded);
+};
+
+constexpr auto sync_response_fields = [](auto& response, auto field) {
+  field("revision", response.revision);
+  field.custom("values", response.values, values_codec());
+  field.custom("components", response.components, components_codec());
+  field("hasTurn", response.has_turn);
+  field.custom("differences", response.differences, values_codec());
+};
+
+constexpr auto rollout_state_fields = [](auto& state, auto field) {
+  field.write_only("version", 1);
+  field("revision", state.revision);
+  field("active", state.active);
+  field("holder", state.holder);
+  field("turns", state.turns);
+  field("failure", state.failure);
+  field("invalid", state.invalid);
+};
 
 api::json::object version_to_json(const settings_version& version) {
   api::json::object seeds;
@@ -24,14 +59,6 @@ settings_version read_version(const api::json::object& document) {
   return out;
 }
 
-std::set<std::uint64_t> read_past_holders(const api::json::object& document) {
-  std::set<std::uint64_t> nodes;
-  if (const auto* saved = api::array_at(document, {"pastHolders"}))
-    for (const auto& each : *saved)
-      if (each.is_int64()) nodes.insert(static_cast<std::uint64_t>(each.get_int64()));
-  return nodes;
-}
-
 /// Cuts at a space, so that the result stays valid UTF-8.
 std::string shortened_cause(std::string_view cause) {
   return std::string(cause.size() <= cause_bytes_max ? cause : cause.substr(0, cause.rfind(' ', cause_bytes_max) + 1));
@@ -39,29 +66,15 @@ std::string shortened_cause(std::string_view cause) {
 
 } // namespace
 
-api::json::object to_json(const host_report& report) {
-  return {{"running", report.running},
-          {"overrides", to_json(report.overrides)},
-          {"flagsOnly", cluster::to_text(report.flags_only)},
-          {"failed", report.failure.digest},
-          {"cause", report.failure.cause}};
-}
+api::json::object to_json(const host_report& report) { return api::encode_fields(report, host_report_fields); }
 
 host_report read_report(const api::json::object& document) {
-  return {std::string(api::string_at(document, {"running"})),
-          values_at(document, "overrides"),
-          cluster::known_components(api::string_at(document, {"flagsOnly"})),
-          {std::string(api::string_at(document, {"failed"})), shortened_cause(api::string_at(document, {"cause"}))}};
+  auto report = api::decode_fields<host_report>(document, host_report_fields);
+  report.failure.cause = shortened_cause(report.failure.cause);
+  return report;
 }
 
-api::json::object to_json(const sync_request& request) {
-  auto out = to_json(request.report);
-  out["flags"] = to_json(request.flags);
-  out["starting"] = request.is_starting;
-  out["wantsTurn"] = request.wants_turn;
-  out["degraded"] = request.is_degraded;
-  return out;
-}
+api::json::object to_json(const sync_request& request) { return api::encode_fields(request, sync_request_fields); }
 
 sync_request read_sync_request(const api::json::object& document) {
   // The report is printed. The values of flags must stay exact.
@@ -71,34 +84,21 @@ sync_request read_sync_request(const api::json::object& document) {
   // The status has one line for each host, so a line break could imitate another host.
   std::ranges::replace(report.failure.cause, '\n', ' ');
   std::erase_if(report.overrides, [](const auto& each) { return each.first.find('\n') != std::string::npos; });
-  return {std::move(report), values_at(document, "flags"), api::bool_at(document, {"starting"}),
-          api::bool_at(document, {"wantsTurn"}), api::bool_at(document, {"degraded"})};
+  auto request = api::decode_fields<sync_request>(document, sync_request_fields);
+  request.report = std::move(report);
+  return request;
 }
 
-api::json::object to_json(const sync_response& response) {
-  return {{"revision", response.revision},
-          {"values", to_json(response.values)},
-          {"components", cluster::to_text(response.components)},
-          {"hasTurn", response.has_turn},
-          {"differences", to_json(response.differences)}};
-}
+api::json::object to_json(const sync_response& response) { return api::encode_fields(response, sync_response_fields); }
 
 error_or<sync_response> read_sync_response(const api::json::object& document) {
   if (!api::object_at(document, {"values"})) return troupe::failure("the response has no values");
-  return sync_response{api::int_at(document, {"revision"}), values_at(document, "values"),
-                       cluster::known_components(api::string_at(document, {"components"})),
-                       api::bool_at(document, {"hasTurn"}), values_at(document, "differences")};
+  return api::decode_fields<sync_response>(document, sync_response_fields);
 }
 
 api::json::object to_json(const rollout_state& state) {
-  api::json::object out{{"version", 1},
-                        {"revision", state.revision},
-                        {"active", state.active},
-                        {"holder", state.holder},
-                        {"turns", state.turns},
-                        {"failure", state.failure},
-                        {"invalid", state.invalid},
-                        {"desired", version_to_json(state.desired)}};
+  auto out = api::encode_fields(state, rollout_state_fields);
+  out["desired"] = version_to_json(state.desired);
   if (state.stable != state.desired) out["stable"] = version_to_json(state.stable);
   for (const auto id : state.past_holders)
     api::ensure_array(out, "pastHolders").emplace_back(static_cast<std::int64_t>(id));
@@ -110,15 +110,12 @@ error_or<rollout_state> read_rollout(const api::json::object& document) {
   const auto* stable = api::object_at(document, {"stable"});
   if (api::int_at(document, {"version"}) != 1 || !desired)
     return troupe::failure("this release does not support its format");
-  return rollout_state{api::int_at(document, {"revision"}),
-                       read_version(*desired),
-                       read_version(stable ? *stable : *desired),
-                       api::bool_at(document, {"active"}),
-                       static_cast<std::uint64_t>(api::int_at(document, {"holder"})),
-                       api::int_at(document, {"turns"}),
-                       std::string(api::string_at(document, {"failure"})),
-                       std::string(api::string_at(document, {"invalid"})),
-                       read_past_holders(document)};
+  auto state = api::decode_fields<rollout_state>(document, rollout_state_fields);
+  state.desired = read_version(*desired);
+  state.stable = read_version(stable ? *stable : *desired);
+  for (const auto& each : api::list_at(document, {"pastHolders"}))
+    if (each.is_int64()) state.past_holders.insert(static_cast<std::uint64_t>(each.get_int64()));
+  return state;
 }
 
 } // namespace troupe::policies::stored_settings

@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/sample.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -11,14 +12,25 @@ namespace {
 
 namespace json = api::json;
 
+constexpr auto actor_sample_fields = [](auto& actor, auto field) {
+  field.count("id", actor.id);
+  field.count("parent", actor.parent);
+  field("name", actor.name);
+  field.count("mailbox", actor.mailbox);
+  field.count("handled", actor.handled);
+  field.count("busyNs", actor.busy_ns);
+  field.count("ageNs", actor.age_ns);
+  field.count("p50Ns", actor.p50_ns);
+  field.count("p99Ns", actor.p99_ns);
+  field.count("restarts", actor.restarts);
+  field.omit_empty("label", actor.label);
+  field.omit_empty("roles", actor.roles);
+  field.omit_empty("lastError", actor.last_error);
+  field.omit_empty("paused", actor.paused);
+};
+
 json::object document(const actor_sample& a) {
-  json::object out{{"id", a.id},           {"parent", a.parent},    {"name", a.name},    {"mailbox", a.mailbox},
-                   {"handled", a.handled}, {"busyNs", a.busy_ns},   {"ageNs", a.age_ns}, {"p50Ns", a.p50_ns},
-                   {"p99Ns", a.p99_ns},    {"restarts", a.restarts}};
-  if (!a.label.empty()) out["label"] = a.label;
-  if (!a.roles.empty()) out["roles"] = json::array(a.roles.begin(), a.roles.end());
-  if (!a.last_error.empty()) out["lastError"] = a.last_error;
-  if (a.paused) out["paused"] = true;
+  auto out = api::encode_fields(a, actor_sample_fields);
   if (auto former = former_name(a.name); !former.empty()) out["alias"] = former;
   return out;
 }
@@ -26,25 +38,6 @@ json::object document(const actor_sample& a) {
 std::uint64_t count_at(const json::value& v, std::string_view name) {
   auto n = api::int_at(v, {name});
   return n < 0 ? 0 : static_cast<std::uint64_t>(n);
-}
-
-actor_sample read_actor(const json::value& v) {
-  actor_sample a;
-  a.id = count_at(v, "id");
-  a.parent = count_at(v, "parent");
-  a.name = api::string_at(v, {"name"});
-  a.label = api::string_at(v, {"label"});
-  a.mailbox = count_at(v, "mailbox");
-  a.handled = count_at(v, "handled");
-  a.busy_ns = count_at(v, "busyNs");
-  a.age_ns = count_at(v, "ageNs");
-  a.p50_ns = count_at(v, "p50Ns");
-  a.p99_ns = count_at(v, "p99Ns");
-  a.restarts = count_at(v, "restarts");
-  a.last_error = api::string_at(v, {"lastError"});
-  a.paused = api::bool_at(v, {"paused"});
-  a.roles = api::strings_at(v, {"roles"});
-  return a;
 }
 
 cluster::component_set components_at(const json::value& v, std::string_view name) {
@@ -91,7 +84,7 @@ node_sample read_node(const json::value& v) {
   if (api::array_at(v, {"components"})) s.components = components_at(v, "components");
   s.disabled = components_at(v, "disabled");
   for (auto& a : api::list_at(v, {"actors"}))
-    s.actors.push_back(read_actor(a));
+    s.actors.push_back(api::decode_fields<actor_sample>(a, actor_sample_fields));
   return s;
 }
 

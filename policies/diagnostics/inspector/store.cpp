@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/store.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/store/interface/repair.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -36,29 +37,44 @@ std::vector<std::string> missing_replicas(const json::value& s, const std::map<s
   return out;
 }
 
+constexpr auto log_sync_fields = [](auto& syncs, auto field) {
+  field.count("count", syncs.count);
+  field.count("p50Ns", syncs.p50_ns);
+  field.count("p99Ns", syncs.p99_ns);
+  field.count("worstNs", syncs.worst_ns);
+  field.count("entries", syncs.entries);
+  field.count("entriesMax", syncs.entries_max);
+  field.count("bytes", syncs.bytes);
+};
+
+constexpr auto shard_member_fields = [](auto& member, auto field) {
+  field("shard", member.shard);
+  field.write_only("node", member.node);
+  field.write_only("role", member.role);
+  field.write_only("leader", member.leader);
+  field("term", member.term);
+  field("revision", member.revision);
+  field("compactRevision", member.compact_revision);
+  field("commitIndex", member.commit_index);
+  field("appliedIndex", member.applied_index);
+  field("lastIndex", member.last_index);
+  field.count("snapshotIndex", member.snapshot_index);
+  field.write_only("lag", member.lag);
+  field("databaseBytes", member.database_bytes);
+  field("watches", member.watches);
+  field("leases", member.leases);
+  field("waiting", member.waiting);
+  field("failed", member.failed);
+  field("volatile", member.in_memory);
+  field("scrubbedAt", member.scrubbed_at);
+  field.nested("syncs", member.syncs, log_sync_fields);
+};
+
 shard_member read(const json::value& s, const std::map<std::int64_t, std::string>& names) {
-  shard_member m;
-  m.shard = static_cast<std::uint32_t>(api::int_at(s, {"shard"}));
+  auto m = api::decode_fields<shard_member>(s, shard_member_fields);
   m.role = role_of(s);
   if (auto leader = names.find(api::int_at(s, {"leader"})); leader != names.end()) m.leader = leader->second;
-  m.term = api::int_at(s, {"term"});
-  m.revision = api::int_at(s, {"revision"});
-  m.compact_revision = api::int_at(s, {"compactRevision"});
-  m.commit_index = api::int_at(s, {"commitIndex"});
-  m.applied_index = api::int_at(s, {"appliedIndex"});
-  m.last_index = api::int_at(s, {"lastIndex"});
-  m.snapshot_index = std::max<std::int64_t>(0, api::int_at(s, {"snapshotIndex"}));
-  m.database_bytes = api::int_at(s, {"databaseBytes"});
-  m.watches = api::int_at(s, {"watches"});
-  m.leases = api::int_at(s, {"leases"});
-  m.waiting = api::int_at(s, {"waiting"});
-  m.failed = api::bool_at(s, {"failed"});
-  m.scrubbed_at = api::string_at(s, {"scrubbedAt"});
   if (m.role == "leader") m.missing = missing_replicas(s, names);
-  m.in_memory = api::bool_at(s, {"volatile"});
-  auto sync = [&](std::string_view what) { return std::max<std::int64_t>(0, api::int_at(s, {"syncs", what})); };
-  m.syncs = {sync("count"),   sync("p50Ns"),      sync("p99Ns"), sync("worstNs"),
-             sync("entries"), sync("entriesMax"), sync("bytes")};
   return m;
 }
 
@@ -90,32 +106,7 @@ std::vector<shard_member> members_of(const json::object& answer) {
 
 json::object document(const shard_member& m) {
   if (!m.error.empty()) return {{"node", m.node}, {"error", m.error}};
-  return {{"shard", m.shard},
-          {"node", m.node},
-          {"role", m.role},
-          {"leader", m.leader},
-          {"term", m.term},
-          {"revision", m.revision},
-          {"compactRevision", m.compact_revision},
-          {"commitIndex", m.commit_index},
-          {"appliedIndex", m.applied_index},
-          {"lastIndex", m.last_index},
-          {"snapshotIndex", m.snapshot_index},
-          {"lag", m.lag},
-          {"databaseBytes", m.database_bytes},
-          {"watches", m.watches},
-          {"leases", m.leases},
-          {"waiting", m.waiting},
-          {"failed", m.failed},
-          {"volatile", m.in_memory},
-          {"scrubbedAt", m.scrubbed_at},
-          {"syncs", json::object{{"count", m.syncs.count},
-                                 {"p50Ns", m.syncs.p50_ns},
-                                 {"p99Ns", m.syncs.p99_ns},
-                                 {"worstNs", m.syncs.worst_ns},
-                                 {"entries", m.syncs.entries},
-                                 {"entriesMax", m.syncs.entries_max},
-                                 {"bytes", m.syncs.bytes}}}};
+  return api::encode_fields(m, shard_member_fields);
 }
 
 namespace {

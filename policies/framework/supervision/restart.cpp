@@ -1,4 +1,5 @@
 #include "policies/framework/supervision/restart.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -13,9 +14,7 @@ bool wanted(restart_rule rule, exit_kind kind) {
 }
 
 duration delay_after(const restart_config& config, int failures) {
-  auto delay = config.delay_min;
-  for (int i = 1; i < failures && delay < config.delay_max; ++i) delay *= 2;
-  return std::min(delay, config.delay_max);
+  return queueing::backoff_delay(config.delay_min, config.delay_max, failures - 1);
 }
 
 } // namespace

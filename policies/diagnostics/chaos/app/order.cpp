@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/app/order.hpp"
 #include "policies/api/documents/words.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/view.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
@@ -45,6 +46,20 @@ constexpr auto known_faults = std::to_array<fault_info>({
 bool is_pod_uid(std::string_view text) {
   return text.size() >= 32 && text.find_first_not_of("0123456789abcdef-") == std::string_view::npos;
 }
+
+constexpr auto fault_order_fields = [](auto& fault, auto field) {
+  field.write_only("fault", info_of(fault.type).name);
+  field("id", fault.id);
+  field("target", fault.target);
+  field("forMs", fault.for_ms);
+  field("amount", fault.amount);
+  field.write_only("addresses", api::json::value_from(fault.addresses));
+  field("path", fault.path);
+  field("namespace", fault.ns);
+  field("pod", fault.pod);
+  field("podIP", fault.pod_ip);
+  field("selector", fault.selector);
+};
 
 } // namespace
 
@@ -127,16 +142,8 @@ error_or<order> read_order(const api::json::value& document) {
   const auto* info = find_fault(name);
   if (!info || info->runs_in == executor::harness || info->runs_in == executor::supervisor)
     return failure(fmt::format("a node cannot inject \"{}\"", name));
-  order out{.type = info->type,
-            .id = std::string(api::string_at(document, {"id"})),
-            .target = std::string(api::string_at(document, {"target"})),
-            .for_ms = static_cast<std::uint64_t>(api::int_at(document, {"forMs"})),
-            .amount = api::int_at(document, {"amount"}),
-            .path = std::string(api::string_at(document, {"path"})),
-            .ns = std::string(api::string_at(document, {"namespace"})),
-            .pod = std::string(api::string_at(document, {"pod"})),
-            .pod_ip = std::string(api::string_at(document, {"podIP"})),
-            .selector = std::string(api::string_at(document, {"selector"}))};
+  auto out = api::decode_fields<order>(document, fault_order_fields);
+  out.type = info->type;
   if (info->has_duration && (out.for_ms < 1 || out.for_ms > order_ms_max))
     return failure(fmt::format("a fault must last from 1 to {} ms", order_ms_max));
   if (info->unit != none && (out.amount < 1 || out.amount > amount_max(info->unit)))
@@ -157,19 +164,7 @@ error_or<order> read_order(const api::json::value& document) {
   return out;
 }
 
-api::json::object document_of(const order& fault) {
-  return {{"fault", info_of(fault.type).name},
-          {"id", fault.id},
-          {"target", fault.target},
-          {"forMs", fault.for_ms},
-          {"amount", fault.amount},
-          {"addresses", api::json::value_from(fault.addresses)},
-          {"path", fault.path},
-          {"namespace", fault.ns},
-          {"pod", fault.pod},
-          {"podIP", fault.pod_ip},
-          {"selector", fault.selector}};
-}
+api::json::object document_of(const order& fault) { return api::encode_fields(fault, fault_order_fields); }
 
 bool is_in_pod(std::string_view mountinfo, std::string_view pod_uid) {
   return std::ranges::any_of(troupe::text::split(mountinfo, '\n'), [&](std::string_view line) {

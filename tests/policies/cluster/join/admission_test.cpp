@@ -225,11 +225,11 @@ TEST(admission, the_last_control_plane_node_stays) {
 TEST(wireguard_admission, a_node_must_support_and_not_contradict_the_network_mode) {
   const cluster_settings plain{.cluster_cidr = "10.244.0.0/16"},
       encrypted{.cluster_cidr = "10.244.0.0/16", .network = "wireguard"};
-  EXPECT_EQ(join_network_conflict(*decode_join_request(encode(join_request{})), encrypted), "");
-  EXPECT_NE(join_network_conflict({.expected = {.network = "auto"}}, encrypted), "");
+  EXPECT_TRUE(validate_join_network(*decode_join_request(encode(join_request{})), encrypted));
+  EXPECT_FALSE(validate_join_network({.expected = {.network = "auto"}}, encrypted));
   const auto older = *decode_join_request(R"({"expected":{}})");
-  EXPECT_NE(join_network_conflict(older, encrypted), "");
-  EXPECT_EQ(join_network_conflict(older, plain), "");
+  EXPECT_FALSE(validate_join_network(older, encrypted));
+  EXPECT_TRUE(validate_join_network(older, plain));
 }
 
 } // namespace

@@ -17,7 +17,7 @@ TEST(dual_stack, only_a_second_cidr_can_be_added) {
   EXPECT_FALSE(adds_family(both, both));
   EXPECT_FALSE(adds_family(both, ipv4));
   EXPECT_FALSE(with_second_family(ipv4, with_cidrs("fd00:1::/56,10.244.0.0/16", "fd00:2::/112,10.96.0.0/16")));
-  EXPECT_EQ(network_conflict(ipv4, both), "") << "flags from before the change stay valid";
+  EXPECT_TRUE(validate_network_flags(ipv4, both)) << "flags from before the change stay valid";
 }
 
 TEST(dual_stack, the_new_cidrs_must_fit) {
@@ -35,11 +35,14 @@ TEST(dual_stack, a_node_that_cannot_use_the_families_of_the_cluster_is_rejected)
   const auto ipv6 = with_cidrs("fd00:1::/56", "fd00:2::/112");
   join_request request;
   request.address = "2001:db8::1";
-  EXPECT_EQ(join_network_conflict(request, ipv6), "");
-  EXPECT_TRUE(
-      join_network_conflict(request, with_cidrs("10.244.0.0/16", "")).starts_with("the cluster does not use IPv6"));
+  EXPECT_TRUE(validate_join_network(request, ipv6));
+  const auto wrong_family = validate_join_network(request, with_cidrs("10.244.0.0/16", ""));
+  ASSERT_FALSE(wrong_family);
+  EXPECT_TRUE(wrong_family.error().message().starts_with("the cluster does not use IPv6"));
   request.ipv6 = false;
-  EXPECT_TRUE(join_network_conflict(request, ipv6).starts_with("troupe on this host does not support IPv6"));
+  const auto old_release = validate_join_network(request, ipv6);
+  ASSERT_FALSE(old_release);
+  EXPECT_TRUE(old_release.error().message().starts_with("troupe on this host does not support IPv6"));
 }
 
 } // namespace
