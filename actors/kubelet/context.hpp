@@ -101,7 +101,6 @@ struct node_context {
   std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
   std::shared_ptr<probe_pauses> paused_probes = std::make_shared<probe_pauses>();
-  std::shared_ptr<lifecycle_counts> lifecycle = std::make_shared<lifecycle_counts>();
   std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
   /// The volume content that pods have sent to the disk actor and that is not written yet
   std::shared_ptr<std::atomic<std::size_t>> unwritten_bytes = std::make_shared<std::atomic<std::size_t>>(0);

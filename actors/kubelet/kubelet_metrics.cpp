@@ -40,17 +40,14 @@ void kubelet_metrics::count_eviction(policies::node::signal cause) {
 }
 
 void kubelet_metrics::record_mount(corev1::pod pod, bool success, double seconds) {
-  const std::lock_guard guard(mutex_);
+  constexpr metrics::family family{"storage_operation_duration_seconds", "histogram",
+                                   "[ALPHA] Duration of volume operations in seconds.", true};
   for (const auto volume : pod.spec().volumes()) {
-    const auto plugin = policies::metrics::volume_plugin_of(volume);
-    auto& durations = mounts_[{plugin, success}];
-    if (!durations)
-      durations = slow_operation(
-          {"storage_operation_duration_seconds", "histogram", "[ALPHA] Duration of volume operations in seconds."},
-          {{"migrated", "false"},
-           {"operation_name", "volume_mount"},
-           {"status", success ? "success" : "fail-unknown"},
-           {"volume_plugin", std::string(plugin)}});
+    const std::string plugin(policies::metrics::volume_plugin_of(volume));
+    const auto durations = slow_operation(family, {{"migrated", "false"},
+                                                   {"operation_name", "volume_mount"},
+                                                   {"status", success ? "success" : "fail-unknown"},
+                                                   {"volume_plugin", plugin}});
     durations->observe(seconds);
   }
 }

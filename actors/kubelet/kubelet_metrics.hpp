@@ -3,8 +3,6 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include <array>
-#include <mutex>
-#include <set>
 
 namespace troupe::actors::kubelet {
 
@@ -15,7 +13,7 @@ public:
 
   void count_eviction(policies::node::signal cause);
   /// The volumes of a pod are mounted together, so each of its plugins is recorded with the same duration.
-  void record_mount(corev1::pod pod, bool success, double seconds);
+  static void record_mount(corev1::pod pod, bool success, double seconds);
 
   std::shared_ptr<metrics::histogram> sandbox_starts, container_starts;
   metrics::cell health_checks{0};
@@ -24,31 +22,23 @@ public:
 private:
   kubelet_metrics();
   std::array<std::shared_ptr<metrics::cell>, 4> evictions_;
-  std::mutex mutex_;
-  std::map<std::pair<std::string_view, bool>, std::shared_ptr<metrics::histogram>> mounts_;
 };
 
 /// Counters of pod starts and container exits. A series appears with its first event and outlives the pod.
-class lifecycle_counts {
-public:
-  static constexpr metrics::family terminated_containers{"kubelet_terminated_containers_total", "counter",
-                                                         "[ALPHA] Number of containers that have exited."};
-  static constexpr metrics::family user_namespaced_pods{"kubelet_started_user_namespaced_pods_total", "counter",
-                                                        "[ALPHA] Number of starts of pods with a user namespace."};
-  static constexpr metrics::family user_namespaced_pod_errors{
-      "kubelet_started_user_namespaced_pods_errors_total", "counter",
-      "[ALPHA] Number of failed starts of pods with a user namespace."};
+namespace lifecycle_counts {
 
-  void count(const metrics::family& family, metrics::label_list labels = {}) {
-    auto series = metrics::instruments::instance().count(family, std::move(labels));
-    ++*series;
-    const std::lock_guard guard(mutex_);
-    series_.insert(std::move(series));
-  }
+inline constexpr metrics::family terminated_containers{"kubelet_terminated_containers_total", "counter",
+                                                       "[ALPHA] Number of containers that have exited.", true};
+inline constexpr metrics::family user_namespaced_pods{"kubelet_started_user_namespaced_pods_total", "counter",
+                                                      "[ALPHA] Number of starts of pods with a user namespace.", true};
+inline constexpr metrics::family user_namespaced_pod_errors{
+    "kubelet_started_user_namespaced_pods_errors_total", "counter",
+    "[ALPHA] Number of failed starts of pods with a user namespace.", true};
 
-private:
-  std::mutex mutex_;
-  std::set<std::shared_ptr<metrics::cell>> series_;
-};
+inline void increment(const metrics::family& family, metrics::label_list labels = {}) {
+  ++*metrics::instruments::instance().count(family, std::move(labels));
+}
+
+} // namespace lifecycle_counts
 
 } // namespace troupe::actors::kubelet

@@ -69,8 +69,8 @@ void add_certificate_lifetime(policies::metrics::exposition& out, api::time_poin
   if (expiration.count() == 0) return;
   for (const auto* name :
        {"kubelet_certificate_manager_client_ttl_seconds", "kubelet_certificate_manager_server_ttl_seconds"}) {
-    out.family(name, "gauge", "[ALPHA] Seconds until the node's certificate expires.");
-    out.add({}, std::chrono::duration<double>(expiration - now.time_since_epoch()).count());
+    out.scalar(name, "gauge", "[ALPHA] Seconds until the node's certificate expires.",
+               std::chrono::duration<double>(expiration - now.time_since_epoch()).count());
   }
 }
 

@@ -32,17 +32,14 @@ std::string_view token_of(const net::http::request& r) {
 } // namespace
 
 void entrance::lead_to(port_actor whom) {
-  std::lock_guard guard(mutex_);
-  to_ = std::move(whom);
+  to_.store(whom ? std::make_shared<const port_actor>(std::move(whom)) : nullptr);
 }
 
 void entrance::accept(net::http::request r, net::http::responder to) const {
   auto x = std::make_shared<exchange>(exchange{std::move(r), std::move(to)});
-  std::unique_lock guard(mutex_);
-  auto whom = to_;
-  guard.unlock();
+  const auto whom = to_.load();
   if (!whom) return refuse(*x, 503, "the kubelet is starting\n");
-  actors::notify(whom, http_atom::value, std::move(x));
+  actors::notify(*whom, http_atom::value, std::move(x));
 }
 
 const port_state::verdict* port_state::recall(const std::string& key) {

@@ -6,10 +6,10 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "net/http/message.hpp"
 #include "net/http/responder.hpp"
+#include <atomic>
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -33,8 +33,7 @@ public:
   void accept(net::http::request r, net::http::responder to) const;
 
 private:
-  mutable std::mutex mutex_;
-  port_actor to_;
+  std::atomic<std::shared_ptr<const port_actor>> to_;
 };
 
 struct port_config {

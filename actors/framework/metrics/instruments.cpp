@@ -46,6 +46,7 @@ std::shared_ptr<cell> instruments::count(const family& of, label_list labels) {
   auto& e = entry_in(g.members, std::move(labels));
   auto out = e.one.lock();
   if (!out) e.one = out = std::make_shared<cell>(0);
+  if (of.permanent) e.retained = out;
   return out;
 }
 
@@ -56,6 +57,7 @@ std::shared_ptr<histogram> instruments::measure(const family& of, label_list lab
   auto& e = entry_in(g.members, std::move(labels));
   auto out = e.many.lock();
   if (!out) e.many = out = std::make_shared<histogram>(std::move(bounds));
+  if (of.permanent) e.retained = out;
   return out;
 }
 

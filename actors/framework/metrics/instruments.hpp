@@ -16,6 +16,7 @@ namespace troupe::actors::metrics {
 /// Name, kind and help text of everything that is counted under one name.
 struct family {
   std::string_view name, type, help;
+  bool permanent = false; ///< Keeps each series until the process exits. The label values must be few.
 };
 using label_list = std::vector<std::pair<std::string, std::string>>;
 
@@ -53,6 +54,7 @@ private:
   struct entry {
     std::weak_ptr<cell> one;
     std::weak_ptr<histogram> many;
+    std::shared_ptr<void> retained; ///< Set in a permanent family
   };
   struct group {
     family what;

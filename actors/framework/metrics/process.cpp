@@ -36,23 +36,20 @@ std::string process_page() {
   auto field = [&](std::size_t number) { return fields[number - first]; };
   const auto ticks = static_cast<double>(::sysconf(_SC_CLK_TCK));
   policies::metrics::exposition out;
-  auto add = [&](const char* name, const char* type, const char* help, double value) {
-    out.family(name, type, help);
-    out.add({}, value);
-  };
-  add("process_cpu_seconds_total", "counter", "Total user and system CPU time spent in seconds.",
-      (field(user_time) + field(system_time)) / ticks);
+  out.scalar("process_cpu_seconds_total", "counter", "Total user and system CPU time spent in seconds.",
+             (field(user_time) + field(system_time)) / ticks);
   std::error_code ignored;
   auto open = std::distance(std::filesystem::directory_iterator("/proc/self/fd", ignored), {});
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0)
-    add("process_max_fds", "gauge", "Maximum number of open file descriptors.", static_cast<double>(files.rlim_cur));
-  add("process_open_fds", "gauge", "Number of open file descriptors.", static_cast<double>(open));
-  add("process_resident_memory_bytes", "gauge", "Resident memory size in bytes.",
-      field(pages) * static_cast<double>(::sysconf(_SC_PAGESIZE)));
-  add("process_start_time_seconds", "gauge", "Start time of the process since unix epoch in seconds.",
-      static_cast<double>(policies::oci::stat_value(text_of("/proc/stat"), "btime")) + field(begun) / ticks);
-  add("process_virtual_memory_bytes", "gauge", "Virtual memory size in bytes.", field(virtual_bytes));
+    out.scalar("process_max_fds", "gauge", "Maximum number of open file descriptors.",
+               static_cast<double>(files.rlim_cur));
+  out.scalar("process_open_fds", "gauge", "Number of open file descriptors.", static_cast<double>(open));
+  out.scalar("process_resident_memory_bytes", "gauge", "Resident memory size in bytes.",
+             field(pages) * static_cast<double>(::sysconf(_SC_PAGESIZE)));
+  out.scalar("process_start_time_seconds", "gauge", "Start time of the process since unix epoch in seconds.",
+             static_cast<double>(policies::oci::stat_value(text_of("/proc/stat"), "btime")) + field(begun) / ticks);
+  out.scalar("process_virtual_memory_bytes", "gauge", "Virtual memory size in bytes.", field(virtual_bytes));
   return std::move(out).text() + memory_page(measure_memory());
 }
 

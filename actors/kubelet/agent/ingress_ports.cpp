@@ -7,14 +7,13 @@
 namespace troupe::actors::kubelet {
 
 bool ingress_port_guard::update(corev1::node node) {
-  const std::lock_guard guard(mutex_);
-  ports_ = policies::services::ingress_ports_of(node);
-  return !ports_.empty();
+  const auto ports = std::make_shared<const port_set>(policies::services::ingress_ports_of(node));
+  ports_.store(ports);
+  return !ports->empty();
 }
 
 std::uint16_t ingress_port_guard::port_taken_by(corev1::pod pod) const {
-  const std::lock_guard guard(mutex_);
-  return policies::node::ingress_port_taken_by(pod, ports_);
+  return policies::node::ingress_port_taken_by(pod, *ports_.load());
 }
 
 error_or<> ingress_port_guard::check(corev1::pod pod) const {

@@ -3,7 +3,8 @@
 #include "actors/kubelet/pod_list.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/error.hpp"
-#include <mutex>
+#include <atomic>
+#include <memory>
 #include <set>
 
 namespace troupe::actors::kubelet {
@@ -22,8 +23,8 @@ public:
 private:
   [[nodiscard]] std::uint16_t port_taken_by(corev1::pod pod) const;
 
-  mutable std::mutex mutex_;
-  std::set<std::uint16_t> ports_;
+  using port_set = std::set<std::uint16_t>;
+  std::atomic<std::shared_ptr<const port_set>> ports_{std::make_shared<const port_set>()};
 };
 
 } // namespace troupe::actors::kubelet

@@ -128,7 +128,8 @@ task<> driver_registry::register_driver(std::string socket) {
 /// Tells the API of the driver: first the Node, whose labels say where it is, then its CSINode.
 task<> driver_registry::write_node_objects(driver_ptr d) {
   const auto node = co_await api_.get(kubelet::api_paths::nodes, "", config_.node);
-  if (const auto error = volumes::registration_error(*node, d->about); !error.empty()) throw step_error(error);
+  if (auto valid = volumes::check_driver_registration(*node, d->about); !valid)
+    throw step_error(valid.error().message());
   if (const auto changes = volumes::node_changes(*node, d->about); !changes.empty()) {
     const auto patch = apiserver::merge_patch(api_.user(), kubelet::api_paths::nodes, node->key(), changes);
     co_await api_.execute_checked(patch);

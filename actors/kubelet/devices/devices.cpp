@@ -22,7 +22,9 @@
 
 namespace troupe::actors::devices {
 
+namespace files = runtime::files;
 namespace json = api::json;
+namespace node = policies::node;
 namespace rules = policies::devices;
 
 namespace {
@@ -88,8 +90,9 @@ template <class T> void add_if_path_is_free(std::vector<T>& all, T added) {
   if (std::ranges::find(all, added.container_path, &T::container_path) == all.end()) all.push_back(std::move(added));
 }
 
-} // namespace
+// The device plugin protocol. Functions that take a client or a socket block. Errors are messages for the user.
 
+/// Validates a request to the kubelet's socket in `directory`.
 error_or<plugin_registration> parse_registration(const std::string& request, const std::string& directory) {
   ::v1beta1::RegisterRequest parsed;
   if (!parsed.ParseFromString(request)) return failure("the message is not a valid RegisterRequest");
@@ -101,6 +104,7 @@ error_or<plugin_registration> parse_registration(const std::string& request, con
   return plugin_registration{parsed.resource_name(), directory + "/" + parsed.endpoint(), parsed.options()};
 }
 
+/// Registers the plugin behind a socket in plugins_registry. Returns nothing for another kind of plugin.
 error_or<std::optional<plugin_registration>> register_from_registry(const std::string& socket) {
   net::csi::client plugin(socket);
   const auto info = plugin.call(net::csi::registration::InfoRequest{});
@@ -119,6 +123,7 @@ error_or<std::optional<plugin_registration>> register_from_registry(const std::s
   return plugin_registration{info->name(), info->endpoint().empty() ? socket : info->endpoint()};
 }
 
+/// Returns the devices and the plugin's response. The caller fills in the other fields.
 error_or<rules::allocation> allocate_at(net::devices::client& plugin, const ::v1beta1::DevicePluginOptions& options,
                                         const rules::choice& candidates) {
   const bool can_prefer = options.get_preferred_allocation_available() && candidates.given.size() < candidates.count;
@@ -136,6 +141,7 @@ error_or<rules::allocation> allocate_at(net::devices::client& plugin, const ::v1
   return out;
 }
 
+/// Whether the plugin required PreStartContainer when it allocated the devices.
 bool needs_pre_start(const rules::allocation& allocated) { return api::bool_at(allocated.answer, {"preStart"}); }
 
 error_or<> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
@@ -147,6 +153,7 @@ error_or<> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
   return {};
 }
 
+/// If several plugins set the same variable or container path, the first one wins, as in Kubernetes.
 void add_to_grant(const rules::allocation& allocated, kubelet::device_grant& grant) {
   const auto& document = allocated.answer;
   for (const auto& variable : api::object_or_empty(document, {"env"}))
@@ -162,11 +169,6 @@ void add_to_grant(const rules::allocation& allocated, kubelet::device_grant& gra
   for (const auto& name : api::strings_at(document, {"cdiDevices"}))
     if (std::ranges::count(grant.cdi_devices, name) == 0) grant.cdi_devices.emplace_back(name);
 }
-
-namespace files = runtime::files;
-namespace node = policies::node;
-
-namespace {
 
 /// The kubelet does not wait longer.
 constexpr std::chrono::minutes allocation_timeout{2};

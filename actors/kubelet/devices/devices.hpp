@@ -15,31 +15,10 @@
 
 namespace troupe::actors::devices {
 
-// The device plugin protocol. Functions that take a client or a socket block. Errors are messages for the user.
-
 struct plugin_registration {
   std::string resource, socket;
   ::v1beta1::DevicePluginOptions options{};
 };
-
-/// Validates a request to the kubelet's socket in `directory`.
-[[nodiscard]] error_or<plugin_registration> parse_registration(const std::string& request,
-                                                               const std::string& directory);
-
-/// Registers the plugin behind a socket in plugins_registry. Returns nothing for another kind of plugin.
-[[nodiscard]] error_or<std::optional<plugin_registration>> register_from_registry(const std::string& socket);
-
-/// Returns the devices and the plugin's response. The caller fills in the other fields.
-[[nodiscard]] error_or<policies::devices::allocation> allocate_at(net::devices::client& plugin,
-                                                                  const ::v1beta1::DevicePluginOptions& options,
-                                                                  const policies::devices::choice& candidates);
-
-/// Whether the plugin required PreStartContainer when it allocated the devices.
-[[nodiscard]] bool needs_pre_start(const policies::devices::allocation& allocated);
-[[nodiscard]] error_or<> pre_start(net::devices::client& plugin, const policies::devices::id_set& ids);
-
-/// If several plugins set the same variable or container path, the first one wins, as in Kubernetes.
-void add_to_grant(const policies::devices::allocation& allocated, kubelet::device_grant& grant);
 
 struct devices_config {
   std::string home; ///< where plugins have their sockets, "<data dir>/device-plugins"; ours is "kubelet.sock"

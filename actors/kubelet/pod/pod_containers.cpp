@@ -100,7 +100,7 @@ void pod_containers::on_exited(const std::string& container, node::container_run
   const char* type = kind == node::container_kind::app         ? "container"
                      : kind == node::container_kind::ephemeral ? "ephemeral_container"
                                                                : "init_container";
-  context_.ctx->lifecycle->count(
+  lifecycle_counts::increment(
       lifecycle_counts::terminated_containers,
       {{"container_type", type}, {"exit_code", std::to_string(run.exit_code)}, {"reason", run.reason}});
   run.replaced = std::exchange(state.replacing, false);

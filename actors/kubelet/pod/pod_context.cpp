@@ -74,11 +74,12 @@ void pod_context::event(bool warning, std::string_view reason, std::string messa
 
 void pod_context::count_start() {
   counts_start_error_ = !view().spec().host_users().value_or(true);
-  if (counts_start_error_) ctx->lifecycle->count(lifecycle_counts::user_namespaced_pods);
+  if (counts_start_error_) lifecycle_counts::increment(lifecycle_counts::user_namespaced_pods);
 }
 
 void pod_context::count_start_error() {
-  if (std::exchange(counts_start_error_, false)) ctx->lifecycle->count(lifecycle_counts::user_namespaced_pod_errors);
+  if (std::exchange(counts_start_error_, false))
+    lifecycle_counts::increment(lifecycle_counts::user_namespaced_pod_errors);
 }
 
 void pod_context::save_checkpoint() const {

@@ -174,8 +174,8 @@ void make_host_path(const policies::node::volume_place& place) {
     return "";
   };
   auto found = type_of();
-  if (auto complaint = policies::node::host_path_complaint(place.path, place.host_path_type, found); !complaint.empty())
-    throw std::runtime_error(complaint);
+  if (auto valid = policies::node::check_host_path_type(place.path, place.host_path_type, found); !valid)
+    throw std::runtime_error(valid.error().message());
   if (!found.empty()) return;
   // Without a type a missing path becomes a directory, as container runtimes do.
   if (place.host_path_type == "FileOrCreate") {
@@ -247,8 +247,8 @@ void write_content(const std::string& root_path, const volume_files& files, std:
 }
 
 void create_content_mount_point(const std::string& root, const std::string& path, bool is_directory) {
-  if (const auto error = policies::node::content_path_error(path); !error.empty())
-    throw std::runtime_error("cannot create a nested mount point: " + error);
+  if (auto valid = policies::node::check_content_path(path); !valid)
+    throw std::runtime_error("cannot create a nested mount point: " + valid.error().message());
   const std::lock_guard guard(content_mutex);
   if (!fs::exists(root)) throw std::runtime_error("the pod has terminated");
   // A mount behind a link would land in the current version of the files, which the next update deletes.

@@ -11,17 +11,18 @@ namespace node = policies::node;
 tl::expected<runtime::session_request, caf::error> session_for(const streams::request& request, corev1::pod pod,
                                                                const node::pod_record& record,
                                                                const std::string& logs_dir) {
-  using kind = node::stream_refusal::kind;
-  const auto reject = [](const node::stream_refusal& reason) {
-    const auto code = reason.what == kind::not_found ? errc::not_found : errc::runtime_failed;
-    return tl::unexpected(make_error(reason.what == kind::bad_request ? errc::invalid_argument : code, reason.message));
+  const auto reject = [](const error& reason) {
+    const auto code = reason.code() == error_code::invalid_argument ? errc::invalid_argument
+                      : reason.code() == error_code::not_found      ? errc::not_found
+                                                                    : errc::runtime_failed;
+    return tl::unexpected(make_error(code, reason.message()));
   };
   runtime::session_request session{request, record.sandbox_id, {}, {}};
   if (request.what == streams::kind::port_forward) {
     if (record.sandbox_ready) return session;
-    return reject(
-        {kind::bad_request, fmt::format("unable to forward port because pod is not running. Current status={}",
-                                        pod.status().phase().empty() ? "Pending" : pod.status().phase())});
+    return reject({error_code::invalid_argument,
+                   fmt::format("unable to forward port because pod is not running. Current status={}",
+                               pod.status().phase().empty() ? "Pending" : pod.status().phase())});
   }
   const auto chosen = node::choose_container(pod, request.container);
   if (!chosen) return reject(chosen.error());

@@ -141,8 +141,8 @@ private:
     const auto& recorded = kubelet_metrics::instance();
     const metrics::scoped_timer timer(name_.empty() ? *recorded.sandbox_starts : *recorded.container_starts);
     if (name_.empty()) {
-      if (const auto reason = node::sandbox_complaint(*context_.pod, config_.abilities); !reason.empty())
-        throw pod_sandbox::creation_failed(reason);
+      if (auto valid = node::check_sandbox_support(*context_.pod, config_.abilities); !valid)
+        throw pod_sandbox::creation_failed(valid.error().message());
       if (const auto allowed = context_.ctx->ingress_ports->check(*context_.pod); !allowed)
         throw pod_sandbox::creation_failed(allowed.error().message());
       co_await allocate_devices(context_);

@@ -70,7 +70,7 @@ task<> pod_volumes::mount() {
   if (!mounted_) refresh_again_ = false;
   const auto record = [this, start = context_.steady_now()](bool success) {
     const std::chrono::duration<double> took = context_.steady_now() - start;
-    if (context_.config().disk) kubelet_metrics::instance().record_mount(*context_.pod, success, took.count());
+    if (context_.config().disk) kubelet_metrics::record_mount(*context_.pod, success, took.count());
   };
   try {
     co_await update();

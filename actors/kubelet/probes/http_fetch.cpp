@@ -139,23 +139,6 @@ check_result fetch(network_check c, steady::time_point deadline) {
   return {false, fmt::format("Get \"{}{}\": stopped after 10 redirects", url, path)};
 }
 
-} // namespace
-
-check_result carry_out(const network_check& check) {
-  auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
-  if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls)
-    return ask_health(check, deadline);
-  if (check.what != network_check::kind::tcp) return fetch(check, deadline);
-  connection wire(deadline);
-  int problem = wire.open(check.host, check.port);
-  if (problem == 0) return {true, ""};
-  auto where = text::join_host_port(check.host, check.port);
-  if (problem == ETIMEDOUT) return {false, fmt::format("dial tcp {}: i/o timeout", where)};
-  return {false, fmt::format("dial tcp {}: connect: {}", where, errno_text(problem))};
-}
-
-namespace {
-
 constexpr const char* health_method = "/grpc.health.v1.Health/Check";
 
 /// HealthCheckRequest{service = 1} behind the prefix of a gRPC message.
@@ -190,8 +173,7 @@ std::string percent_decoded(std::string_view text) {
   return out;
 }
 
-} // namespace
-
+/// Calls the gRPC health service for the service that `path` names.
 check_result ask_health(const network_check& check, std::chrono::steady_clock::time_point deadline) {
   auto where = text::join_host_port(check.host, check.port);
   auto limit = text::format_duration(std::chrono::microseconds(check.timeout_us));
@@ -227,6 +209,21 @@ check_result ask_health(const network_check& check, std::chrono::steady_clock::t
   if (status == 1) return {true, "service healthy"};
   return {false,
           fmt::format("service unhealthy (responded with \"{}\")", status < names.size() ? names[status] : "UNKNOWN")};
+}
+
+} // namespace
+
+check_result carry_out(const network_check& check) {
+  auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
+  if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls)
+    return ask_health(check, deadline);
+  if (check.what != network_check::kind::tcp) return fetch(check, deadline);
+  connection wire(deadline);
+  int problem = wire.open(check.host, check.port);
+  if (problem == 0) return {true, ""};
+  auto where = text::join_host_port(check.host, check.port);
+  if (problem == ETIMEDOUT) return {false, fmt::format("dial tcp {}: i/o timeout", where)};
+  return {false, fmt::format("dial tcp {}: connect: {}", where, errno_text(problem))};
 }
 
 } // namespace troupe::actors::kubelet

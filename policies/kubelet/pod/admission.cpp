@@ -20,17 +20,17 @@ std::string profile_text(corev1::app_armor_profile profile) {
 /// Each host port is three iptables rules, and every new connection to the node is compared with them.
 constexpr std::size_t host_ports_max = 1'000;
 
-std::string host_port_error(corev1::pod pod, const node_abilities& node) {
+error_or<> check_node_host_ports(corev1::pod pod, const node_abilities& node) {
   const auto ports = host_ports(pod);
   if (ports.size() > host_ports_max)
-    return fmt::format("the pod has {} host ports, and the limit is {}; use hostNetwork instead", ports.size(),
-                       host_ports_max);
+    return failure(fmt::format("the pod has {} host ports, and the limit is {}; use hostNetwork instead", ports.size(),
+                               host_ports_max));
   for (auto& port : ports) {
     const bool tcp = port.proto == oci::protocol::tcp;
     auto& taken = tcp ? node.own_tcp_ports : node.own_udp_ports;
     if (port.proto != oci::protocol::sctp && std::ranges::find(taken, port.host_port) != taken.end())
-      return fmt::format("hostPort {}/{} is in use by the cluster itself; choose another port", port.host_port,
-                         tcp ? "TCP" : "UDP");
+      return failure(fmt::format("hostPort {}/{} is in use by the cluster itself; choose another port", port.host_port,
+                                 tcp ? "TCP" : "UDP"));
   }
   return {};
 }
@@ -54,8 +54,8 @@ std::optional<refusal> refuse(corev1::pod pod, const node_abilities& node) {
   if (!node.groups_policy && pod.spec().security_context().supplemental_groups_policy() == "Strict")
     return refusal{"SupplementalGroupsPolicyNotSupported",
                    "SupplementalGroupsPolicy=Strict is not supported in this node"};
-  if (auto why = sysctl_complaint(pod, node.kernel, node.unsafe_sysctls); !why.empty())
-    return refusal{"SysctlForbidden", std::move(why)};
+  if (auto valid = check_allowed_sysctls(pod, node.kernel, node.unsafe_sysctls); !valid)
+    return refusal{"SysctlForbidden", valid.error().message()};
   auto all = containers_of(pod);
   bool armored = std::any_of(all.begin(), all.end(), [&](auto& c) {
     auto profile = app_armor_profile(pod, c.spec);
@@ -73,10 +73,10 @@ std::uint16_t ingress_port_taken_by(corev1::pod pod, const std::set<std::uint16_
   return 0;
 }
 
-std::string sandbox_complaint(corev1::pod pod, const node_abilities& node) {
-  if (auto error = host_port_error(pod, node); !error.empty()) return error;
+error_or<> check_sandbox_support(corev1::pod pod, const node_abilities& node) {
+  if (auto valid = check_node_host_ports(pod, node); !valid) return valid;
   if (node.user_namespaces || pod.spec().host_users().value_or(true)) return {};
-  return "can't set `spec.hostUsers: false`, runtime does not support user namespaces";
+  return failure("can't set `spec.hostUsers: false`, runtime does not support user namespaces");
 }
 
 namespace {
@@ -163,15 +163,15 @@ error_or<std::vector<std::string>> sysctl_patterns(std::string_view list) {
   return out;
 }
 
-std::string sysctl_complaint(corev1::pod pod, std::string_view kernel, const std::vector<std::string>& allowed) {
+error_or<> check_allowed_sysctls(corev1::pod pod, std::string_view kernel, const std::vector<std::string>& allowed) {
   for (auto entry : pod.spec().security_context().sysctls()) {
     auto name = sysctl_name(entry.name());
     auto space = namespace_of(name);
     bool known = is_safe(name, kernel) ||
                  std::any_of(allowed.begin(), allowed.end(), [&](auto& pattern) { return matches(pattern, name); });
-    if (space.empty() || !known) return fmt::format("forbidden sysctl: \"{}\" not allowlisted", name);
+    if (space.empty() || !known) return failure(fmt::format("forbidden sysctl: \"{}\" not allowlisted", name));
     if (space == "ipc" ? pod.spec().host_ipc() : pod.spec().host_network())
-      return fmt::format("forbidden sysctl: \"{}\" not allowed with host {} enabled", name, space);
+      return failure(fmt::format("forbidden sysctl: \"{}\" not allowed with host {} enabled", name, space));
   }
   return {};
 }

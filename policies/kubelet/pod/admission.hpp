@@ -29,8 +29,8 @@ struct refusal {
 /// here never starts; what differs from container to container is found when they are made.
 [[nodiscard]] std::optional<refusal> refuse(corev1::pod pod, const node_abilities& node);
 
-/// Why the node can make no sandbox for the pod; empty if it can. Tried again, as Kubernetes does.
-[[nodiscard]] std::string sandbox_complaint(corev1::pod pod, const node_abilities& node);
+/// Fails if the node cannot create a sandbox for the pod. The kubelet retries, as in Kubernetes.
+[[nodiscard]] error_or<> check_sandbox_support(corev1::pod pod, const node_abilities& node);
 
 /// Returns which of the ports on which the node serves Ingresses the pod has as a `hostPort`, or 0.
 [[nodiscard]] std::uint16_t ingress_port_taken_by(corev1::pod pod, const std::set<std::uint16_t>& ingress_ports);
@@ -48,9 +48,9 @@ struct refusal {
 /// namespace that a pod has of its own.
 [[nodiscard]] error_or<std::vector<std::string>> sysctl_patterns(std::string_view list);
 
-/// Why the pod's sysctls are refused; empty if they are not. Without leave are those that Kubernetes calls safe and the
+/// Fails if the pod has a forbidden sysctl. It may always set those that Kubernetes calls safe and the
 /// kernel (its release, "6.1.0-13"; empty: any) has for each pod. `allowed` are patterns of others.
-[[nodiscard]] std::string sysctl_complaint(corev1::pod pod, std::string_view kernel,
-                                           const std::vector<std::string>& allowed);
+[[nodiscard]] error_or<> check_allowed_sysctls(corev1::pod pod, std::string_view kernel,
+                                               const std::vector<std::string>& allowed);
 
 } // namespace troupe::policies::node

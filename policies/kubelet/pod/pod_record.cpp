@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -7,7 +8,7 @@ namespace troupe::policies::node {
 
 void back_off::next(api::time_point now, api::time_point since) {
   bool fresh = delay == api::duration{} || since - updated > 2 * limit;
-  delay = fresh ? initial : std::min(delay * 2, limit);
+  delay = fresh ? initial : queueing::backoff_delay(delay, limit, 1);
   updated = now;
 }
 

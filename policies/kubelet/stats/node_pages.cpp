@@ -108,12 +108,13 @@ labels labels_of(std::string_view container, std::string_view id, std::string_vi
           {"pod", p ? std::string_view(p->name) : std::string_view()}};
 }
 
+template <class Usage> struct member_metric {
+  std::string_view name, help;
+  std::uint64_t Usage::* value;
+};
+
 void add_networks(exposition& out, const node_stats& n) {
-  struct column {
-    std::string_view name, help;
-    std::uint64_t interface_usage::* value;
-  };
-  constexpr column columns[] = {
+  constexpr member_metric<interface_usage> columns[] = {
       {"container_network_receive_bytes_total", "Cumulative count of bytes received", &interface_usage::rx_bytes},
       {"container_network_receive_packets_total", "Cumulative count of packets received", &interface_usage::rx_packets},
       {"container_network_receive_errors_total", "Cumulative count of errors encountered while receiving",
@@ -142,11 +143,7 @@ void add_networks(exposition& out, const node_stats& n) {
 }
 
 void add_devices(exposition& out, const node_stats& n) {
-  struct column {
-    std::string_view name, help;
-    std::uint64_t device_usage::* value;
-  };
-  constexpr column columns[] = {
+  constexpr member_metric<device_usage> columns[] = {
       {"container_fs_reads_total", "Cumulative count of reads completed", &device_usage::reads},
       {"container_fs_writes_total", "Cumulative count of writes completed", &device_usage::writes},
       {"container_fs_reads_bytes_total", "Cumulative count of bytes read", &device_usage::read_bytes},
@@ -201,14 +198,13 @@ std::string resource_page(const node_stats& n) {
              "[ALPHA] Current amount of the container swap usage in bytes. Reported only on non-windows systems");
   of_containers(out, n, swapped);
   auto& m = n.machine.now;
-  out.family("node_cpu_usage_seconds_total", "counter",
-             "[STABLE] Cumulative cpu time consumed by the node in core-seconds");
-  out.add({}, cpu_seconds(m), m.sampled_us);
-  out.family("node_memory_working_set_bytes", "gauge", "[STABLE] Current working set of the node in bytes");
-  out.add({}, working_set(m), m.sampled_us);
-  out.family("node_swap_usage_bytes", "gauge",
-             "[ALPHA] Current swap usage of the node in bytes. Reported only on non-windows systems");
-  out.add({}, swapped(m), m.sampled_us);
+  out.scalar("node_cpu_usage_seconds_total", "counter",
+             "[STABLE] Cumulative cpu time consumed by the node in core-seconds", cpu_seconds(m), m.sampled_us);
+  out.scalar("node_memory_working_set_bytes", "gauge", "[STABLE] Current working set of the node in bytes",
+             working_set(m), m.sampled_us);
+  out.scalar("node_swap_usage_bytes", "gauge",
+             "[ALPHA] Current swap usage of the node in bytes. Reported only on non-windows systems", swapped(m),
+             m.sampled_us);
   out.family("pod_cpu_usage_seconds_total", "counter",
              "[STABLE] Cumulative cpu time consumed by the pod in core-seconds");
   of_pods(out, n, cpu_seconds);
@@ -217,18 +213,13 @@ std::string resource_page(const node_stats& n) {
   out.family("pod_swap_usage_bytes", "gauge",
              "[ALPHA] Current amount of the pod swap usage in bytes. Reported only on non-windows systems");
   sums_of_pods(out, n, swapped);
-  out.family("resource_scrape_error", "gauge",
-             "[STABLE] 1 if there was an error while getting container metrics, 0 otherwise");
-  out.add({}, 0);
+  out.scalar("resource_scrape_error", "gauge",
+             "[STABLE] 1 if there was an error while getting container metrics, 0 otherwise", 0);
   return std::move(out).text();
 }
 
 std::string volumes_page(const node_stats& n) {
-  struct column {
-    std::string_view name, help;
-    std::uint64_t file_system::* value;
-  };
-  constexpr column columns[] = {
+  constexpr member_metric<file_system> columns[] = {
       {"kubelet_volume_stats_available_bytes", "[ALPHA] Number of available bytes in the volume",
        &file_system::available_bytes},
       {"kubelet_volume_stats_capacity_bytes", "[ALPHA] Capacity in bytes of the volume", &file_system::capacity_bytes},
@@ -264,10 +255,10 @@ std::string cadvisor_page(const node_stats& n) {
   add_networks(out, n);
   add_devices(out, n);
   add_limits(out, n);
-  out.family("machine_cpu_cores", "gauge", "Number of logical CPU cores.");
-  out.add({}, whole(static_cast<std::uint64_t>(n.milli_cpu / 1000)));
-  out.family("machine_memory_bytes", "gauge", "Amount of memory installed on the machine.");
-  out.add({}, whole(n.machine.memory_capacity));
+  out.scalar("machine_cpu_cores", "gauge", "Number of logical CPU cores.",
+             whole(static_cast<std::uint64_t>(n.milli_cpu / 1000)));
+  out.scalar("machine_memory_bytes", "gauge", "Amount of memory installed on the machine.",
+             whole(n.machine.memory_capacity));
   return std::move(out).text();
 }
 

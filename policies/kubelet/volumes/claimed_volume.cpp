@@ -41,15 +41,15 @@ error_or<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_nam
   return bound_pair{std::move(claim), std::move(volume)};
 }
 
-/// Why no container can use the volume as it wants to; empty if all can.
-std::string wrong_mode(corev1::pod pod, std::string_view name, const api::object& volume) {
+/// Fails if a container mounts a block volume, or uses a file system as a device.
+error_or<> check_volume_mode_usage(corev1::pod pod, std::string_view name, const api::object& volume) {
   bool block = volumes::is_block(volume);
   const auto uses_it = [&](auto each) { return each.name() == name; };
   for (auto& c : containers_of(pod))
     if (block ? std::ranges::any_of(c.spec.volume_mounts(), uses_it)
               : std::ranges::any_of(c.spec.volume_devices(), uses_it))
-      return fmt::format("volume {} has volumeMode {}, but is specified in {}", name, block ? "Block" : "Filesystem",
-                         block ? "volumeMounts" : "volumeDevices");
+      return failure(fmt::format("volume {} has volumeMode {}, but is specified in {}", name,
+                                 block ? "Block" : "Filesystem", block ? "volumeMounts" : "volumeDevices"));
   return {};
 }
 
@@ -104,7 +104,7 @@ error_or<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const obj
     };
     auto found = volume_behind(pod, claim, static_cast<bool>(each.ephemeral()), source);
     if (!found) return refuse(fmt::format("error processing PVC {}/{}: {}", pod.ns(), claim, found.error()));
-    if (auto why = wrong_mode(pod, name, *found->volume); !why.empty()) return refuse(why);
+    if (auto valid = check_volume_mode_usage(pod, name, *found->volume); !valid) return refuse(valid.error().message());
     bool read_only = each.persistent_volume_claim().read_only();
     out.push_back({std::move(name), std::move(found->volume), read_only, std::move(found->claim)});
   }

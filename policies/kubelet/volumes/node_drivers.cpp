@@ -77,12 +77,13 @@ std::optional<std::chrono::seconds> limit_update_period(const api::object* csi_d
   return seconds ? std::optional(std::min(std::chrono::seconds(*seconds), longest)) : std::nullopt;
 }
 
-std::string registration_error(const api::object& node, const node_driver& driver) {
-  if (driver.node_id.empty()) return fmt::format("driver {} reports an empty node ID", driver.name);
+error_or<> check_driver_registration(const api::object& node, const node_driver& driver) {
+  if (driver.node_id.empty()) return failure(fmt::format("driver {} reports an empty node ID", driver.name));
   for (const auto& [key, value] : driver.topology)
     if (const auto label = corev1::node(node).labels().find(key); label && *label != value)
-      return fmt::format("driver {} reports the topology {}={}, but the node's label is {}; correct or remove it",
-                         driver.name, key, value, *label);
+      return failure(
+          fmt::format("driver {} reports the topology {}={}, but the node's label is {}; correct or remove it",
+                      driver.name, key, value, *label));
   return {};
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -31,8 +32,8 @@ struct node_driver {
 /// The error of a volume that a driver with such a period cannot attach because the node is full.
 inline constexpr std::string_view attach_limit_error = "the node has reached its volume attachment limit";
 
-/// Why the driver cannot register on the node; empty if it can.
-[[nodiscard]] std::string registration_error(const api::object& node, const node_driver& driver);
+/// Fails if the driver cannot register on the node.
+[[nodiscard]] error_or<> check_driver_registration(const api::object& node, const node_driver& driver);
 /// A merge patch that removes the driver's ID from the Node; empty if it is not there.
 [[nodiscard]] api::json::object node_changes_without(const api::object& node, std::string_view name);
 /// Whether the CSINode lists the driver with other immutable fields. That entry must be removed first.

@@ -217,7 +217,7 @@ error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, co
     done = c.projected(volume.projected());
   if (!done) return tl::unexpected(done.error());
   for (const auto& [path, file] : c.out)
-    if (auto error = content_path_error(path); !error.empty()) return tl::unexpected(std::move(error));
+    if (auto valid = check_content_path(path); !valid) return failure(valid.error());
   return std::move(c.out);
 }
 

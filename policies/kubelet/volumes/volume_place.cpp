@@ -149,7 +149,7 @@ error_or<std::vector<oci::device>> volume_devices(corev1::container container, c
   return out;
 }
 
-std::string host_path_complaint(std::string_view path, std::string_view type, std::string_view found) {
+error_or<> check_host_path_type(std::string_view path, std::string_view type, std::string_view found) {
   if (type.empty()) return {};
   auto base = type == "DirectoryOrCreate" ? "Directory" : type == "FileOrCreate" ? "File" : type;
   if (found == base || (found.empty() && base != type)) return {};
@@ -159,8 +159,8 @@ std::string host_path_complaint(std::string_view path, std::string_view type, st
               : base == "CharDevice"  ? "a character device"
               : base == "BlockDevice" ? "a block device"
                                       : std::string_view{};
-  if (noun.empty()) return fmt::format("{} is an invalid volume type", type);
-  return fmt::format("hostPath type check failed: {} is not {}", path, noun);
+  if (noun.empty()) return failure(fmt::format("{} is an invalid volume type", type));
+  return failure(fmt::format("hostPath type check failed: {} is not {}", path, noun));
 }
 
 std::string log_directory(std::string_view logs, corev1::pod pod) {

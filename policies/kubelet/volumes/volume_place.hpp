@@ -66,9 +66,9 @@ volume_mounts(corev1::container container, const std::vector<volume_place>& plac
 [[nodiscard]] error_or<std::vector<oci::device>> volume_devices(corev1::container container,
                                                                 const claimed_places& claimed);
 
-/// Why a host path of that type cannot be used; empty if it can. `found` is what lies there: "", "Directory", "File",
+/// Fails if a host path of that type cannot be used. `found` is its actual type: "", "Directory", "File",
 /// "Socket", "CharDevice", "BlockDevice". DirectoryOrCreate and FileOrCreate accept that nothing is there.
-[[nodiscard]] std::string host_path_complaint(std::string_view path, std::string_view type, std::string_view found);
+[[nodiscard]] error_or<> check_host_path_type(std::string_view path, std::string_view type, std::string_view found);
 
 /// "<logs>/<ns>_<pod>_<uid>": the sandbox's log directory, as /var/log/pods.
 [[nodiscard]] std::string log_directory(std::string_view logs, corev1::pod pod);

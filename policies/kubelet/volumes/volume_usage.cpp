@@ -34,10 +34,11 @@ std::string clean_path(std::string_view path) {
   return clean;
 }
 
-std::string content_path_error(std::string_view clean) {
-  if (clean.empty()) return "invalid path: it names the volume itself";
-  if (clean.find('\0') != clean.npos) return "invalid path: must not contain a NUL byte";
-  return clean.starts_with("..") ? fmt::format("invalid path: must not start with '..': {}", clean) : std::string();
+error_or<> check_content_path(std::string_view clean) {
+  if (clean.empty()) return failure("invalid path: it names the volume itself");
+  if (clean.find('\0') != clean.npos) return failure("invalid path: must not contain a NUL byte");
+  if (clean.starts_with("..")) return failure(fmt::format("invalid path: must not start with '..': {}", clean));
+  return {};
 }
 
 std::vector<oci::mount_point>

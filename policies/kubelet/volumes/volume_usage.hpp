@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/kubelet/volumes/volume_place.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 
 /// How the containers of a pod use its volumes.
@@ -10,8 +11,8 @@ namespace troupe::policies::node {
 
 /// Removes empty and "." components, and resolves "..". The result has no leading or trailing slash.
 [[nodiscard]] std::string clean_path(std::string_view path);
-/// Why a cleaned path cannot be used in a volume whose files the kubelet writes; empty if it can.
-[[nodiscard]] std::string content_path_error(std::string_view clean);
+/// Fails if a cleaned path cannot be used in a volume whose files the kubelet writes.
+[[nodiscard]] error_or<> check_content_path(std::string_view clean);
 
 /// Drops each mount that shows what an enclosing Bidirectional mount already shows at that path. It would propagate to
 /// the host, where the number of mounts would double with each start of the container. `real_path` resolves links.

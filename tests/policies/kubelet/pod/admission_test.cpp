@@ -28,10 +28,10 @@ TEST(admission, users_of_its_own_are_a_matter_of_the_sandbox) {
   auto own = make_pod(R"({"hostUsers":false,"containers":[{"name":"app"}]})");
   node_abilities without{"", {}, true, false};
   EXPECT_EQ(text(refuse(*own, without)), "");
-  EXPECT_EQ(sandbox_complaint(*own, without),
+  EXPECT_EQ(check_sandbox_support(*own, without).error().message(),
             "can't set `spec.hostUsers: false`, runtime does not support user namespaces");
-  EXPECT_EQ(sandbox_complaint(*own, {}), "");
-  EXPECT_EQ(sandbox_complaint(*make_pod(), without), "");
+  EXPECT_TRUE(check_sandbox_support(*own, {}));
+  EXPECT_TRUE(check_sandbox_support(*make_pod(), without));
 }
 
 TEST(admission, the_profile_of_a_container_goes_before_that_of_its_pod) {
@@ -55,7 +55,9 @@ TEST(admission, host_ports_cannot_take_the_ports_of_the_node) {
   node.own_tcp_ports = {0, 6443};
   node.own_udp_ports = {8472};
   const auto error = [&](const std::string& ports, std::string_view list = "containers") {
-    return sandbox_complaint(*make_pod(fmt::format(R"({{"{}":[{{"name":"app","ports":[{}]}}]}})", list, ports)), node);
+    const auto valid =
+        check_sandbox_support(*make_pod(fmt::format(R"({{"{}":[{{"name":"app","ports":[{}]}}]}})", list, ports)), node);
+    return valid ? std::string() : valid.error().message();
   };
   EXPECT_EQ(error(R"({"hostPort":6443})"), "hostPort 6443/TCP is in use by the cluster itself; choose another port");
   EXPECT_NE(error(R"({"hostPort":6443,"hostIP":"127.0.0.1"})", "initContainers"), "");

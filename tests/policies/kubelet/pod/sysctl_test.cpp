@@ -9,7 +9,8 @@ std::string complaint(std::string_view name, std::string_view kernel = "6.1.0-13
   auto pod = make_pod(fmt::format(
       R"({{{}"containers":[{{"name":"app"}}],"securityContext":{{"sysctls":[{{"name":"{}","value":"1"}}]}}}})", more,
       name));
-  return sysctl_complaint(*pod, kernel, allowed);
+  const auto valid = check_allowed_sysctls(*pod, kernel, allowed);
+  return valid ? std::string() : valid.error().message();
 }
 
 TEST(sysctl, safe_ones_are_for_everybody_where_the_kernel_has_them_for_each_pod) {
@@ -22,7 +23,7 @@ TEST(sysctl, safe_ones_are_for_everybody_where_the_kernel_has_them_for_each_pod)
   EXPECT_EQ(complaint("net.ipv4.tcp_rmem", "4.14.9"), "forbidden sysctl: \"net.ipv4.tcp_rmem\" not allowlisted");
   EXPECT_EQ(complaint("net.ipv4.tcp_rmem", "4.15"), "");
   EXPECT_EQ(complaint("net.ipv4.tcp_rmem", ""), "") << "a simulated node has any kernel";
-  EXPECT_EQ(sysctl_complaint(*make_pod(), "", {}), "");
+  EXPECT_TRUE(check_allowed_sysctls(*make_pod(), "", {}));
 }
 
 TEST(sysctl, others_need_leave_and_those_of_the_whole_node_never_get_it) {

@@ -28,9 +28,10 @@ TEST(node_drivers, a_node_is_only_changed_where_it_says_something_else) {
 
 TEST(node_drivers, a_driver_needs_an_id_and_cannot_move_its_node_to_another_zone) {
   const auto node = api::object::parse(R"({"metadata":{"labels":{"zone":"a"}}})");
-  EXPECT_EQ(registration_error(*node, {.name = "d", .node_id = "1", .topology = {{"zone", "a"}, {"rack", "1"}}}), "");
-  EXPECT_NE(registration_error(*node, {.name = "d", .node_id = "1", .topology = {{"zone", "b"}}}), "");
-  EXPECT_NE(registration_error(*node, {.name = "d"}), "");
+  EXPECT_TRUE(
+      check_driver_registration(*node, {.name = "d", .node_id = "1", .topology = {{"zone", "a"}, {"rack", "1"}}}));
+  EXPECT_FALSE(check_driver_registration(*node, {.name = "d", .node_id = "1", .topology = {{"zone", "b"}}}));
+  EXPECT_FALSE(check_driver_registration(*node, {.name = "d"}));
 }
 
 TEST(node_drivers, a_huge_volume_limit_fits_the_api) {

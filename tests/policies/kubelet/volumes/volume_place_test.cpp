@@ -64,16 +64,19 @@ TEST(volume_place, sub_paths_stay_inside) {
 TEST(volume_paths, a_nul_byte_cannot_hide_a_parent_directory) {
   const auto path = std::string("a/..") + '\0' + "/b";
   EXPECT_FALSE(is_safe_sub_path(path));
-  EXPECT_EQ(content_path_error(clean_path(path)), "invalid path: must not contain a NUL byte");
+  EXPECT_EQ(check_content_path(clean_path(path)).error().message(), "invalid path: must not contain a NUL byte");
 }
 
 TEST(volume_place, host_paths_are_checked_by_type) {
-  EXPECT_EQ(host_path_complaint("/x", "", ""), "");
-  EXPECT_EQ(host_path_complaint("/x", "Directory", "Directory"), "");
-  EXPECT_EQ(host_path_complaint("/x", "DirectoryOrCreate", ""), "");
-  EXPECT_EQ(host_path_complaint("/x", "Directory", ""), "hostPath type check failed: /x is not a directory");
-  EXPECT_EQ(host_path_complaint("/x", "FileOrCreate", "Directory"), "hostPath type check failed: /x is not a file");
-  EXPECT_EQ(host_path_complaint("/x", "Socket", "File"), "hostPath type check failed: /x is not a socket file");
+  EXPECT_TRUE(check_host_path_type("/x", "", ""));
+  EXPECT_TRUE(check_host_path_type("/x", "Directory", "Directory"));
+  EXPECT_TRUE(check_host_path_type("/x", "DirectoryOrCreate", ""));
+  EXPECT_EQ(check_host_path_type("/x", "Directory", "").error().message(),
+            "hostPath type check failed: /x is not a directory");
+  EXPECT_EQ(check_host_path_type("/x", "FileOrCreate", "Directory").error().message(),
+            "hostPath type check failed: /x is not a file");
+  EXPECT_EQ(check_host_path_type("/x", "Socket", "File").error().message(),
+            "hostPath type check failed: /x is not a socket file");
 }
 
 TEST(volume_place, logs_lie_by_pod_container_and_attempt) {
