@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 namespace troupe::actors::runtime {
@@ -49,6 +50,18 @@ std::string end_of_message_file(const std::string& path) {
   out.resize(static_cast<std::size_t>(size));
   return std::string(text::last_bytes(out, message_limit));
 }
+
+template <class Record>
+bool load_state_file(const std::string& file, Record& record, std::vector<health::problem>* incidents) {
+  const auto state = api::parse_stored(files::read(file).value_or(""));
+  if (!state.is_object()) return false;
+  std::vector<std::string> missing;
+  codec::decode(state, record, missing);
+  if (incidents && !missing.empty())
+    incidents->push_back(unreadable_state(file, fmt::format("missing required keys: {}", fmt::join(missing, ", "))));
+  return true;
+}
+
 } // namespace
 
 operation_meter::operation_meter(const char* type) {
@@ -80,12 +93,12 @@ health::problem unreadable_state(std::string_view subject, std::string_view caus
   return {health::runtime_state_unreadable, subject, cause};
 }
 
-bool read_state(const std::string& directory, sandbox_record& record) {
-  return from_json(files::read(directory + "/state.json").value_or(""), record);
+bool read_state(const std::string& directory, sandbox_record& record, std::vector<health::problem>* incidents) {
+  return load_state_file(directory + "/state.json", record, incidents);
 }
 
-bool read_state(const std::string& directory, container_record& record) {
-  return from_json(files::read(directory + "/state.json").value_or(""), record);
+bool read_state(const std::string& directory, container_record& record, std::vector<health::problem>* incidents) {
+  return load_state_file(directory + "/state.json", record, incidents);
 }
 
 error_or<> write_state(const std::string& directory, const sandbox_record& record) {

@@ -30,7 +30,11 @@ struct container_record {
   std::string cgroup;
   std::int32_t stop_signal = 15;
   std::uint64_t start_ticks = 0; ///< start time of `status.pid` as in /proc/<pid>/stat
+  bool is_exit_pending = false;  ///< Set by `collect` if the runtime has not yet noticed that the process is gone.
 };
+
+/// A CRI runtime loads a new network configuration by itself, and has no event for that.
+constexpr std::chrono::milliseconds network_load_timeout{10'000}, network_poll_interval{50};
 
 /// Counts and times one kind of operation, under the names that dashboards for kubelets use.
 class operation_meter {
@@ -68,6 +72,8 @@ public:
   virtual error_or<> keep_ports(const sandbox_record& s) = 0;
   virtual error_or<> set_pod_cidr(const std::string& cidr) = 0;
 
+  /// Runs before `make_sandbox` for a pod with its own network. The caller retries after `error_code::unavailable`.
+  virtual error_or<> prepare_network() { return {}; }
   /// Fills in what the making found out: addresses, network.
   virtual error_or<sandbox_record> make_sandbox(sandbox_record wanted) = 0;
   virtual error_or<> stop_sandbox(const sandbox_record& s) = 0;
@@ -125,9 +131,12 @@ error_or<> apply_qos(const policies::oci::limits_by_cgroup& pods, const policies
 /// Describes state that recovery cannot read, and the consequence.
 [[nodiscard]] health::problem unreadable_state(std::string_view subject, std::string_view cause);
 
-/// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is damaged.
-bool read_state(const std::string& directory, sandbox_record& record);
-bool read_state(const std::string& directory, container_record& record);
+/// Read and write "state.json" in the directory of a sandbox or container. Reading fails if it is not a JSON object.
+/// A missing key must not cost a running container: its member keeps its value, and `incidents` gets a report.
+bool read_state(const std::string& directory, sandbox_record& record,
+                std::vector<health::problem>* incidents = nullptr);
+bool read_state(const std::string& directory, container_record& record,
+                std::vector<health::problem>* incidents = nullptr);
 [[nodiscard]] error_or<> write_state(const std::string& directory, const sandbox_record& record);
 [[nodiscard]] error_or<> write_state(const std::string& directory, const container_record& record);
 /// Whether the sandbox has a pod cgroup that no other sandbox below `directory` uses, so that it can be removed.

@@ -126,13 +126,12 @@ std::string runtime_problem(const process_config& host) {
 
 std::string missing_network_hint(const process_config& host) {
   if (!runs_containers(host) || !host.disables(policies::cluster::component::network)) return {};
-  const auto problem = options_of(host).kind == runtime_kind::cri
-                           ? cri::external_network_problem(options_of(host).endpoint)
-                           : external_network_problem(embedded_of(host));
-  if (problem.empty()) return {};
+  const auto ready = options_of(host).kind == runtime_kind::cri ? cri::check_external_network(options_of(host).endpoint)
+                                                                : check_external_network(embedded_of(host));
+  if (ready) return {};
   return fmt::format("node {} is NotReady until it has a pod network: {}\nThe built-in network is disabled. Install a "
                      "CNI plugin, such as Flannel. Pods with hostNetwork can already run.",
-                     host.node_name, problem);
+                     host.node_name, ready.error());
 }
 
 void end_containers(const process_config& host) {

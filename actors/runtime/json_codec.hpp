@@ -109,7 +109,8 @@ inline auto saved_fields(sandbox_record& x) {
 }
 inline auto saved_fields(container_record& x) {
   return all_fields(x, required("status", x.status), required("cgroup", x.cgroup),
-                    required("stop_signal", x.stop_signal), required("start_ticks", x.start_ticks));
+                    required("stop_signal", x.stop_signal), required("start_ticks", x.start_ticks),
+                    unsaved(x.is_exit_pending));
 }
 
 template <class T, template <class...> class Template> inline constexpr bool is_a = false;
@@ -142,8 +143,8 @@ template <class T> json::value encode(const T& x) {
   }
 }
 
-/// Returns false if a required key is missing.
-template <class T> [[nodiscard]] bool decode(const json::value& v, T& x) {
+/// Appends the required keys that `v` lacks to `missing`. Their members keep their values.
+template <class T> void decode(const json::value& v, T& x, std::vector<std::string>& missing) {
   if constexpr (std::is_same_v<T, std::string>) {
     if (v.is_string()) x = v.as_string();
   } else if constexpr (std::is_same_v<T, bool>) {
@@ -151,26 +152,29 @@ template <class T> [[nodiscard]] bool decode(const json::value& v, T& x) {
   } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     if (v.is_int64()) x = static_cast<T>(v.as_int64());
   } else if constexpr (is_a<T, std::pair>) {
-    if (const auto* pair = v.if_array(); pair && pair->size() == 2)
-      return decode(pair->front(), x.first) && decode(pair->back(), x.second);
+    if (!v.is_array() || v.as_array().size() != 2) return;
+    decode(v.as_array().front(), x.first, missing);
+    decode(v.as_array().back(), x.second, missing);
   } else if constexpr (is_a<T, std::vector>) {
-    if (!v.is_array()) return true;
+    if (!v.is_array()) return;
     x.clear();
     for (auto& e : v.as_array())
-      if (!decode(e, x.emplace_back())) return false;
+      decode(e, x.emplace_back(), missing);
   } else if constexpr (is_a<T, std::map>) {
-    if (!v.is_object()) return true;
+    if (!v.is_object()) return;
     x.clear();
     for (auto& [k, e] : v.as_object())
-      if (!decode(e, x[std::string(k)])) return false;
+      decode(e, x[std::string(k)], missing);
   } else {
     const auto read = [&](const auto& field) {
-      const json::value* found = field.key && v.is_object() ? v.as_object().if_contains(field.key) : nullptr;
-      return found ? codec::decode(*found, *field.member) : !field.is_required;
+      if (!field.key) return;
+      if (const json::value* found = v.is_object() ? v.as_object().if_contains(field.key) : nullptr)
+        codec::decode(*found, *field.member, missing);
+      else if (field.is_required)
+        missing.emplace_back(field.key);
     };
-    return std::apply([&](const auto&... fields) { return (read(fields) && ...); }, saved_fields(x));
+    std::apply([&](const auto&... fields) { (read(fields), ...); }, saved_fields(x));
   }
-  return true;
 }
 
 } // namespace codec
@@ -182,7 +186,9 @@ template <class T> bool from_json(std::string_view text, T& x) {
   const auto v = api::parse_stored(text);
   if (codec::is_a<T, std::vector> ? !v.is_array() : !v.is_object()) return false;
   auto loaded = x;
-  if (!codec::decode(v, loaded)) return false;
+  std::vector<std::string> missing;
+  codec::decode(v, loaded, missing);
+  if (!missing.empty()) return false;
   x = std::move(loaded);
   return true;
 }

@@ -1,8 +1,10 @@
 #pragma once
+#include "actors/runtime/embedded/io_thread.hpp"
 #include "actors/runtime/interface/messages.hpp"
+#include "policies/text/error.hpp"
+#include <atomic>
 #include <functional>
-#include <mutex>
-#include <thread>
+#include <optional>
 
 namespace troupe::actors::runtime {
 
@@ -11,15 +13,14 @@ class network_monitor {
 public:
   /// `check` returns why the network is not ready, and runs once before the constructor returns. `clean_up` is
   /// optional, runs at the start and then rarely, and returns errors for the log.
-  explicit network_monitor(std::function<std::string()> check, std::function<std::vector<std::string>()> clean_up = {});
+  explicit network_monitor(std::function<error_or<>()> check, std::function<std::vector<std::string>()> clean_up = {});
 
   /// Adds a fatal condition while the network is not ready. Does not block.
   void report(std::vector<condition>& conditions) const;
 
 private:
-  mutable std::mutex mutex_;
-  std::string problem_;
-  std::jthread checker_, cleaner_; ///< last, so that they stop first
+  std::atomic<std::shared_ptr<const error_or<>>> last_check_;
+  std::optional<io_thread> checker_, cleaner_; ///< last, so that they stop first
 };
 
 } // namespace troupe::actors::runtime

@@ -79,6 +79,11 @@ struct pods_state {
   void look_at_ports();
 
   // Steps of the verbs.
+  using retry_clock = std::chrono::steady_clock;
+  /// These two repeat themselves from a timer until the deadline, while a CRI runtime lags behind.
+  void make_sandbox(const sandbox_record& wanted, const response_promise<shared<sandbox_status>>& answer,
+                    std::optional<retry_clock::time_point> deadline);
+  void collect(const std::string& id, retry_clock::time_point deadline);
   void update_qos();
   void signal(const std::string& id, int number);
   void kill_containers(const std::string& sandbox);

@@ -111,6 +111,10 @@ caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_se
 
 void pods_state::ended(const std::string& id) {
   if (sandboxes.contains(id)) return sandbox_broke(id);
+  collect(id, retry_clock::now() + std::chrono::seconds(3)); // By then, the backend reports the exit again.
+}
+
+void pods_state::collect(const std::string& id, retry_clock::time_point deadline) {
   if (!containers.contains(id)) return;
   pool->submit(lane_of(id), [=, this, m = machine]() -> job_work {
     if (!running(id)) return {};
@@ -118,7 +122,9 @@ void pods_state::ended(const std::string& id) {
     return [=, this]() -> then {
       auto now = m->collect(record);
       return [=, this]() {
-        if (now.status.state == container_state::exited) set_exited(id, now);
+        if (now.status.state == container_state::exited) return set_exited(id, now);
+        if (now.is_exit_pending && retry_clock::now() < deadline)
+          self->after("collect_exit", std::chrono::milliseconds(10), [=, this] { collect(id, deadline); });
       };
     };
   });

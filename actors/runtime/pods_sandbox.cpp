@@ -15,10 +15,26 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
   sandbox_record wanted;
   wanted.status.id = fresh_id();
   wanted.status.config = *config;
+  make_sandbox(wanted, answer, std::nullopt);
+  return answer;
+}
+
+void pods_state::make_sandbox(const sandbox_record& wanted, const response_promise<shared<sandbox_status>>& answer,
+                              std::optional<retry_clock::time_point> deadline) {
   auto job = [=, this, m = machine]() -> job_work {
     return [=, this]() -> then {
-      auto made = m->meters.run_sandbox([&] { return m->make_sandbox(wanted); });
-      return [=, this]() mutable {
+      error_or<> network;
+      if (!wanted.status.config.host_network) network = or_error([&] { return m->prepare_network(); });
+      const auto until = deadline.value_or(retry_clock::now() + network_load_timeout);
+      if (!network && network.error().code() == error_code::unavailable && retry_clock::now() < until)
+        return [=, this] {
+          self->after("await_network", network_poll_interval, [=, this] { make_sandbox(wanted, answer, until); });
+        };
+      auto made = m->meters.run_sandbox([&]() -> error_or<sandbox_record> {
+        if (!network) return failure(network.error());
+        return m->make_sandbox(wanted);
+      });
+      return [=, this] {
         if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error().message()));
         sandboxes[made->status.id].record = *made;
         answer.deliver(share(made->status));
@@ -31,7 +47,6 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
   };
   // Pods that have a sandbox start first. They are ready sooner, and runc has fewer mounts of other pods to read.
   pool->submit(wanted.status.id, std::move(job), worker_pool::priority::low);
-  return answer;
 }
 
 namespace {

@@ -81,7 +81,7 @@ struct source_mount {
   bool is_in_data_directory = false; ///< The source is a volume that the node manages.
 };
 
-/// Returns why the mount's propagation would have no effect, or an empty string.
-[[nodiscard]] std::string propagation_error(const mount_point& wanted, const source_mount& source);
+/// Fails if the mount's propagation would have no effect.
+[[nodiscard]] error_or<> check_mount_propagation(const mount_point& wanted, const source_mount& source);
 
 } // namespace troupe::policies::oci

@@ -8,18 +8,19 @@ namespace troupe::policies::oci {
 
 namespace {
 
-std::string user_violation(const security& wanted, const api::json::object& spec) {
+error_or<> check_spec_user(const security& wanted, const api::json::object& spec) {
   constexpr std::int64_t id_max = std::numeric_limits<std::int32_t>::max();
   // The kernel reads this ID as "do not change", which would leave the process as root.
   constexpr std::int64_t unchanged_id = std::numeric_limits<std::uint32_t>::max();
   const auto uid = api::int_at(spec, {"process", "user", "uid"}), gid = api::int_at(spec, {"process", "user", "gid"});
-  if (uid == unchanged_id || gid == unchanged_id) return fmt::format("{} is not a valid UID or GID", unchanged_id);
+  if (uid == unchanged_id || gid == unchanged_id)
+    return failure(fmt::format("{} is not a valid UID or GID", unchanged_id));
   if (wanted.run_as_non_root && (uid < 1 || uid > id_max))
-    return fmt::format("runAsNonRoot is set, but the UID is {}", uid);
+    return failure(fmt::format("runAsNonRoot is set, but the UID is {}", uid));
   if (wanted.run_as_user >= 0 && uid != wanted.run_as_user)
-    return fmt::format("runAsUser is {}, but the UID is {}", wanted.run_as_user, uid);
+    return failure(fmt::format("runAsUser is {}, but the UID is {}", wanted.run_as_user, uid));
   if (wanted.run_as_group >= 0 && gid != wanted.run_as_group)
-    return fmt::format("runAsGroup is {}, but the GID is {}", wanted.run_as_group, gid);
+    return failure(fmt::format("runAsGroup is {}, but the GID is {}", wanted.run_as_group, gid));
   return {};
 }
 
@@ -31,40 +32,41 @@ bool lists_capability(const std::vector<std::string>& list, std::string_view cap
   });
 }
 
-std::string capability_violation(const security& wanted, const api::json::object& spec) {
+error_or<> check_spec_capabilities(const security& wanted, const api::json::object& spec) {
   for (const auto* set : {"bounding", "effective", "permitted", "inheritable", "ambient"})
     for (const auto& name : api::strings_at(spec, {"process", "capabilities", set}))
       if (lists_capability(wanted.drop_capabilities, name) && !lists_capability(wanted.add_capabilities, name))
-        return fmt::format("it drops {}, but has that capability", name);
+        return failure(fmt::format("it drops {}, but has that capability", name));
   return {};
 }
 
-std::string namespace_violation(const sandbox_config& pod, const api::json::object& spec) {
+error_or<> check_spec_namespaces(const sandbox_config& pod, const api::json::object& spec) {
   const auto& namespaces = api::list_at(spec, {"linux", "namespaces"});
   for (const auto& needed :
        {std::pair("mount", true), std::pair("network", !pod.host_network), std::pair("ipc", !pod.host_ipc),
         std::pair("pid", !pod.host_pid), std::pair("user", pod.first_user != 0)}) {
     const auto is_needed = [&](const auto& each) { return api::string_at(each, {"type"}) == needed.first; };
     if (needed.second && std::ranges::none_of(namespaces, is_needed))
-      return fmt::format("it shares the host's {} namespace", needed.first);
+      return failure(fmt::format("it shares the host's {} namespace", needed.first));
   }
   return {};
 }
 
 } // namespace
 
-std::string security_violation(const sandbox_config& pod, const security& wanted, const api::json::object& spec) {
-  if (auto error = user_violation(wanted, spec); !error.empty()) return error;
-  if (auto error = namespace_violation(pod, spec); !error.empty()) return error;
+error_or<> check_security(const sandbox_config& pod, const security& wanted, const api::json::object& spec) {
+  if (auto valid = check_spec_user(wanted, spec); !valid) return valid;
+  if (auto valid = check_spec_namespaces(pod, spec); !valid) return valid;
   if (wanted.read_only_root && !api::bool_at(spec, {"root", "readonly"}))
-    return "readOnlyRootFilesystem is set, but the root file system is writable";
+    return failure("readOnlyRootFilesystem is set, but the root file system is writable");
   if (wanted.privileged) return {};
   if (!wanted.allow_privilege_escalation && !api::bool_at(spec, {"process", "noNewPrivileges"}))
-    return "allowPrivilegeEscalation is false, but noNewPrivileges is not set";
+    return failure("allowPrivilegeEscalation is false, but noNewPrivileges is not set");
   if (!wanted.seccomp.empty() && wanted.seccomp != "Unconfined" && !api::object_at(spec, {"linux", "seccomp"}))
-    return "it has a seccomp profile, but no filter";
-  if (!wanted.unmasked_proc && api::list_at(spec, {"linux", "maskedPaths"}).empty()) return "/proc is not masked";
-  return capability_violation(wanted, spec);
+    return failure("it has a seccomp profile, but no filter");
+  if (!wanted.unmasked_proc && api::list_at(spec, {"linux", "maskedPaths"}).empty())
+    return failure("/proc is not masked");
+  return check_spec_capabilities(wanted, spec);
 }
 
 std::string device_directory_error(std::string_view path) {

@@ -8,7 +8,6 @@
 #include "actors/runtime/network_switch.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/runtime/slice.hpp"
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -26,8 +25,6 @@ namespace {
 
 /// How often the processes of pods are looked for whose end no descriptor has told.
 constexpr auto look_interval = 3s;
-/// A runtime reads a new network configuration by itself, soon.
-constexpr auto network_patience = 10s;
 
 v1::PodSandboxStatusRequest sandbox_status_request(const std::string& id, bool verbose = true) {
   v1::PodSandboxStatusRequest out;
@@ -49,6 +46,14 @@ auto call_with_retries(net::cri::client& client, const Request& request, bool (*
     client.wait_for_connection_change(200ms);
   }
   return response;
+}
+
+error_or<std::string> query_network_directory(net::cri::client& client) {
+  v1::StatusRequest request;
+  request.set_verbose(true);
+  const auto status = client.call(request);
+  if (!status) return failure(text_of(status.error()));
+  return network_directory(status->info());
 }
 
 bool any_failure(const net::cri::failure&) { return true; }
@@ -95,7 +100,8 @@ runtime::backend::recovered cri_backend::recover() {
                                auto& records) {
     if (error.is(net::cri::code::not_found)) return;
     out.incidents.push_back(runtime::unreadable_state(id, text_of(error)));
-    if (!runtime::read_state(directory, records.emplace_back())) return records.pop_back();
+    if (!runtime::read_state(directory, records.emplace_back(), &out.incidents)) return records.pop_back();
+    records.back().status.id = id;
     look_after(id, {});
   };
   const auto found = call_with_retries(client_, sandboxes, any_failure);
@@ -106,7 +112,8 @@ runtime::backend::recovered cri_backend::recover() {
       continue;
     }
     sandbox_record s;
-    if (!runtime::read_state(where_.sandbox(item.id()), s)) s.status = sandbox_of(status->status());
+    s.status = sandbox_of(status->status()); // The runtime supplies what the state file lacks.
+    runtime::read_state(where_.sandbox(item.id()), s, &out.incidents);
     s.status.ready = status->status().state() == v1::SANDBOX_READY;
     if (s.pod_cidr.empty() && !s.status.ips.empty()) s.pod_cidr = network_.cidr();
     s.pause_pid = process_of(status->info());
@@ -124,9 +131,10 @@ runtime::backend::recovered cri_backend::recover() {
       continue;
     }
     container_record c;
-    bool known = runtime::read_state(where_.container(item.id()), c);
+    take_status(status->status(), c.status);
+    runtime::read_state(where_.container(item.id()), c, &out.incidents);
     // An end that nobody has heard of is for `collect` to tell.
-    if (!known || status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
+    if (status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
     c.status.sandbox = item.pod_sandbox_id();
     c.status.pid = process_of(status->info());
     c.cgroup = cgroup_of(status->info(), c.cgroup);
@@ -145,19 +153,22 @@ std::vector<runtime::condition> cri_backend::conditions() {
 }
 
 void cri_backend::monitor_network() {
-  if (config_.node.external_network) monitor_.emplace([this] { return network_problem(client_); });
+  if (config_.node.external_network) monitor_.emplace([this] { return check_network(client_); });
 }
 
 void cri_backend::remove_own_network_file() {
-  v1::StatusRequest r;
-  r.set_verbose(true);
-  if (auto status = client_.call(r)) remove_network_file(network_directory(status->info()), network_);
+  if (const auto directory = query_network_directory(client_)) remove_network_file(*directory, network_);
 }
 
 /// The runtime cannot remove a pod while it has no network configuration. So our file is written before the pods are
 /// removed, and deleted after that.
 void cri_backend::switch_network() {
-  if (!config_.node.external_network) (void)prepare_network();
+  // The actor and its timers do not exist yet.
+  const auto deadline = std::chrono::steady_clock::now() + runtime::network_load_timeout;
+  while (!config_.node.external_network && std::chrono::steady_clock::now() < deadline) {
+    if (const auto ready = prepare_network(); ready || ready.error().code() != error_code::unavailable) break;
+    std::this_thread::sleep_for(runtime::network_poll_interval);
+  }
   runtime::remove_networked_pods(*this);
   if (config_.node.external_network) remove_own_network_file();
   runtime::finish_network_switch(config_.node);
@@ -168,23 +179,16 @@ error_or<> cri_backend::set_pod_cidr(const std::string& cidr) { return network_.
 /// The runtime attaches pods by the configuration that it finds in its directory. One that somebody else has put there
 /// is that of a network for the whole cluster, and stays.
 error_or<> cri_backend::prepare_network() {
-  if (config_.node.external_network) {
-    const auto problem = network_problem(client_);
-    return problem.empty() ? error_or<>() : tl::make_unexpected("network is not ready: " + problem);
+  const bool is_built_in = !config_.node.external_network;
+  if (is_built_in) {
+    const auto directory = query_network_directory(client_);
+    if (!directory) return failure(directory.error());
+    if (auto written = write_network_file(*directory, network_); !written) return written;
   }
-  v1::StatusRequest r;
-  r.set_verbose(true);
-  auto status = client_.call(r);
-  if (!status) return tl::unexpected(text_of(status.error()));
-  auto directory = network_directory(status->info());
-  auto written = write_network_file(directory, network_);
-  if (!written) return tl::unexpected(written.error());
-  for (auto until = std::chrono::steady_clock::now() + network_patience;;) {
-    const auto why = network_problem(client_);
-    if (why.empty()) return {};
-    if (std::chrono::steady_clock::now() > until) return tl::unexpected("network is not ready: " + why);
-    std::this_thread::sleep_for(50ms);
-  }
+  const auto ready = check_network(client_);
+  if (ready) return {};
+  return failure(is_built_in ? error_code::unavailable : error_code::unknown,
+                 "network is not ready: " + ready.error().message());
 }
 
 error_or<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
@@ -193,8 +197,6 @@ error_or<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
   if (!systemd) return tl::unexpected(text_of(systemd.error()));
   s.cgroup = *systemd ? oci::slice_path(config_.node.instance, config.cgroup_parent)
                       : oci::cgroup_root(config_.node.instance) + "/" + config.cgroup_parent;
-  if (!config.host_network)
-    if (auto ready = prepare_network(); !ready) return tl::unexpected(ready.error());
   if (!config.log_directory.empty())
     if (auto done = files::make_directories(config.log_directory, runtime::log_mode); !done)
       return tl::unexpected(done.error());
@@ -302,49 +304,26 @@ std::string cri_backend::network_namespace(const std::string& sandbox) const {
 }
 
 void cri_backend::look_after(const std::string& id, process p) {
-  {
-    std::lock_guard guard(mutex_);
-    living_[id] = p;
-  }
-  if (ended_) runtime::tell_end(io_, p.pid, [ended = ended_, id] { ended(id); });
+  io_->post([living = living_, id, p] { (*living)[id] = p; });
+  if (ended_) runtime::tell_end(io_, p.pid, std::bind_front(ended_, id));
 }
 
 void cri_backend::forget(const std::string& id) {
-  std::lock_guard guard(mutex_);
-  living_.erase(id);
+  io_->post([living = living_, id] { living->erase(id); });
 }
 
 void cri_backend::watch(std::function<void(std::string)> ended) {
   ended_ = std::move(ended);
-  std::map<std::string, process> there;
-  {
-    std::lock_guard guard(mutex_);
-    there = living_;
-  }
-  for (auto& [id, p] : there)
-    runtime::tell_end(io_, p.pid, [told = ended_, id = id] { told(id); });
-  look_again();
-}
-
-/// Runtimes that do not say which process is a container's, and ends that were told while the runtime did not answer.
-void cri_backend::look_again() {
-  io_->post([me = weak_from_this(), io = std::weak_ptr(io_)] {
-    auto alive = io.lock();
-    if (!alive) return;
-    auto timer = std::make_shared<boost::asio::steady_timer>(alive->context(), look_interval);
-    timer->async_wait([me, timer](auto ec) {
-      auto self = me.lock();
-      if (ec || !self) return;
-      std::vector<std::string> gone;
-      {
-        std::lock_guard guard(self->mutex_);
-        for (auto& [id, p] : self->living_)
-          if (!runtime::is_running(p.pid, p.ticks)) gone.push_back(id);
-      }
-      for (auto& id : gone)
-        self->ended_(id);
-      self->look_again();
-    });
+  io_->post([living = living_, notify = ended_, weak_io = std::weak_ptr(io_)] {
+    if (const auto io = weak_io.lock())
+      for (const auto& [id, p] : *living)
+        runtime::tell_end(io, p.pid, std::bind_front(notify, id));
+  });
+  // Some runtimes do not report PIDs, and an exit cannot be collected while the runtime is down.
+  runtime::repeat_on(io_->context(), look_interval, [living = living_, notify = ended_] {
+    for (const auto& [id, p] : *living)
+      if (!runtime::is_running(p.pid, p.ticks)) notify(id);
+    return look_interval;
   });
 }
 

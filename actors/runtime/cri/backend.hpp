@@ -12,7 +12,6 @@
 #include "policies/text/error.hpp"
 #include <map>
 #include <memory>
-#include <mutex>
 
 namespace troupe::actors::cri {
 
@@ -42,7 +41,7 @@ template <class Request> Request container_request(const std::string& id) {
 
 /// Does the work of sandboxes and containers by calls to a runtime. What the runtime does not keep (the whole
 /// configuration, where messages of ended containers lie) is in state files as those of the embedded runtime.
-class cri_backend final : public runtime::backend, public std::enable_shared_from_this<cri_backend> {
+class cri_backend final : public runtime::backend {
 public:
   cri_backend(cri_config config, environment_ptr env, std::shared_ptr<runtime::io_thread> io);
 
@@ -51,6 +50,7 @@ public:
   error_or<> keep_ports(const sandbox_record&) override { return {}; } // The runtime's.
   error_or<> update_qos(const policies::oci::limits_by_cgroup& pods) override;
   error_or<> set_pod_cidr(const std::string& cidr) override;
+  error_or<> prepare_network() override;
   error_or<sandbox_record> make_sandbox(sandbox_record wanted) override;
   error_or<> stop_sandbox(const sandbox_record& s) override;
   error_or<> remove_sandbox(const sandbox_record& s) override;
@@ -89,13 +89,11 @@ private:
   };
   error_or<> save(const sandbox_record& s) const;
   error_or<> save(const container_record& c) const;
-  error_or<> prepare_network();
   /// Removes the pod's cgroup unless another sandbox uses it.
   void release_cgroup(const sandbox_record& s);
   void remove_own_network_file();
   void look_after(const std::string& id, process p);
   void forget(const std::string& id);
-  void look_again();
 
   cri_config config_;
   environment_ptr env_;
@@ -106,8 +104,8 @@ private:
   policies::oci::machine_limits limits_;
   net::cri::client client_;
   std::function<void(std::string)> ended_; ///< set once by `watch`, before anything is started
-  std::mutex mutex_;                       ///< guards what follows
-  std::map<std::string, process> living_;  ///< containers and sandboxes whose end is to be told
+  /// The containers and sandboxes whose exit is awaited. Only the I/O thread uses the map.
+  std::shared_ptr<std::map<std::string, process>> living_ = std::make_shared<std::map<std::string, process>>();
   std::optional<runtime::network_monitor> monitor_;
 };
 

@@ -13,7 +13,6 @@
 #include <csignal>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
-#include <thread>
 
 namespace troupe::actors::cri {
 
@@ -108,23 +107,18 @@ error_or<> cri_backend::signal(const container_record& c, int number) {
 container_record cri_backend::collect(const container_record& c) {
   if (c.status.state == runtime::container_state::exited) return c;
   auto out = c;
-  // The process ends a moment before the runtime has noted it.
-  for (auto until = std::chrono::steady_clock::now() + 5s;;) {
-    auto status = client_.call(status_request(c.status.id));
-    if (!status && !status.error().is(net::cri::code::not_found)) return c; // Looked at again later.
-    if (!status) {
-      out.status.state = runtime::container_state::exited;
-      out.status.exit_code = 255;
-      out.status.reason = "Unknown";
-      out.status.finished_us = env_->now().time_since_epoch().count();
-      break;
-    }
-    if (status->status().state() == v1::CONTAINER_EXITED) {
-      take_status(status->status(), out.status);
-      break;
-    }
-    if (runtime::is_running(c.status.pid, c.start_ticks) || std::chrono::steady_clock::now() > until) return c;
-    std::this_thread::sleep_for(10ms);
+  auto status = client_.call(status_request(c.status.id));
+  if (!status && !status.error().is(net::cri::code::not_found)) return c; // Looked at again later.
+  if (!status) {
+    out.status.state = runtime::container_state::exited;
+    out.status.exit_code = 255;
+    out.status.reason = "Unknown";
+    out.status.finished_us = env_->now().time_since_epoch().count();
+  } else if (status->status().state() == v1::CONTAINER_EXITED) {
+    take_status(status->status(), out.status);
+  } else {
+    out.is_exit_pending = !runtime::is_running(c.status.pid, c.start_ticks);
+    return out;
   }
   forget(c.status.id);
   if (auto message = runtime::termination_message(out.status.config, out.status.exit_code); !message.empty())

@@ -98,9 +98,9 @@ error_or<> check_endpoint(const std::string& endpoint) {
                              endpoint));
 }
 
-std::string external_network_problem(const std::string& endpoint) {
+error_or<> check_external_network(const std::string& endpoint) {
   net::cri::client client(endpoint);
-  return network_problem(client);
+  return check_network(client);
 }
 
 identity identify(const std::string& endpoint) {

@@ -16,8 +16,8 @@ struct cri_config {
 /// Fails if no runtime serves the CRI at the endpoint.
 [[nodiscard]] error_or<> check_endpoint(const std::string& endpoint);
 
-/// Returns why the runtime cannot attach pods to a network, or an empty string. Blocks.
-[[nodiscard]] std::string external_network_problem(const std::string& endpoint);
+/// Fails if the runtime cannot attach pods to a network. Blocks.
+[[nodiscard]] error_or<> check_external_network(const std::string& endpoint);
 
 struct identity {
   std::string name = "cri", version = "unknown";

@@ -25,15 +25,15 @@ std::string network_directory(const google::protobuf::Map<std::string, std::stri
   return std::string(api::string_at(api::parse_or_null(config->second), {"cni", "confDir"}, usual));
 }
 
-std::string network_problem(net::cri::client& client) {
+error_or<> check_network(net::cri::client& client) {
   const auto status = client.call(v1::StatusRequest{});
-  if (!status) return text_of(status.error());
+  if (!status) return failure(text_of(status.error()));
   for (const auto& condition : status->status().conditions())
     if (condition.type() == "NetworkReady") {
       if (condition.status()) return {};
-      if (!condition.message().empty()) return condition.message();
+      if (!condition.message().empty()) return failure(condition.message());
     }
-  return "the runtime does not report a ready network";
+  return failure("the runtime does not report a ready network");
 }
 
 error_or<> write_network_file(const std::string& directory, runtime::pod_network& network) {

@@ -10,8 +10,8 @@ namespace troupe::actors::cri {
 /// Where the runtime looks for the networks of pods, from what it says of its configuration.
 [[nodiscard]] std::string network_directory(const google::protobuf::Map<std::string, std::string>& info);
 
-/// Returns why the runtime cannot attach pods to a network, or an empty string. Blocks.
-[[nodiscard]] std::string network_problem(net::cri::client& client);
+/// Fails if the runtime cannot attach pods to a network. Blocks.
+[[nodiscard]] error_or<> check_network(net::cri::client& client);
 
 /// Makes the node's network the one that the runtime attaches pods to. A network that somebody else has put there is
 /// left in place, and ours is not made.

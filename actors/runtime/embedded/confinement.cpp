@@ -92,9 +92,9 @@ error_or<> check_propagation(const std::vector<oci::mount_point>& mounts, const 
     std::error_code unresolved;
     const auto path = std::filesystem::weakly_canonical(each.host_path, unresolved).string();
     const auto source = net::owned::mount_of(unresolved ? each.host_path : path);
-    const auto error = oci::propagation_error(
+    auto valid = oci::check_mount_propagation(
         each, {source.mount_point, source.is_shared, source.is_slave, each.host_path.starts_with(data_dir + "/")});
-    if (!error.empty()) return tl::unexpected(error);
+    if (!valid) return valid;
   }
   return {};
 }

@@ -398,8 +398,8 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
       return failure(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}", c.status.id,
                                  spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
-    if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
-      return failure("the container would violate its security context: " + error);
+    if (auto valid = oci::check_security(s.status.config, config.secure, *spec); !valid)
+      return failure("the container would violate its security context", valid.error());
     if (!config.secure.privileged)
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     // A variable from a Secret can have any bytes.

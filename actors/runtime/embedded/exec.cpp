@@ -14,7 +14,6 @@
 #include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
 #include <csignal>
@@ -100,26 +99,18 @@ private:
     child_.pid = -1;
     finished_ = true;
     finish();
-    if (done_) wait_for_silence();
-  }
-
-  /// A child of the command may hold the pipes for ever. On a busy machine the time may be over before this thread came
-  /// to read: what it has read is told first, and what lies there is read.
-  void wait_for_silence() {
-    timer_.expires_after(std::chrono::milliseconds(200));
-    timer_.async_wait([me = shared_from_this()](auto ec) {
-      if (!ec) asio::post(me->timer_.get_executor(), [me] { me->end_of_silence(); });
+    if (!done_) return;
+    drain_output(timer_, std::bind_front(&exec_call::has_more_output, this), [me = shared_from_this()] {
+      me->open_ = 0;
+      me->finish();
     });
   }
 
-  void end_of_silence() {
+  bool has_more_output() {
     constexpr int waits_max = 10;
-    if (!done_) return;
-    bool more = std::exchange(heard_, false) || files::has_bytes(out_.native_handle()) ||
-                files::has_bytes(err_.native_handle());
-    if (more && ++waits_ < waits_max) return wait_for_silence();
-    open_ = 0;
-    finish();
+    if (!done_ || ++waits_ >= waits_max) return false;
+    return std::exchange(heard_, false) || files::has_bytes(out_.native_handle()) ||
+           files::has_bytes(err_.native_handle());
   }
 
   void expired() {

@@ -4,9 +4,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <cstring>
 #include <pthread.h>
 #include <set>
+#include <spdlog/spdlog.h>
 #include <sys/inotify.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -42,6 +44,20 @@ void tell_end(const std::shared_ptr<io_thread>& io, std::uint32_t pid, std::func
     process->async_wait(boost::asio::posix::stream_descriptor::wait_read, [process, ended](auto ec) {
       if (!ec) ended();
     });
+  });
+}
+
+void repeat_on(boost::asio::io_context& io, std::chrono::seconds delay, std::function<std::chrono::seconds()> step) {
+  const auto timer = std::make_shared<boost::asio::steady_timer>(io, delay);
+  timer->async_wait([&io, timer, step = std::move(step)](const boost::system::error_code& canceled) {
+    if (canceled) return;
+    std::chrono::seconds next{30};
+    try {
+      next = step();
+    } catch (const std::exception& thrown) {
+      spdlog::error("runtime: handler_threw what=\"{}\"", thrown.what());
+    }
+    repeat_on(io, next, step);
   });
 }
 

@@ -2,6 +2,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -11,7 +12,7 @@
 
 namespace troupe::actors::runtime {
 
-/// The one foreign thread on which the runtime waits for descriptors: processes, terminals, sockets, files that change.
+/// A thread on which the runtime waits for descriptors: processes, terminals, sockets, files that change.
 /// Everything on it runs without locks, because nothing else touches what it owns.
 class io_thread {
 public:
@@ -33,6 +34,9 @@ private:
 
 /// Calls `ended` on the io thread when the process exits, or at once if it cannot be found. Does nothing for PID 0.
 void tell_end(const std::shared_ptr<io_thread>& io, std::uint32_t pid, std::function<void()> ended);
+
+/// Calls `step` after `delay`, and then after each delay that it returns, until the context stops.
+void repeat_on(boost::asio::io_context& io, std::chrono::seconds delay, std::function<std::chrono::seconds()> step);
 
 /// Tells when something in a directory changes. One inotify instance for all who ask: the kernel allows a user only
 /// 128. Lives on the io thread.

@@ -32,7 +32,7 @@ std::vector<std::string> record_ids(const std::string& directory, std::vector<he
   for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     ids.push_back(entry.path().filename());
     const std::string file = entry.path() / "state.json";
-    if (Record record; files::exists(file) && !read_state(entry.path().string(), record))
+    if (Record record; files::exists(file) && !read_state(entry.path().string(), record, &incidents))
       incidents.push_back(unreadable_state(file, "the file cannot be read, so its containers were stopped"));
   }
   std::ranges::sort(ids);

@@ -47,11 +47,10 @@ error_or<cni::plugin_chain> external_network::load() const {
   return chain;
 }
 
-std::string external_network::problem() const {
+error_or<> external_network::check() const {
   const auto chain = load();
-  if (!chain) return chain.error().message();
-  const auto ready = cni::chain_status(cni::plugins(bin_path_), *chain, cni_status_timeout);
-  return ready ? std::string() : ready.error().message();
+  if (!chain) return failure(chain.error());
+  return cni::chain_status(cni::plugins(bin_path_), *chain, cni_status_timeout);
 }
 
 error_or<std::vector<std::string>> external_network::attach(const sandbox_record& sandbox,
@@ -239,7 +238,7 @@ std::string netns_for_plugins(const std::string& sandbox) { return "/var/run/net
 void sandbox_network::start_monitor() {
   if (!config_.external_network && files::names(where_.attachments()).empty()) return;
   std::call_once(monitor_started_, [this] {
-    monitor_.emplace([this] { return config_.external_network ? external_.problem() : std::string(); },
+    monitor_.emplace([this] { return config_.external_network ? external_.check() : error_or<>(); },
                      [this] { return external_.detach_orphans(); });
   });
 }

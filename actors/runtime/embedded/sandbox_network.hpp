@@ -22,8 +22,8 @@ class external_network {
 public:
   explicit external_network(const embedded_config& config);
 
-  /// Returns why pods cannot be attached, or an empty string.
-  [[nodiscard]] std::string problem() const;
+  /// Fails if pods cannot be attached.
+  [[nodiscard]] error_or<> check() const;
   /// Returns the pod's addresses. Call `detach` after a failure too.
   [[nodiscard]] error_or<std::vector<std::string>> attach(const sandbox_record& sandbox,
                                                           const std::string& netns) const;

@@ -27,6 +27,15 @@ net::process::fd copy_of(const net::process::fd& f) {
   return net::process::fd(::fcntl(f.number(), F_DUPFD_CLOEXEC, 3));
 }
 
+void drain_output(asio::steady_timer& timer, const std::function<bool()>& has_more, const std::function<void()>& done) {
+  timer.expires_after(straggler_limit);
+  timer.async_wait([=, &timer](const boost::system::error_code& canceled) {
+    if (canceled) return;
+    // On a busy machine, the timer can expire together with a read, whose handler must run first.
+    asio::post(timer.get_executor(), [=, &timer] { has_more() ? drain_output(timer, has_more, done) : done(); });
+  });
+}
+
 stream_pump::stream_pump(asio::io_context& io, weak_handle<> session, stream_ends ends)
   : pump(std::move(session)), ends_(std::move(ends)), out_(io), err_(io), in_(io), handle_(io), stragglers_(io),
     early_timer_(io) {}
@@ -211,15 +220,14 @@ void stream_pump::child_ended() {
 }
 
 void stream_pump::wait_for_stragglers() {
-  stragglers_.expires_after(straggler_limit);
-  stragglers_.async_wait([me = shared_from_this()](auto ec) {
-    // On a busy machine the time may be over before this thread came to read: what it has read is told first.
-    if (!ec) asio::post(me->stragglers_.get_executor(), [me] { me->end_of_silence(); });
+  drain_output(stragglers_, std::bind_front(&stream_pump::has_pending_bytes, this), [me = shared_from_this()] {
+    me->end_of(me->out_);
+    me->end_of(me->err_);
   });
 }
 
-void stream_pump::end_of_silence() {
-  if (stopped_) return;
+bool stream_pump::has_pending_bytes() {
+  if (stopped_) return false;
   // A source that waits for credit still has something to say.
   auto talks = [](source& s) { return s.open && (!s.reading || files::has_bytes(s.file.native_handle())); };
   // Closing the socket earlier could discard input.
@@ -227,10 +235,7 @@ void stream_pump::end_of_silence() {
     int bytes = 0;
     return ::ioctl(in_.native_handle(), SIOCOUTQ, &bytes) == 0 && bytes > 0;
   };
-  if (ends_.detach_on_eof ? has_unread_input() : std::exchange(heard_, false) || talks(out_) || talks(err_))
-    return wait_for_stragglers();
-  end_of(out_);
-  end_of(err_);
+  return ends_.detach_on_eof ? has_unread_input() : std::exchange(heard_, false) || talks(out_) || talks(err_);
 }
 
 void stream_pump::finish_if_done() {

@@ -30,6 +30,11 @@ struct stream_ends {
 /// Another descriptor of the same file.
 [[nodiscard]] net::process::fd copy_of(const net::process::fd& f);
 
+/// Waits for output that follows the exit of a command, whose children may hold its pipes forever. Polls `has_more`,
+/// and calls `done` when that returns false. `done` must keep the timer alive.
+void drain_output(boost::asio::steady_timer& timer, const std::function<bool()>& has_more,
+                  const std::function<void()>& done);
+
 /// Pumps pipes, terminals and sockets, with credit in both directions.
 class stream_pump final : public pump, public std::enable_shared_from_this<stream_pump> {
 public:
@@ -57,7 +62,7 @@ private:
   void write();
   void child_ended();
   void wait_for_stragglers();
-  void end_of_silence();
+  bool has_pending_bytes();
   void hold_early(std::string bytes, streams::channel c);
   void release_early();
   void finish_if_done();

@@ -193,7 +193,7 @@ private:
   pull_state& state_;
 };
 
-error_or<stored_image> image_store::pull(const pull_request& request) {
+error_or<stored_image> image_store::pull(const pull_request& request, const std::shared_ptr<pull_state>& state) {
   auto ref = oci::parse_reference(request.image);
   if (!ref) return tl::unexpected(fmt::format("couldn't parse image name \"{}\": {}", request.image, ref.error()));
   auto own = std::filesystem::path(directory_).parent_path() / "certs.d";
@@ -211,11 +211,6 @@ error_or<stored_image> image_store::pull(const pull_request& request) {
     registries.add_provider_logins(oci::name_on_mirror(host.settings.url, ref->repository), of_node);
     if (const auto* login = oci::mirror_login(of_node.logins, host.settings.url, ref->repository))
       host.own_login = registry::login{login->user, login->password};
-  }
-  auto state = std::make_shared<pull_state>();
-  {
-    std::lock_guard guard(mutex_);
-    pulls_[request.image] = state;
   }
   error_or<stored_image> out;
   for (std::size_t i = 0; i <= request.secrets.size(); ++i) {
@@ -239,8 +234,8 @@ error_or<stored_image> image_store::pull(const pull_request& request) {
     else
       out = failure(fmt::format("{}; credentials in {} were not used: {}", out.error(), file, error));
   }
-  std::lock_guard guard(mutex_);
-  if (auto at = pulls_.find(request.image); at != pulls_.end() && at->second == state) pulls_.erase(at);
+  state->total = 0;
+  state->done = 0;
   return out;
 }
 

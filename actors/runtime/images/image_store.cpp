@@ -210,12 +210,6 @@ void image_store::clean() {
   layers_.sweep(layer_names(all));
 }
 
-pull_progress image_store::progress(const std::string& image) const {
-  std::lock_guard guard(mutex_);
-  auto found = pulls_.find(image);
-  return found == pulls_.end() ? pull_progress{} : pull_progress{found->second->done, found->second->total};
-}
-
 disk_usage image_store::usage() const {
   disk_usage out;
   out.path = directory_;

@@ -9,7 +9,6 @@
 #include <atomic>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,9 +53,9 @@ public:
   [[nodiscard]] error_or<names> load(const std::string& path);
   /// Fetches from a registry or its mirrors (`certs.d` beside the store, in /etc/containerd or /etc/docker). Errors are
   /// texts as in `policies/runtime/pull_error.hpp`. Layers that have come stay for the next try.
-  [[nodiscard]] error_or<stored_image> pull(const pull_request& request);
-  /// Of a pull under way, by the image as it was asked for.
-  [[nodiscard]] pull_progress progress(const std::string& image) const;
+  /// `state` shows the progress, and is reset at the end.
+  [[nodiscard]] error_or<stored_image> pull(const pull_request& request,
+                                            const std::shared_ptr<pull_state>& state = std::make_shared<pull_state>());
   /// Ends all pulls of this object, now and later.
   void give_up() { *given_up_ = true; }
 
@@ -100,8 +99,6 @@ private:
   std::string directory_, hosts_directory_;
   layer_store layers_;
   std::shared_ptr<std::atomic<bool>> given_up_ = std::make_shared<std::atomic<bool>>(false);
-  mutable std::mutex mutex_; ///< for `pulls_`
-  std::map<std::string, std::shared_ptr<pull_state>> pulls_;
 };
 
 using net::registry::digest_of;

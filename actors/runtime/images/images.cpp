@@ -11,6 +11,14 @@ template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std
   return s.in_lane<T>(lane, [verb, store = s.store] { return or_error([&] { return verb(*store); }); });
 }
 
+/// Pulls of one image run one after another, so they share their counters.
+std::shared_ptr<pull_state> track_pull(images_state& s, const std::string& image) {
+  std::erase_if(s.pulls, [](const auto& each) { return each.second.expired(); });
+  auto progress = s.pulls[image].lock();
+  if (!progress) s.pulls[image] = progress = std::make_shared<pull_state>();
+  return progress;
+}
+
 } // namespace
 
 images_actor::behavior_type images(images_state::self_pointer self, std::shared_ptr<image_store> store,
@@ -32,12 +40,17 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
         });
       },
       [=](pull_atom, const shared<pull_request>& request) {
+        const auto progress = track_pull(self->state, request->image);
         const auto ref = policies::oci::parse_reference(request->image);
         return in_lane<shared<image_info>>(self->state, ref ? ref->text() : request->image, [=](image_store& s) {
-          return s.pull(*request).map([](const stored_image& image) { return share(image.info()); });
+          return s.pull(*request, progress).map([](const stored_image& image) { return share(image.info()); });
         });
       },
-      [=](stats_atom, const std::string& image) { return self->state.store->progress(image); },
+      [=](stats_atom, const std::string& image) {
+        const auto found = self->state.pulls.find(image);
+        const auto progress = found == self->state.pulls.end() ? nullptr : found->second.lock();
+        return progress ? pull_progress{progress->done, progress->total} : pull_progress{};
+      },
       [=](status_atom, const std::string& text) {
         return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> error_or<shared<image_info>> {
           auto found = s.find(text);

@@ -48,6 +48,7 @@ struct images_state {
   self_pointer self;
   std::shared_ptr<image_store> store; ///< Null with a CRI runtime.
   std::optional<worker_pool> pool;
+  std::map<std::string, std::weak_ptr<pull_state>> pulls; ///< By the requested image; the jobs own the values.
 };
 
 images_actor::behavior_type images(images_state::self_pointer self, std::shared_ptr<image_store> store,

@@ -26,7 +26,7 @@ std::vector<policies::oci::runtime_handler> handlers_of_machine(const embedded_c
   return out;
 }
 
-std::string external_network_problem(const embedded_config& config) { return external_network(config).problem(); }
+error_or<> check_external_network(const embedded_config& config) { return external_network(config).check(); }
 
 handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_config config) {
   auto io = std::make_shared<io_thread>();

@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/interface.hpp"
 #include "net/cni/plugin.hpp"
 #include "policies/runtime/interface/handler.hpp"
+#include "policies/text/error.hpp"
 #include <caf/fwd.hpp>
 #include <string>
 #include <vector>
@@ -29,8 +30,8 @@ struct embedded_config {
   std::string registry_hosts_dir{};
 };
 
-/// Returns why the external network cannot attach pods, or an empty string. Blocks.
-[[nodiscard]] std::string external_network_problem(const embedded_config& config);
+/// Fails if the external network cannot attach pods. Blocks.
+[[nodiscard]] error_or<> check_external_network(const embedded_config& config);
 
 /// What this machine lacks for the embedded runtime; empty if nothing. Reads the kernel's state, changes nothing.
 [[nodiscard]] std::vector<condition> probe_machine(const embedded_config& config);

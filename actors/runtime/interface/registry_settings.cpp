@@ -55,8 +55,10 @@ node_logins registry_settings::read_logins(const std::string& auth_path) const {
     if (!required && !files::exists(path)) return;
     auto content = files::read(path);
     if (content) content = policies::documents::to_utf8(*content).value_or(*content);
-    auto error = content ? policies::oci::login_file_error(*content, form) : "it cannot be read";
-    if (!error.empty()) out.errors[path] = std::move(error);
+    if (!content)
+      out.errors[path] = "it cannot be read";
+    else if (const auto valid = policies::oci::check_login_file(*content, form); !valid)
+      out.errors[path] = valid.error().message();
     for (auto& login : policies::oci::parse_logins(content.value_or(""), form))
       out.logins.push_back(std::move(login));
   };

@@ -34,23 +34,15 @@ void gateway::open(std::shared_ptr<net::etcd::snapshot_stream> s) {
   actors::notify(next().worker, open_atom::value, opened{std::move(s)});
 }
 
-void entrance::lead_to(std::shared_ptr<net::etcd::handler> to) {
-  std::lock_guard lock(mutex_);
-  to_.swap(to); // The former one goes outside the lock.
-}
-
-std::shared_ptr<net::etcd::handler> entrance::now() const {
-  std::lock_guard lock(mutex_);
-  return to_;
-}
+void entrance::lead_to(std::shared_ptr<net::etcd::handler> to) { to_.store(std::move(to)); }
 
 /// A call that is dropped fails by itself.
 void entrance::take(net::etcd::any_call c) {
-  if (auto to = now()) to->take(std::move(c));
+  if (auto to = to_.load()) to->take(std::move(c));
 }
 
 template <class Stream> void entrance::pass_on(std::shared_ptr<Stream> s) {
-  if (auto to = now()) return to->open(std::move(s));
+  if (auto to = to_.load()) return to->open(std::move(s));
   s->finish(server_stopped());
 }
 

@@ -3,7 +3,6 @@
 #include "net/etcd/handler.hpp"
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 namespace troupe::actors::etcd {
@@ -41,11 +40,9 @@ public:
   void open(std::shared_ptr<net::etcd::snapshot_stream> s) override;
 
 private:
-  [[nodiscard]] std::shared_ptr<net::etcd::handler> now() const;
   template <class Stream> void pass_on(std::shared_ptr<Stream> s);
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<net::etcd::handler> to_;
+  std::atomic<std::shared_ptr<net::etcd::handler>> to_;
 };
 
 } // namespace troupe::actors::etcd

@@ -10,7 +10,7 @@ namespace troupe::actors::etcd {
 namespace pb = net::etcd::pb;
 namespace mvcc = storage::mvcc;
 
-/// What the worker itself needs to sort or filter is asked for in full; see ranges.hpp.
+/// What the worker itself needs to sort or filter is asked for in full; see keyspace.hpp.
 [[nodiscard]] mvcc::range_request to_range(const pb::RangeRequest& r, const keyspace& in = {});
 [[nodiscard]] mvcc::txn_request to_txn(const pb::TxnRequest& r, const keyspace& in = {});
 /// A single change is a transaction of one operation.

@@ -72,18 +72,18 @@ std::vector<registry_login> parse_logins(std::string_view json, login_file form)
   return out;
 }
 
-std::string login_file_error(std::string_view json, login_file form) {
+error_or<> check_login_file(std::string_view json, login_file form) {
   if (text::trim(json).empty()) return {};
   const auto document = api::parse_or_null(json);
-  if (!document.is_object()) return "it is not a valid JSON object";
+  if (!document.is_object()) return failure("it is not a valid JSON object");
   const auto* entries = form == login_file::dockercfg ? &document : document.get_object().if_contains("auths");
   if (!entries || entries->is_null()) return {};
-  if (!entries->is_object()) return "\"auths\" is not an object";
+  if (!entries->is_object()) return failure("\"auths\" is not an object");
   for (const auto& entry : entries->get_object()) {
     const auto encoded = api::string_at(entry.value(), {"auth"});
     if (!entry.value().is_object() ||
         (!encoded.empty() && text::decode_base64(encoded).value_or("").find(':') == std::string::npos))
-      return place_of(entry.key()).append(" needs an \"auth\" field with USER:PASSWORD in base64");
+      return failure(place_of(entry.key()).append(" needs an \"auth\" field with USER:PASSWORD in base64"));
   }
   return {};
 }

@@ -26,8 +26,8 @@ enum class login_file {
 /// None if it is not such a document; entries that say nothing are left out.
 [[nodiscard]] std::vector<registry_login> parse_logins(std::string_view json, login_file form);
 
-/// Returns why `parse_logins` skips the document or one of its entries, or an empty string. It quotes no secret.
-[[nodiscard]] std::string login_file_error(std::string_view json, login_file form);
+/// Fails if `parse_logins` skips the document or one of its entries. It quotes no secret.
+[[nodiscard]] error_or<> check_login_file(std::string_view json, login_file form);
 
 /// Returns the name of a repository on the mirror with this API URL, without a default port.
 [[nodiscard]] std::string name_on_mirror(std::string_view url, std::string_view repository);

@@ -124,13 +124,17 @@ TEST_F(external_network_test, a_plugin_that_hangs_is_killed) {
 TEST_F(external_network_test, readiness_needs_the_binaries_and_from_version_1_1_their_status) {
   const external_network network(config);
   fail("b.STATUS");
-  EXPECT_EQ(network.problem(), "");
+  const auto problem = [&] {
+    const auto ready = network.check();
+    return ready ? "" : ready.error().message();
+  };
+  EXPECT_EQ(problem(), "");
   use_version("1.1.0");
-  EXPECT_EQ(network.problem(), "plugin type=\"b\" failed: broken");
+  EXPECT_EQ(problem(), "plugin type=\"b\" failed: broken");
   write("b.VERSION.sh", R"(echo '{"supportedVersions":["1.0.0"]}'; exit 0)");
-  EXPECT_TRUE(network.problem().starts_with("the CNI plugin \"b\" does not support version 1.1.0"));
+  EXPECT_TRUE(problem().starts_with("the CNI plugin \"b\" does not support version 1.1.0"));
   std::filesystem::remove(dir + "/b");
-  EXPECT_EQ(network.problem(), "the CNI plugin \"b\" is not installed in " + dir);
+  EXPECT_EQ(problem(), "the CNI plugin \"b\" is not installed in " + dir);
   EXPECT_FALSE(network.attach(pod, "/ns"));
   EXPECT_FALSE(is_saved());
 }

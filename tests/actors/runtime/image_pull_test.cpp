@@ -41,8 +41,9 @@ struct image_pull_test : testing::Test {
     }
     origin.add_image("team/web", tag, packed, plain);
   }
+  const std::shared_ptr<pull_state> progress = std::make_shared<pull_state>();
   std::string pull(std::vector<credentials> secrets = {}) {
-    auto got = store->pull({.image = name, .secrets = std::move(secrets)});
+    auto got = store->pull({.image = name, .secrets = std::move(secrets)}, progress);
     return got ? fmt::format("{} layers by {}", got->layers.size(), got->opened_by) : got.error().message();
   }
 };
@@ -55,7 +56,7 @@ TEST_F(image_pull_test, an_image_comes_with_its_layers) {
   const auto image = store->find(name).value();
   EXPECT_TRUE(fs::exists(store->layer_root() + "/" + image_store::layer_name(image.layers[1]) + "/b"));
   EXPECT_TRUE(store->find(image.digests.at(0)));
-  EXPECT_EQ(store->progress(name).total, 0u);
+  EXPECT_EQ(progress->total.load(), 0u);
   // The same again costs one question.
   auto before = origin.asked().size();
   EXPECT_EQ(pull(), "5 layers by -1");

@@ -1,6 +1,8 @@
 #include "actors/runtime/backend.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/json_codec.hpp"
+#include <cstdlib>
+#include <filesystem>
 #include <gtest/gtest.h>
 
 namespace troupe::actors::runtime {
@@ -67,6 +69,21 @@ TEST(json_codec, only_keys_that_the_first_release_lacked_may_be_missing) {
   erase_state_keys(state, "/status/config/mounts/0", {"read_only"});
   EXPECT_FALSE(from_json(api::json::serialize(state), damaged));
   EXPECT_EQ(damaged.status.id, "");
+}
+
+TEST(json_codec, a_state_file_without_a_required_key_is_used_and_reported) {
+  auto directory = ::testing::TempDir() + "state-XXXXXX";
+  ASSERT_TRUE(::mkdtemp(directory.data()));
+  auto state = released_state("container.json");
+  erase_state_keys(state, "/status", {"created_us"});
+  EXPECT_TRUE(files::write(directory + "/state.json", api::json::serialize(state)));
+  container_record record;
+  std::vector<health::problem> incidents;
+  EXPECT_TRUE(read_state(directory, record, &incidents));
+  EXPECT_EQ(record.status.state, container_state::running);
+  EXPECT_EQ(record.status.config.secure.run_as_group, 2000);
+  EXPECT_EQ(incidents.size(), 1u);
+  std::filesystem::remove_all(directory);
 }
 
 TEST(json_codec, files_of_other_versions_are_read) {

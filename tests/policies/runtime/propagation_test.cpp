@@ -5,7 +5,8 @@ namespace troupe::policies::oci {
 namespace {
 
 std::string error_with(propagation wanted, const source_mount& source) {
-  return propagation_error({"/mnt/disks/one", "/v", false, wanted}, source);
+  const auto valid = check_mount_propagation({"/mnt/disks/one", "/v", false, wanted}, source);
+  return valid ? "" : valid.error().message();
 }
 
 TEST(propagation, bidirectional_needs_a_shared_mount) {

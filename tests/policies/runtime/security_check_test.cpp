@@ -5,6 +5,11 @@
 namespace troupe::policies::oci {
 namespace {
 
+std::string security_violation(const sandbox_config& pod, const security& wanted, const api::json::object& spec) {
+  const auto valid = check_security(pod, wanted, spec);
+  return valid ? "" : valid.error().message();
+}
+
 spec_input restricted_container() {
   spec_input in;
   in.container.command = {"/bin/app"};

@@ -48,7 +48,9 @@ TEST(mirror_login_test, matches_the_host_port_and_path_of_the_mirror) {
 
 TEST(login_file_error_test, does_not_quote_credentials) {
   for (const auto* invalid : {R"({"auths": {"a": {"password": "hush")", R"({"auths": {"a": {"auth": "hush"}}})"}) {
-    const auto error = login_file_error(invalid, login_file::config_json);
+    const auto checked = check_login_file(invalid, login_file::config_json);
+    ASSERT_FALSE(checked);
+    const auto& error = checked.error().message();
     EXPECT_NE(error, "");
     EXPECT_EQ(error.find("hush"), std::string::npos) << error;
   }
@@ -56,9 +58,9 @@ TEST(login_file_error_test, does_not_quote_credentials) {
 
 TEST(login_file_error_test, reports_only_malformed_files) {
   for (const auto* valid : {"", "{}", R"({"auths": {"a": {}}, "credsStore": "pass"})"})
-    EXPECT_EQ(login_file_error(valid, login_file::config_json), "") << valid;
+    EXPECT_TRUE(check_login_file(valid, login_file::config_json)) << valid;
   for (const auto* invalid : {"{", R"({"auths": []})", R"({"auths": {"a": {"auth": "bWU="}}})"})
-    EXPECT_NE(login_file_error(invalid, login_file::config_json), "") << invalid;
+    EXPECT_FALSE(check_login_file(invalid, login_file::config_json)) << invalid;
 }
 
 } // namespace
