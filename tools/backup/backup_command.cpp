@@ -1,4 +1,3 @@
-#include "policies/api/documents/words.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/backup/backup_file.hpp"
@@ -10,7 +9,6 @@
 #include <fmt/format.h>
 #include <iostream>
 #include <map>
-#include <unistd.h>
 
 namespace troupe::tools::backup {
 
@@ -75,13 +73,9 @@ void print_backup_result(const std::string& verb, bool is_drill, const api::json
 
 void confirm_retirement(const std::string& lineage) {
   const auto effect = fmt::format("permanently deletes the superseded backups of lineage {}", lineage);
-  if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
-    throw command_error(fmt::format("this command {}; confirm with --yes", effect));
-  fmt::print(stderr, "This {}.\nContinue? [y/N] ", effect);
-  std::string response;
-  std::getline(std::cin, response);
-  if (!policies::documents::read_truth(response).value_or(false))
-    throw command_error("canceled; nothing was changed. To skip this question, use --yes");
+  if (!can_prompt()) throw command_error(fmt::format("this command {}; confirm with --yes", effect));
+  fmt::print(stderr, "This {}.\n", effect);
+  if (!prompt_to_continue()) throw command_error("canceled; nothing was changed. To skip this question, use --yes");
 }
 
 int run_backup_verb(const std::string& verb, const backup_command_flags& flags) {

@@ -1,5 +1,6 @@
 #include "tools/backup/backup_file.hpp"
 #include "policies/backup/interface/backup_schedule.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/troupe/master.hpp"
 #include <algorithm>
@@ -49,7 +50,7 @@ std::string newest_files_table(const file_histories& histories) {
     const auto& newest = history.back();
     rows.push_back({owner.first, newest.lineage, newest.source, api::format_time(newest.taken), newest.id});
   }
-  return table_of(rows);
+  return policies::inspection::rendered(rows);
 }
 
 } // namespace

@@ -8,11 +8,11 @@
 #include "net/certificates/files.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/cluster/join/restoration.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/encoding.hpp"
 #include "storage/mvcc/command.hpp"
 #include "storage/raft/encoding.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/options/command_error.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -231,7 +231,7 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
     return fail(err, error.what());
   }
   fmt::print(out, "{} is the only voter of the store now, as of revision {}\n\n  troupe {} --data-dir {}\n",
-             node->node_name, found->revision, node->founder ? "up" : "node", shell_word(s.data_dir));
+             node->node_name, found->revision, node->founder ? "up" : "node", text::shell_word(s.data_dir));
   if (!others.empty())
     fmt::print(out,
                "\nNo longer members: {}\nOn each of them, run 'troupe node reset', which keeps its volumes, and then "

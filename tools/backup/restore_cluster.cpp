@@ -18,11 +18,11 @@
 #include "policies/backup/interface/backup_schedule.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/options/command_error.hpp"
-#include "tools/options/shell_word.hpp"
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
@@ -282,7 +282,7 @@ int restore_store(const snapshot_settings& s, const storage::backup::summary& fo
 void tell(const restored_cluster& r, const storage::backup::summary& found, std::ostream& out) {
   fmt::print(out, "Cluster restored into {} as of {}: {} keys in {} shard{}\n\n  troupe {} --data-dir {}\n",
              r.node.data_dir, when(found.head.taken_seconds), found.keys, r.shards, r.shards == 1 ? "" : "s",
-             r.node.founder ? "up" : "node", shell_word(r.node.data_dir));
+             r.node.founder ? "up" : "node", text::shell_word(r.node.data_dir));
   fmt::print(out, "\nThe restored cluster starts the backup lineage {}.\n"
                   "It reads the backups of its source, but never deletes them.\n", r.lineage.id);
   if (!r.put_aside.empty()) fmt::print(out, "\nThe previous store was moved to {}\n", r.put_aside);

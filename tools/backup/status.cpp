@@ -1,4 +1,5 @@
 #include "policies/cluster/interface/join_identity.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/troupe/master.hpp"
@@ -43,7 +44,8 @@ std::string table(const storage::backup::summary& f, const policies::joining::cl
   auto what = cluster ? fmt::format("Cluster {}, {} its keys", cluster->settings.id,
                                     cluster->has_keys() ? "with" : "without")
                       : std::string("Standalone store");
-  return fmt::format("{}, taken {}, {} bytes\n\n{}", what, when(f.head.taken_seconds), f.file_bytes, table_of(rows));
+  return fmt::format("{}, taken {}, {} bytes\n\n{}", what, when(f.head.taken_seconds), f.file_bytes,
+                     policies::inspection::rendered(rows));
 }
 
 } // namespace

@@ -15,6 +15,8 @@
 
 namespace troupe::tools::bench {
 
+namespace {
+
 struct watch_options {
   wire how = wire::h2;
   std::vector<std::size_t> streams; ///< watches on each connection
@@ -30,16 +32,6 @@ struct watch_result {
   double cpu_seconds = 0;
   std::string fatal; ///< why the measurement could not go on; empty if it did
 };
-
-/// Opens all watches with `watch`, waits until each has its head and what was there before, then sends `write` again
-/// and again, each time when all watchers have read the event of the last one. Events are recognized by
-/// `name_of(number)`, which stands in the written object. One thread. `tell` hears what is going on, for a person.
-[[nodiscard]] watch_result run_watch_loop(const dialer& watchers, const dialer& writer, const request_pattern& watch,
-                                          const request_pattern& write, numbered_text name,
-                                          const watch_options& options,
-                                          const std::function<void(std::string_view)>& tell);
-
-namespace {
 
 using clock = std::chrono::steady_clock;
 
@@ -207,8 +199,9 @@ private:
   lane* writer_ = nullptr;
 };
 
-} // namespace
-
+/// Opens all watches with `watch`, waits until each has its head and what was there before, then sends `write` again
+/// and again, each time when all watchers have read the event of the last one. Events are recognized by
+/// `name_of(number)`, which stands in the written object. One thread. `tell` hears what is going on, for a person.
 watch_result run_watch_loop(const dialer& watchers, const dialer& writer, const request_pattern& watch,
                             const request_pattern& write, numbered_text name, const watch_options& options,
                             const std::function<void(std::string_view)>& tell) {
@@ -230,8 +223,6 @@ watch_result run_watch_loop(const dialer& watchers, const dialer& writer, const 
   out.seen = all.seen();
   return out;
 }
-
-namespace {
 
 class api_session {
 public:
@@ -365,17 +356,14 @@ private:
 int run_api(const api_options& options) {
   const auto modes = parse_modes(options.mode);
   if (!modes) return complain("unknown mode or output");
-  auto to = resolve(options.server);
-  if (!to) return complain(to.error().message());
+  auto to = unwrap(resolve(options.server));
   catch_signals();
   raise_file_limit();
   auto out = open_report();
-  auto api = api_client::connect(*to);
-  if (!api) return complain(api.error().message());
-  out.facts.emplace_back("server", fmt::format("{} at {}", (*api)->server_version(), to->url()));
-  auto where = bench_namespace::open(**api, options.name_space);
-  if (!where) return complain(where.error().message());
-  api_session all(options, **api, *where, out);
+  auto api = unwrap(api_client::connect(to));
+  out.facts.emplace_back("server", fmt::format("{} at {}", api->server_version(), to.url()));
+  auto where = unwrap(bench_namespace::open(*api, options.name_space));
+  api_session all(options, *api, where, out);
   return finish(options, out, all.measure(*modes), [&] { return all.clean_up(); });
 }
 

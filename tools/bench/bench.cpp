@@ -16,7 +16,13 @@ template <class Options>
 void add_benchmark(subcommands& all, CLI::App& bench, CLI::App* (*declare_flags)(CLI::App&, Options&),
                    int (*run)(const Options&)) {
   auto options = std::make_shared<Options>();
-  all.emplace_back(declare_flags(bench, *options), [options, run] { return run(*options); });
+  all.emplace_back(declare_flags(bench, *options), [options, run] {
+    try {
+      return run(*options);
+    } catch (const command_error& reason) {
+      return complain(reason.what());
+    }
+  });
 }
 
 template <class Number>
@@ -26,6 +32,12 @@ void add_number(CLI::App* app, const char* name, Number& value, int min, int max
 
 void add_seconds(CLI::App* app, const char* name, double& value, const char* help) {
   app->add_option(name, value, help)->check(CLI::PositiveNumber)->capture_default_str();
+}
+
+void declare_limits(CLI::App* app, load_options& s) {
+  app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
+  app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
+      ->check(CLI::PositiveNumber);
 }
 
 void declare_server(CLI::App& app, server_options& s) {
@@ -48,9 +60,7 @@ CLI::App* declare_api(CLI::App& bench, api_options& s) {
       ->check(CLI::IsMember({"create", "get", "list", "watch", "all"}))
       ->capture_default_str();
   add_number(app, "--clients", s.clients, 1, 10'000, "Number of concurrent requests");
-  app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
-  app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
-      ->check(CLI::PositiveNumber);
+  declare_limits(app, s);
   add_number(app, "--threads", s.threads, 1, 64, "Number of client threads");
   app->add_flag("--http1", s.http1,
                 "Use HTTP/1.1, with one connection per client and watch (default: HTTP/2, like kubectl)");
@@ -88,9 +98,7 @@ CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
   add_number(app, "--clients", s.clients, 1, 10'000, "Number of concurrent requests");
   app->add_option("--connections", s.connections, "Number of connections (default: as few as the clients need)");
   add_number(app, "--threads", s.threads, 1, 64, "Number of client threads");
-  app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
-  app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
-      ->check(CLI::PositiveNumber);
+  declare_limits(app, s);
   add_number(app, "--value-bytes", s.value_bytes, 0, 1'000'000, "Size of each value, in bytes");
   add_number(app, "--keys", s.keys, 1, 90'000'000, "Number of keys to put and get");
   add_number(app, "--watchers", s.watchers, 1, 10'000'000, "Number of watches to open");

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "tools/bench/closed_loop.hpp"
 #include "tools/bench/machine.hpp"

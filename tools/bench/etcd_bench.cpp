@@ -15,7 +15,6 @@ struct watches_result {
   std::size_t streams = 0;
   std::chrono::nanoseconds opening{0}; ///< until the last one was confirmed
   std::uint64_t server_rss_kib = 0;    ///< with all of them open and a second of rest
-  std::string fatal;
 };
 
 constexpr std::size_t watches_of_a_stream = 1000, streams_of_a_connection = 50;
@@ -61,24 +60,22 @@ public:
     lanes_.resize(std::max({needed, std::min(connections, streams_.size()), std::size_t{1}}));
   }
 
-  watches_result operator()(const std::vector<int>& pids, const std::function<void(std::uint64_t)>& tell) {
+  error_or<watches_result> operator()(const std::vector<int>& pids, const std::function<void(std::uint64_t)>& tell) {
     watches_result out;
     out.streams = streams_.size();
     const auto begin = clock::now();
-    out.fatal = submit();
-    if (out.fatal.empty()) out.fatal = await(tell);
+    if (auto ok = submit().and_then([&] { return await(tell); }); !ok) return failure(ok.error());
     out.opening = clock::now() - begin;
-    if (!out.fatal.empty()) return out;
     std::this_thread::sleep_for(std::chrono::seconds(1)); // What it allocated for the opening alone goes.
     out.server_rss_kib = read_memory(pids);
     return out;
   }
 
 private:
-  [[nodiscard]] std::string submit() {
+  [[nodiscard]] error_or<> submit() {
     for (auto& lane : lanes_) {
       auto made = open_lane(to_, wire::h2, events_);
-      if (!made) return made.error().message();
+      if (!made) return failure(made.error());
       lane = std::move(*made);
     }
     std::uint64_t number = 0;
@@ -92,15 +89,15 @@ private:
     return {};
   }
 
-  [[nodiscard]] std::string await(const std::function<void(std::uint64_t)>& tell) {
+  [[nodiscard]] error_or<> await(const std::function<void(std::uint64_t)>& tell) {
     std::uint64_t wanted = 0, before = 0;
     for (const auto size : sizes_) wanted += size;
     for (auto last = clock::now(); clock::now() - last < silence_limit;) {
-      if (interrupted()) return "interrupted";
+      if (interrupted()) return failure("interrupted");
       events_.dispatch(poll_limit_ms);
       std::uint64_t open = 0;
       for (const auto& s : streams_) {
-        if (s->ended()) return s->what();
+        if (s->ended()) return failure(s->what());
         open += s->open();
       }
       if (open == wanted) return {};
@@ -108,7 +105,7 @@ private:
       before = open;
       tell(open);
     }
-    return fmt::format("only {} of {} watches were opened", before, wanted);
+    return failure(fmt::format("only {} of {} watches were opened", before, wanted));
   }
 
   const dialer& to_;
@@ -193,15 +190,15 @@ private:
     auto got = opener(to_, prefix_, options_.watchers, options_.connections)(options_.pids, [&](std::uint64_t n) {
       progress_.say(fmt::format("{} of {} watches are open", n, options_.watchers));
     });
-    if (!got.fatal.empty()) return failure(got.fatal);
-    section out{"watch", fmt::format("{} watches of one key each on {} streams", options_.watchers, got.streams)};
-    out.figures.push_back({"opening_seconds", "time to open", in_seconds(got.opening), "s", 2});
+    if (!got) return failure(got.error());
+    section out{"watch", fmt::format("{} watches of one key each on {} streams", options_.watchers, got->streams)};
+    out.figures.push_back({"opening_seconds", "time to open", in_seconds(got->opening), "s", 2});
     if (!options_.pids.empty()) {
-      const auto bytes = static_cast<double>(got.server_rss_kib > cold ? got.server_rss_kib - cold : 0) * 1024;
+      const auto bytes = static_cast<double>(got->server_rss_kib > cold ? got->server_rss_kib - cold : 0) * 1024;
       const auto each = bytes / static_cast<double>(options_.watchers);
       out.figures.push_back({"server_rss_before_mib", "server RSS before", static_cast<double>(cold) / 1024, "MiB", 1});
       out.figures.push_back(
-          {"server_rss_mib", "server RSS after", static_cast<double>(got.server_rss_kib) / 1024, "MiB", 1});
+          {"server_rss_mib", "server RSS after", static_cast<double>(got->server_rss_kib) / 1024, "MiB", 1});
       out.figures.push_back({"bytes_per_watch", "memory", each, "bytes/watch", 0});
     }
     return out;
@@ -217,19 +214,17 @@ private:
 } // namespace
 
 int run_etcd(const etcd_options& options) {
-  const auto where = resolve({.server = (options.ca.empty() ? "http://" : "https://") + options.endpoint,
-                              .ca = options.ca,
-                              .certificate = options.certificate,
-                              .key = options.key});
-  if (!where) return complain(where.error().message());
-  auto to = dialer::make(*where, protocols_of(wire::h2));
-  if (!to) return complain(to.error().message());
+  const auto where = unwrap(resolve({.server = (options.ca.empty() ? "http://" : "https://") + options.endpoint,
+                                     .ca = options.ca,
+                                     .certificate = options.certificate,
+                                     .key = options.key}));
+  auto to = unwrap(dialer::make(where, protocols_of(wire::h2)));
   catch_signals();
   raise_file_limit();
   auto out = open_report();
   out.facts.emplace_back("server", options.endpoint);
-  etcd_session all(options, std::move(*to), out);
-  if (auto ok = all.greet(); !ok) return complain(ok.error().message());
+  etcd_session all(options, std::move(to), out);
+  unwrap(all.greet());
   return finish(options, out, all.measure(), [&] { return all.clean_up(); });
 }
 

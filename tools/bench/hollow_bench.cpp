@@ -15,6 +15,8 @@
 
 namespace troupe::tools::bench {
 
+namespace {
+
 /// Measures the latency that another client sees during a benchmark. It creates a ConfigMap and reads it back, up to
 /// ten times per second.
 class api_probe {
@@ -63,8 +65,6 @@ void api_probe::finish(section& out) {
   out.figures.push_back(milliseconds("api_p99_ms", "API latency p99", latencies_.at(0.99)));
   if (failures_ > 0) out.errors.emplace_back("API probe", failures_);
 }
-
-namespace {
 
 constexpr std::string_view place = "bench";
 
@@ -205,15 +205,14 @@ private:
 int run_hollow(const hollow_options& options) {
   catch_signals();
   auto out = open_report();
-  auto cluster = own_cluster::prepare({options.data_root, "hollow", options.nodes});
-  if (!cluster) return complain(cluster.error().message());
+  auto cluster = unwrap(own_cluster::prepare({options.data_root, "hollow", options.nodes}));
   section figures;
   figures.name = "hollow";
   figures.about =
       options.bare
           ? fmt::format("{} nodes, {} pods created by {} clients", options.nodes, options.pods, options.clients)
           : fmt::format("{} nodes, {} pods in {} Deployments", options.nodes, options.pods, options.deployments);
-  const auto ok = hollow_session(options, **cluster, figures).run();
+  const auto ok = hollow_session(options, *cluster, figures).run();
   if (!figures.figures.empty()) out.sections.push_back(std::move(figures));
   print_report(out, options.output);
   return ok ? 0 : complain(ok.error().message());

@@ -72,11 +72,7 @@ section usage_section(std::string name, std::string about, const std::vector<spa
 
 int run_idle(const idle_options& options) {
   auto pid = static_cast<pid_t>(options.pid);
-  if (pid == 0) {
-    const auto found = pid_in(options.data_dir);
-    if (!found) return complain(found.error().message());
-    pid = *found;
-  }
+  if (pid == 0) pid = unwrap(pid_in(options.data_dir));
   if (!read_process(pid)) return complain(fmt::format("there is no process {}", pid));
   catch_signals();
   auto out = open_report();

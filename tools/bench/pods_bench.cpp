@@ -130,24 +130,21 @@ private:
 } // namespace
 
 int run_pods(const pods_options& options) {
-  const auto to = resolve(options.server);
-  if (!to) return complain(to.error().message());
+  const auto to = unwrap(resolve(options.server));
   catch_signals();
   auto out = open_report();
-  auto api = api_client::connect(*to);
-  if (!api) return complain(api.error().message());
-  out.facts.emplace_back("server", fmt::format("{} at {}", (*api)->server_version(), to->url()));
-  auto where = bench_namespace::open(**api, options.name_space);
-  if (!where) return complain(where.error().message());
+  auto api = unwrap(api_client::connect(to));
+  out.facts.emplace_back("server", fmt::format("{} at {}", api->server_version(), to.url()));
+  auto where = unwrap(bench_namespace::open(*api, options.name_space));
   const auto run = new_run_name();
   section figures{"pods"};
   figures.about = fmt::format(
       "created to Ready, {}, image {}",
       options.parallel == 1 ? "one at a time" : fmt::format("{} at a time", options.parallel), options.image);
-  const auto measured = pods_session(options, **api, run, figures).measure();
+  const auto measured = pods_session(options, *api, run, figures).measure();
   int code = measured ? 0 : complain(measured.error().message());
   if (!options.keep)
-    if (auto ok = where->clean_up(**api, run, {"pods"}); !ok) code = complain(ok.error().message());
+    if (auto ok = where.clean_up(*api, run, {"pods"}); !ok) code = complain(ok.error().message());
   out.sections.push_back(std::move(figures));
   print_report(out, options.output);
   return code;

@@ -18,57 +18,55 @@ constexpr std::string_view sample_image = "docker.io/library/troupe-sample:1";
 constexpr auto sample_limit = std::chrono::seconds(60);
 constexpr int replicas = 3;
 
-error_or<> create(api_client& api, const std::string& resource, std::string body) {
+void create(api_client& api, const std::string& resource, std::string body) {
   const auto path = collection(resource, "default");
   // The service account of a new cluster comes from a controller, a moment after the API answers.
   const auto limit = clock::now() + std::chrono::seconds(10);
   for (;;) {
     const auto made = api.post(path, body);
-    if (made) return {};
+    if (made) return;
     if (made.error().code != 403 || clock::now() > limit || interrupted())
-      return failure(fmt::format("cannot create an object in {}: {}", path, made.error().message));
+      throw command_error(fmt::format("cannot create an object in {}: {}", path, made.error().message));
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
 }
 
 /// Goes through the events of one object until `met`; the error says what the object looked like in the end.
 template <class Condition>
-error_or<> await(api_client& api, const std::string& resource, const std::string& name, const Condition& met) {
+void await(api_client& api, const std::string& resource, const std::string& name, const Condition& met) {
   event_feed feed(api, collection(resource, "default") + "?fieldSelector=metadata.name%3D" + name);
   const auto limit = clock::now() + sample_limit;
   std::string last = "never seen";
   while (clock::now() < limit) {
-    if (interrupted()) return failure("interrupted");
+    if (interrupted()) throw command_error("interrupted");
     const auto event = feed.next(std::min(limit, clock::now() + std::chrono::milliseconds(200)));
     if (!event) continue;
-    if (met(event->object)) return {};
+    if (met(event->object)) return;
     const auto* status = api::object_at(event->object, {"status"});
     last = status == nullptr ? "without status" : api::json::serialize(*status);
   }
-  return failure(fmt::format("{} {} is not ready after a minute: {}", resource, name, last));
+  throw command_error(fmt::format("{} {} is not ready after a minute: {}", resource, name, last));
 }
 
 /// Creates the sample's Deployment and Service in the namespace "default".
-error_or<> apply_sample(api_client& api) {
-  if (auto ok = create(
-          api, "apps/deployments",
-          fmt::format(
-              R"({{"apiVersion":"apps/v1","kind":"Deployment","metadata":{{"name":"web","labels":{{"app":"web"}}}},)"
-              R"("spec":{{"replicas":{},"selector":{{"matchLabels":{{"app":"web"}}}},)"
-              R"("template":{{"metadata":{{"labels":{{"app":"web"}}}},"spec":{{"terminationGracePeriodSeconds":2,)"
-              R"("containers":[{{"name":"web","image":"{}","imagePullPolicy":"IfNotPresent","ports":[{{"containerPort":8080}}],)"
-              R"("readinessProbe":{{"httpGet":{{"path":"/index.html","port":8080}},"periodSeconds":1}}}}]}}}}}}}})",
-              replicas, sample_image));
-      !ok)
-    return ok;
-  return create(api, "services",
-                R"({"apiVersion":"v1","kind":"Service","metadata":{"name":"web"},"spec":{"selector":{"app":"web"},)"
-                R"("ports":[{"port":80,"targetPort":8080}]}})");
+void apply_sample(api_client& api) {
+  create(
+      api, "apps/deployments",
+      fmt::format(
+          R"({{"apiVersion":"apps/v1","kind":"Deployment","metadata":{{"name":"web","labels":{{"app":"web"}}}},)"
+          R"("spec":{{"replicas":{},"selector":{{"matchLabels":{{"app":"web"}}}},)"
+          R"("template":{{"metadata":{{"labels":{{"app":"web"}}}},"spec":{{"terminationGracePeriodSeconds":2,)"
+          R"("containers":[{{"name":"web","image":"{}","imagePullPolicy":"IfNotPresent","ports":[{{"containerPort":8080}}],)"
+          R"("readinessProbe":{{"httpGet":{{"path":"/index.html","port":8080}},"periodSeconds":1}}}}]}}}}}}}})",
+          replicas, sample_image));
+  create(api, "services",
+         R"({"apiVersion":"v1","kind":"Service","metadata":{"name":"web"},"spec":{"selector":{"app":"web"},)"
+         R"("ports":[{"port":80,"targetPort":8080}]}})");
 }
 
 /// Creates a pod that succeeds once the Service responds by its DNS name.
-error_or<> ask_by_name(api_client& api, const std::string& pod) {
-  return create(
+void ask_by_name(api_client& api, const std::string& pod) {
+  create(
       api, "pods",
       fmt::format(
           R"({{"apiVersion":"v1","kind":"Pod","metadata":{{"name":"{}"}},"spec":{{"restartPolicy":"Never",)"
@@ -77,22 +75,23 @@ error_or<> ask_by_name(api_client& api, const std::string& pod) {
           pod, sample_image));
 }
 
-error_or<> await_sample(api_client& api, const std::string& pod) {
+void await_sample(api_client& api, const std::string& pod) {
   const auto ready = [](appsv1::deployment web) {
     return web.status().ready_replicas() == replicas && web.status().observed_generation() >= web.generation();
   };
-  if (auto ok = await(api, "apps/deployments", "web", ready); !ok) return ok;
-  return await(api, "pods", pod, [](corev1::pod client) { return client.status().phase() == "Succeeded"; });
+  await(api, "apps/deployments", "web", ready);
+  await(api, "pods", pod, [](corev1::pod client) { return client.status().phase() == "Succeeded"; });
 }
 
 class startup_session {
 public:
   explicit startup_session(const startup_options& options) : options_(options) {}
 
-  error_or<> run() {
-    for (std::size_t i = 0; i < options_.runs; ++i)
-      if (auto ok = once(i); !ok) return failure(interrupted() ? "interrupted" : ok.error().message());
+  error_or<> run() try {
+    for (std::size_t i = 0; i < options_.runs; ++i) once(i);
     return {};
+  } catch (const command_error& reason) {
+    return failure(interrupted() ? "interrupted" : reason.what());
   }
 
   void report(bench::report& to) {
@@ -104,36 +103,31 @@ public:
   }
 
 private:
-  error_or<> once(std::size_t number) {
+  void once(std::size_t number) {
     const auto say = [&](std::string_view what) {
       progress_.say(fmt::format("run {} of {}: {}", number + 1, options_.runs, what));
     };
-    auto cluster = own_cluster::prepare({options_.data_root, options_.runtime, 0});
-    if (!cluster) return failure(cluster.error());
+    auto cluster = unwrap(own_cluster::prepare({options_.data_root, options_.runtime, 0}));
     if (options_.sample) {
       say("loading the image");
-      if (auto ok = (*cluster)->run({"image", "load", options_.image_archive}); !ok) return ok;
+      unwrap(cluster->run({"image", "load", options_.image_archive}));
     }
     say("starting");
-    if (auto ok = start(**cluster, empty_, sample_, "ask-first", true); !ok) return ok;
-    if (auto ok = (*cluster)->stop(); !ok) return ok;
+    start(*cluster, empty_, sample_, "ask-first", true);
+    unwrap(cluster->stop());
     say("restarting");
-    return start(**cluster, again_, sample_again_, "ask-again", false);
+    start(*cluster, again_, sample_again_, "ask-again", false);
   }
 
-  error_or<> start(own_cluster& cluster, histogram& ready, histogram& sample, const std::string& pod, bool first) {
-    const auto took = cluster.start();
-    if (!took) return failure(took.error());
-    ready.record(static_cast<std::uint64_t>(took->count()));
-    if (!options_.sample) return {};
-    auto api = cluster.connect();
-    if (!api) return failure(api.error());
-    if (first)
-      if (auto ok = apply_sample(**api); !ok) return ok;
-    if (auto ok = ask_by_name(**api, pod); !ok) return ok;
-    if (auto ok = await_sample(**api, pod); !ok) return ok;
+  void start(own_cluster& cluster, histogram& ready, histogram& sample, const std::string& pod, bool first) {
+    const auto took = unwrap(cluster.start());
+    ready.record(static_cast<std::uint64_t>(took.count()));
+    if (!options_.sample) return;
+    auto api = unwrap(cluster.connect());
+    if (first) apply_sample(*api);
+    ask_by_name(*api, pod);
+    await_sample(*api, pod);
     sample.record(static_cast<std::uint64_t>((own_cluster::clock::now() - cluster.started()).count()));
-    return {};
   }
 
   static void add(bench::report& to, const char* name, const char* about, const histogram& times) {

@@ -63,17 +63,11 @@ void compare(const node_record& record, const actors::simulation::host& host, st
                                 remote ? "remote" : "local", role, to_text(assigned)));
 }
 
-json::value body_of(const actors::join::answer& response) {
-  boost::system::error_code error;
-  return json::parse(response.body, error);
-}
-
 /// Returns the generation that the node has applied, according to a response to `GET components`.
 std::int64_t applied_generation(const actors::join::answer& response, std::uint64_t node) {
-  const auto body = body_of(response);
-  if (const auto* items = api::array_at(body, {"items"}))
-    for (const auto& item : *items)
-      if (std::cmp_equal(api::int_at(item, {"id"}), node)) return api::int_at(item, {"appliedGeneration"});
+  const auto body = api::parse_or_null(response.body);
+  for (const auto& item : api::list_at(body, {"items"}))
+    if (std::cmp_equal(api::int_at(item, {"id"}), node)) return api::int_at(item, {"appliedGeneration"});
   return 0;
 }
 
@@ -207,7 +201,7 @@ void administrator::change_placement(const policies::chaos::fault& f) {
     if (response.code != 200) return run_.hold("placement", "a valid change of placement failed: " + response.body);
     ++run_.results().placement_changes;
     if (f.what == fault_kind::move_component)
-      finish_move(f, api::int_at(body_of(response), {"generation"}), run_.now_ms() + move_timeout_ms);
+      finish_move(f, api::int_at(api::parse_or_null(response.body), {"generation"}), run_.now_ms() + move_timeout_ms);
   });
 }
 

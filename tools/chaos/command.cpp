@@ -2,6 +2,8 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/app_command.hpp"
@@ -18,7 +20,6 @@
 #include "tools/chaos/scenario_run.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include "tools/local_cluster/spec.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
@@ -31,23 +32,16 @@
 
 namespace troupe::tools::chaos {
 
+namespace {
+
 // Faults on the nodes of a running cluster, each for a while.
 
 struct injection {
   std::string fault, node, other, actor, time = "10s", by;
 };
 
-/// Each returns the exit status, which is 1 if a node failed.
-[[nodiscard]] int inject(const cluster_choice& where, const injection& what);
-/// These two apply to one node, or to all. If no flag selects a cluster or node, they apply to the cluster that
-/// `inject` would use and also to this machine's live runs.
-[[nodiscard]] int show_faults(const cluster_choice& where, const std::string& node);
-[[nodiscard]] int heal_nodes(const cluster_choice& where, const std::string& node);
-
 namespace json = api::json;
 namespace rules = policies::chaos;
-
-namespace {
 
 constexpr std::string_view base = "/troupe/v1/chaos/";
 
@@ -93,7 +87,7 @@ node_report fault_table(const json::object& response, const std::string& /*node*
     if (const auto error = cell(each, "error"); !error.empty() && error != not_allowed)
       rows.push_back({cell(each, "name"), "other faults are unknown: " + error});
   }
-  return {table_of(rows)};
+  return {policies::inspection::rendered(rows)};
 }
 
 node_report heal_results(const json::object& response, const std::string& node) {
@@ -206,20 +200,17 @@ int run_on_nodes(const cluster_choice& where, const std::string& node, fault_com
   return selected ? status : std::max(status, for_live_runs(where.format, *response));
 }
 
-} // namespace
-
+/// This and the next two functions return the exit status, which is 1 if a node failed.
 int inject(const cluster_choice& where, const injection& what) {
-  auto path = path_of(what);
-  if (!path) return complain(path.error().message());
-  auto cluster = open_cluster(where);
-  if (!cluster) return complain(cluster.error().message());
-  auto done = (*cluster)->post(*path, "{}");
-  if (!done) return complain(done.error().message);
-  if (where.json()) fmt::print("{}", where.text_of(*done));
-  else fmt::print("{}: {}\n", cell(*done, "name"), cell(*done, "done"));
+  const auto path = unwrap(path_of(what));
+  const auto done = unwrap(connect_cluster(where)->post(path, "{}"));
+  if (where.json()) print_document(done, where.format);
+  else fmt::print("{}: {}\n", cell(done, "name"), cell(done, "done"));
   return 0;
 }
 
+/// These two apply to one node, or to all. If no flag selects a cluster or node, they apply to the cluster that
+/// `inject` would use and also to this machine's live runs.
 int show_faults(const cluster_choice& where, const std::string& node) {
   return run_on_nodes(where, node, list_all_faults, fault_table, live::show_status);
 }
@@ -230,8 +221,6 @@ int heal_nodes(const cluster_choice& where, const std::string& node) {
     return live::heal(format, std::move(document));
   });
 }
-
-namespace {
 
 std::string command_of(const run_settings& s, std::uint64_t seed) {
   auto out = fmt::format("troupe chaos run {} --engine {} --seed {}", s.file, s.engine, seed);

@@ -1,10 +1,10 @@
 #include "tools/chaos/recorded_faults.hpp"
 #include "net/http/target.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/chaos/app/fault_run.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/local_cluster/fault_records.hpp"
 #include "tools/local_cluster/supervisor.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/run.hpp"
 #include <cstdlib>
 #include <ctime>

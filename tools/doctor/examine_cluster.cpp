@@ -4,12 +4,12 @@
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
 #include "tools/inspect/problems.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/volume/command.hpp"
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 #include "policies/api/json.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/runtime/image.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
-#include "tools/options/command_error.hpp"
 #include <fmt/format.h>
 #include <map>
 #include <sys/utsname.h>

@@ -3,9 +3,9 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/diagnostics/doctor/support_bundle.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/doctor/checks.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
 #include <archive.h>

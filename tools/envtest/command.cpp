@@ -10,11 +10,11 @@
 #include "net/http/target.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/proxy/interface/subnet.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/command_line.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/run.hpp"
@@ -44,17 +44,6 @@ struct api_server_settings {
 using actors::cluster::cluster_config;
 using policies::cluster::component;
 
-/// Call this before any thread starts, so that only the main thread receives the signals.
-sigset_t block_stop_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGINT);
-  sigaddset(&signals, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  (void)std::signal(SIGPIPE, SIG_IGN);
-  return signals;
-}
-
 cluster_config test_cluster(const api_server_settings& settings) {
   auto config = settings.start.cluster;
   config.cluster_id = net::certificates::random_uuid(net::certificates::system_random());
@@ -74,7 +63,7 @@ cluster_config test_cluster(const api_server_settings& settings) {
 
 /// Runs a new cluster without nodes, whose store is in memory.
 int serve_cluster(const api_server_settings& settings) {
-  const auto signals = block_stop_signals();
+  const auto signals = block_signals({SIGINT, SIGTERM});
   raise_open_file_limit();
   set_up_logging(settings.start);
   if (!settings.ignored_flags.empty())
@@ -99,7 +88,7 @@ int serve_etcd_health(const std::string& url) {
   const auto address = net::http::parse_url(url);
   if (!address || address->tls)
     throw command_error(fmt::format("--listen-client-urls: \"{}\" is not in the form http://HOST:PORT", url));
-  const auto signals = block_stop_signals();
+  const auto signals = block_signals({SIGINT, SIGTERM});
   net::http::server_config config;
   if (address->host != "localhost") config.address = address->host;
   config.port = address->port;
@@ -129,7 +118,7 @@ int write_assets(const std::string& directory) {
       throw command_error(fmt::format("{} already exists and was not created by Troupe; choose another directory",
                                       (path / name).string()));
   unwrap(net::owned::make_directories(path.string(), 0755));
-  const auto program = shell_word(fs::read_symlink("/proc/self/exe", error).string());
+  const auto program = text::shell_word(fs::read_symlink("/proc/self/exe", error).string());
   for (const auto& [name, command] : scripts) {
     const auto script = fmt::format("{}exec {} {} \"$@\"\n", script_header, program, command);
     unwrap(net::certificates::save_public(path / name, script));

@@ -4,6 +4,7 @@
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/cluster/k3s/chart_versions.hpp"
 #include "policies/cluster/k3s/local_path.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/proxy/ingress/translation.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
@@ -13,7 +14,6 @@
 #include "tools/import/report.hpp"
 #include "tools/import/volume_import.hpp"
 #include "tools/kubectl/command.hpp"
-#include "tools/options/command_error.hpp"
 #include <algorithm>
 #include <map>
 #include <span>

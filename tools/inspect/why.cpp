@@ -17,6 +17,8 @@
 
 namespace troupe::tools::inspect {
 
+namespace {
+
 /// Reads from the API server what the pure functions of `why` and `follow` ask for.
 class api_reader {
 public:
@@ -51,8 +53,6 @@ private:
   std::unique_ptr<api_client> client_;
   policies::inspection::notebook notes_;
 };
-
-namespace {
 
 namespace inspection = policies::inspection;
 namespace json = api::json;
@@ -104,8 +104,6 @@ void fail_without_quorum(api_client& cluster, const inspection::read_error& erro
       throw command_error(error.message + "\n" + inspection::health_text(health));
 }
 
-} // namespace
-
 api_reader::api_reader(const inspect_settings& settings) : settings_(settings), client_(unwrap(open_api(settings))) {}
 
 bool api_reader::fill_gaps() {
@@ -133,8 +131,6 @@ void api_reader::fail(const inspection::read_error& error) const {
 }
 
 const std::string& api_reader::ns() const { return settings_.ns.empty() ? client_->to().ns : settings_.ns; }
-
-namespace {
 
 constexpr std::size_t objects_at_once = 20; ///< in one question: they are part of its URL
 

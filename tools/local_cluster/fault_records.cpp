@@ -2,9 +2,9 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/client/system.hpp"
 #include "tools/local_cluster/supervisor.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
 #include <csignal>
 #include <fcntl.h>

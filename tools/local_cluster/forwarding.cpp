@@ -2,8 +2,8 @@
 #include "actors/cluster/process/machine.hpp"
 #include "net/asio/operations.hpp"
 #include "net/netlink/namespace.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/chaos/live/layout.hpp"
-#include "tools/options/command_error.hpp"
 #include <array>
 #include <boost/asio/executor_work_guard.hpp>
 #include <cstring>

@@ -1,16 +1,18 @@
 #include "tools/local_cluster/kind_config.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/words.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/spec.hpp"
-#include "tools/options/command_error.hpp"
 #include <fmt/format.h>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace troupe::tools::local_cluster {
+
+namespace {
 
 /// The flags that correspond to one document in kind's `kubeadmConfigPatches`.
 struct kubeadm_patch {
@@ -19,11 +21,6 @@ struct kubeadm_patch {
   std::optional<std::vector<std::string>> taints{}; ///< Replaces the default taints.
   std::vector<std::string> other_fields{};          ///< The paths of all fields that have no flag
 };
-
-/// Throws a `command_error` if the text is not YAML.
-[[nodiscard]] std::vector<kubeadm_patch> read_kubeadm_patches(std::string_view yaml);
-
-namespace {
 
 struct patch_rule {
   std::string_view field, flag = {}; ///< By default, the flag has the last name in the field's path.
@@ -101,8 +98,7 @@ std::string with_node_path(const std::string& flag, const api::json::array& volu
   return flag;
 }
 
-} // namespace
-
+/// Throws a `command_error` if the text is not YAML.
 std::vector<kubeadm_patch> read_kubeadm_patches(std::string_view yaml) {
   std::vector<kubeadm_patch> out;
   while (!yaml.empty()) {
@@ -117,8 +113,6 @@ std::vector<kubeadm_patch> read_kubeadm_patches(std::string_view yaml) {
   }
   return out;
 }
-
-namespace {
 
 /// A value of the configuration, which may be missing. Its accessors throw an error with the position in the file.
 struct kind_field {

@@ -5,6 +5,7 @@
 #include "net/process/user_namespace.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
@@ -14,7 +15,6 @@
 #include "tools/local_cluster/spec.hpp"
 #include "tools/local_cluster/supervisor.hpp"
 #include "tools/local_cluster/uplink.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/master.hpp"
 #include <csignal>
@@ -25,9 +25,6 @@
 #include <thread>
 
 namespace troupe::tools::local_cluster {
-
-/// Creates the `standard` StorageClass and the `local-registry-hosting` ConfigMap (KEP-1755), unless they exist.
-void create_default_objects(const endpoint& server, const cluster_spec& spec);
 
 namespace {
 
@@ -44,8 +41,7 @@ void create_if_missing(api_client& client, const std::string& collection, const 
   }
 }
 
-} // namespace
-
+/// Creates the `standard` StorageClass and the `local-registry-hosting` ConfigMap (KEP-1755), unless they exist.
 void create_default_objects(const endpoint& server, const cluster_spec& spec) {
   using api::json::object;
   const auto client = unwrap(api_client::open(server, std::chrono::seconds(10)));
@@ -69,8 +65,6 @@ void create_default_objects(const endpoint& server, const cluster_spec& spec) {
 
 using actors::cluster::admin_access, actors::cluster::noted_removal, actors::cluster::remove_from_kubeconfig,
     actors::cluster::write_kubeconfigs;
-
-namespace {
 
 using namespace std::chrono_literals;
 

@@ -3,10 +3,10 @@
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/local_cluster/uplink.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <csignal>

@@ -1,10 +1,10 @@
 #include "tools/local_cluster/rootless.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/node.hpp"
-#include "tools/options/command_error.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <cstring>
@@ -40,7 +40,7 @@ std::string user_namespace_advice(const std::string& error) {
                        "To allow them for this binary, run:\n"
                        "  {} cluster apparmor-profile | sudo tee /etc/apparmor.d/troupe-cluster\n"
                        "  sudo apparmor_parser --replace /etc/apparmor.d/troupe-cluster",
-                       shell_word(program_path()));
+                       text::shell_word(program_path()));
   return "Your user needs 65536 IDs in /etc/subuid and /etc/subgid, and the system must allow unprivileged user "
          "namespaces.";
 }

@@ -2,9 +2,9 @@
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/view.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
 #include <cstring>
 #include <fcntl.h>

@@ -4,6 +4,7 @@
 #include "net/netlink/namespace.hpp"
 #include "net/nftables/client.hpp"
 #include "policies/diagnostics/chaos/app/order.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/run_clock.hpp"
@@ -14,7 +15,6 @@
 #include "tools/local_cluster/rootless.hpp"
 #include "tools/local_cluster/temporary.hpp"
 #include "tools/local_cluster/uplink.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/background.hpp"
 #include <atomic>
 #include <csignal>
@@ -33,6 +33,8 @@
 #include <unistd.h>
 
 namespace troupe::tools::local_cluster {
+
+namespace {
 
 /// The part of the supervisor that injects and ends node faults. Each step derives the state of all nodes from the
 /// active faults, so faults can overlap and a failed step is retried.
@@ -81,8 +83,6 @@ private:
 
 using chaos::app::now_ms;
 
-namespace {
-
 /// Requests of HTTP checks that started on a node get this long to finish before the node fails.
 constexpr std::int64_t probe_move_ms = 1000;
 
@@ -93,8 +93,6 @@ error_or<std::string> run_nft(const cluster_spec& spec, std::int64_t number, con
                                [&] { result = net::nftables::client().run(commands); }));
   return result;
 }
-
-} // namespace
 
 node_faults::node_faults(const cluster_spec& spec, std::deque<node>& nodes)
     : spec_(spec), nodes_(nodes), records_(spec) {
@@ -241,8 +239,6 @@ bool node_faults::report(const std::string& id, entry& fault) const {
   records_.write(id, fault.status);
   return true;
 }
-
-namespace {
 
 namespace process = net::process;
 

@@ -1,5 +1,5 @@
 #include "tools/local_cluster/temporary.hpp"
-#include "tools/options/command_error.hpp"
+#include "policies/framework/command_error.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #include "tools/local_cluster/uplink.hpp"
 #include "net/process/process.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
-#include "tools/options/command_error.hpp"
 #include <array>
 #include <cstring>
 #include <fcntl.h>

@@ -1,8 +1,12 @@
 #include "tools/options/output.hpp"
+#include "policies/api/documents/words.hpp"
 #include "policies/api/documents/yaml_writer.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <iostream>
+#include <poll.h>
+#include <unistd.h>
 
 namespace troupe::tools {
 
@@ -44,6 +48,16 @@ void print_documents(const std::vector<api::json::object>& documents, const std:
   if (format != "jsonl") return print_document(api::json::array(documents.begin(), documents.end()), format);
   for (const auto& document : documents)
     print_document(document, format);
+}
+
+bool can_prompt() { return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0; }
+
+bool prompt_to_continue(int timeout_ms) {
+  fmt::print(stderr, "Continue? [y/N] ");
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  std::string response;
+  if (timeout_ms < 0 || ::poll(&input, 1, timeout_ms) > 0) std::getline(std::cin, response);
+  return policies::documents::read_truth(response).value_or(false);
 }
 
 } // namespace troupe::tools

@@ -28,4 +28,9 @@ void print_document(const api::json::value& document, const std::string& format)
 /// Prints one list, or one line for each document if the format is "jsonl".
 void print_documents(const std::vector<api::json::object>& documents, const std::string& format);
 
+/// Whether standard input and standard error are terminals.
+[[nodiscard]] bool can_prompt();
+/// Asks "Continue?", and returns false after the timeout. By default, there is no timeout.
+[[nodiscard]] bool prompt_to_continue(int timeout_ms = -1);
+
 } // namespace troupe::tools

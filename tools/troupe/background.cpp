@@ -3,7 +3,7 @@
 #include "actors/cluster/process/restart.hpp"
 #include "actors/cluster/process/systemd.hpp"
 #include "net/process/fd.hpp"
-#include "tools/options/shell_word.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/run.hpp"
 #include <cstdio>
@@ -119,7 +119,7 @@ void patience::look(std::chrono::steady_clock::duration waited, const std::strin
   if (!is_over(waited) || !to.listens()) return;
   to.later(fmt::format("the node is running but not ready: it is waiting for {0}\nIt keeps trying in the background. "
                        "Its log is {1}/troupe.log\nStop it with: troupe down --data-dir {2}",
-                       missing, data_dir, shell_word(data_dir)));
+                       missing, data_dir, text::shell_word(data_dir)));
 }
 
 service_manager service_manager::of_this_process() {

@@ -1,15 +1,12 @@
-#include "policies/api/documents/words.hpp"
 #include "policies/cluster/join/component_move.hpp"
 #include "policies/cluster/join/placement_change.hpp"
 #include "policies/cluster/join/token.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <iostream>
-#include <poll.h>
-#include <unistd.h>
 
 namespace troupe::tools {
 
@@ -73,7 +70,7 @@ void print_components(const component_settings& s, const json::object& listing) 
   const auto shown = policies::cluster::placeable_components | joining::components_at(listing, "disabled");
   for (const auto& row : policies::cluster::component_table())
     if (shown.has(row.id)) rows.push_back(component_row(row, listing));
-  fmt::print("{}", table_of(rows));
+  fmt::print("{}", policies::inspection::rendered(rows));
 }
 
 json::object host_named(const json::object& listing, const std::string& name) {
@@ -125,18 +122,14 @@ void remove_components(placement_client& cluster, const component_settings& s, c
 
 /// Asks on a terminal. A script gets a warning or an error, but never a prompt.
 void confirm_reduction(const component_settings& s, const joining::move_plan& plan) {
-  const bool interactive = isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
+  const bool interactive = can_prompt();
   if (!s.yes && !interactive && plan.needs_consent)
     throw command_error(plan.reduction + "; choose another host with --to, or confirm with --yes");
   fmt::print(stderr, "troupe: warning: {}\n", plan.reduction);
   if (s.yes || !interactive) return;
-  fmt::print(stderr, "Continue? [y/N] ");
   // A script that was started from a terminal may be unattended.
   constexpr int prompt_timeout_ms = 60'000;
-  pollfd input{STDIN_FILENO, POLLIN, 0};
-  std::string response;
-  if (::poll(&input, 1, prompt_timeout_ms) > 0) std::getline(std::cin, response);
-  if (!policies::documents::read_truth(response).value_or(false))
+  if (!prompt_to_continue(prompt_timeout_ms))
     throw command_error("canceled; nothing was changed. To skip this question, use --yes");
 }
 

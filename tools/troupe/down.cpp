@@ -7,7 +7,7 @@
 #include "actors/runtime/component.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "actors/runtime/program_settings.hpp"
-#include "policies/api/documents/words.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
@@ -20,7 +20,6 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <iostream>
 #include <memory>
 #include <unistd.h>
 
@@ -50,7 +49,7 @@ struct down_settings {
 
 /// Asks before data that cannot be recreated is deleted. Scripts are never asked.
 bool deletion_confirmed(const down_settings& s, const std::string& folder, bool has_store) {
-  if (s.yes || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return true;
+  if (s.yes || !can_prompt()) return true;
   std::string loss;
   if (s.deletes == deletion::membership && has_store)
     loss = "This deletes the node's copy of the cluster store. If no other host has the store, all API objects "
@@ -60,10 +59,8 @@ bool deletion_confirmed(const down_settings& s, const std::string& folder, bool 
       loss = fmt::format("This permanently deletes the data of these PersistentVolumes:\n{}"
                          "To keep it, use 'troupe node reset' instead.\n", volumes);
   if (loss.empty()) return true;
-  fmt::print(stderr, "{}Continue? [y/N] ", loss);
-  std::string answer;
-  std::getline(std::cin, answer);
-  return policies::documents::read_truth(answer).value_or(false);
+  fmt::print(stderr, "{}", loss);
+  return prompt_to_continue();
 }
 
 /// Stops the pods of a node whose process has exited. Returns what could not be removed.
@@ -247,11 +244,7 @@ Examples:
     if (*status && settings.data_dir.empty() && flags->config_file.empty() && !flags->needs_ready)
       if (const auto local = local_cluster::current_cluster())
         return local_cluster::print_status(*local, settings.format);
-    if (settings.data_dir.empty()) {
-      auto configured = data_dir_in_file(flags->config_file);
-      if (!configured) return complain(configured.error().message());
-      settings.data_dir = std::move(*configured);
-    }
+    if (settings.data_dir.empty()) settings.data_dir = unwrap(data_dir_in_file(flags->config_file));
     if (*status) return run_status(settings.data_dir, settings.format, flags->needs_ready);
     if (*reset) settings.deletes = deletion::membership;
     if (flags->purge) settings.deletes = deletion::everything;

@@ -1,9 +1,9 @@
 #include "tools/troupe/master.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "tools/options/command_error.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fmt/format.h>
@@ -65,26 +65,8 @@ std::unique_ptr<api_client> connect_cluster(const cluster_choice& c) { return un
 
 std::vector<json::object> objects_at(const json::object& document, std::string_view name) {
   std::vector<json::object> out;
-  if (const auto* items = api::array_at(document, {name}))
-    for (const auto& item : *items)
-      if (item.is_object()) out.push_back(item.get_object());
-  return out;
-}
-
-std::string table_of(const std::vector<std::vector<std::string>>& rows) {
-  std::vector<std::size_t> widths;
-  for (auto& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i)
-      widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string out;
-  for (auto& row : rows) {
-    std::string line;
-    for (std::size_t i = 0; i < row.size(); ++i)
-      line += fmt::format("{:<{}}", row[i], widths[i] + 2);
-    out += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
-  }
+  for (const auto& item : api::list_at(document, {name}))
+    if (item.is_object()) out.push_back(item.get_object());
   return out;
 }
 
@@ -114,7 +96,7 @@ void print_objects(const std::vector<json::object>& objects, std::initializer_li
     for (std::size_t i = 0; i < objects.size(); ++i)
       rows[i + 1].push_back(cell(objects[i], column.member, column.otherwise));
   }
-  fmt::print("{}", table_of(rows));
+  fmt::print("{}", policies::inspection::rendered(rows));
 }
 
 } // namespace troupe::tools

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "tools/client/api_client.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include <chrono>
 #include <memory>
@@ -41,8 +41,6 @@ open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout = std::c
 /// Returns the objects in the list `name`, which may be missing.
 [[nodiscard]] std::vector<api::json::object> objects_at(const api::json::object& document, std::string_view name);
 
-/// A table with two spaces between its columns; the first row is the head.
-[[nodiscard]] std::string table_of(const std::vector<std::vector<std::string>>& rows);
 /// A member as text: strings without quotes, lists with commas, `otherwise` for null.
 [[nodiscard]] std::string cell(const api::json::object& row, std::string_view name, std::string_view otherwise = "");
 

@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/cluster/join/restoration.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
@@ -128,7 +129,7 @@ int readdress_nodes(const std::string& data_dir, const std::vector<std::string>&
   std::vector<std::vector<std::string>> rows{{"CONTROL-PLANE NODE", "ADDRESS"}};
   for (const auto& node : nodes)
     if (node.control_plane && !node.removed) rows.push_back({node.name, node.address});
-  fmt::print("{}\nRestart this node to use these addresses.\n", table_of(rows));
+  fmt::print("{}\nRestart this node to use these addresses.\n", policies::inspection::rendered(rows));
   return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/join/token.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/base64.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/troupe/flag_group.hpp"
@@ -15,12 +16,9 @@
 
 namespace troupe::tools {
 
-/// Rewrites all encrypted objects with a new key. Does nothing if encryption is disabled. Throws a `command_error`.
-void reencrypt(api_client& cluster);
+namespace {
 
 // Which values of a running cluster's store are encrypted, and changing that.
-
-namespace {
 
 namespace json = api::json;
 constexpr const char* encryption_path = "/troupe/v1/store/encryption";
@@ -54,19 +52,11 @@ counts scan_type(api_client& cluster, const std::string& type, bool write, bool 
   return out;
 }
 
-std::vector<std::string> types_in(const json::object& found) {
-  std::vector<std::string> out;
-  if (auto* all = api::array_at(found, {"types"}))
-    for (auto& each : *all)
-      if (each.is_string()) out.emplace_back(each.get_string());
-  return out;
-}
-
 int show_encryption(api_client& cluster, const encryption_settings& s, const json::object& found) {
   json::array types;
   std::vector<std::vector<std::string>> rows{{"TYPE", "OBJECTS", "TO-REWRITE", "KEY"}};
   auto key = std::string(api::string_at(found, {"key"}));
-  for (auto& type : types_in(found)) {
+  for (auto& type : api::strings_at(found, {"types"})) {
     const auto n = scan_type(cluster, type, false);
     types.push_back(json::object{{"type", type}, {"objects", n.seen}, {"toRewrite", n.stale}});
     rows.push_back({type, std::to_string(n.seen), std::to_string(n.stale), key.empty() ? "<none>" : key});
@@ -76,7 +66,7 @@ int show_encryption(api_client& cluster, const encryption_settings& s, const jso
   else if (rows.size() == 1)
     fmt::print("No resource type is encrypted. To encrypt Secrets, run 'troupe store encryption enable'.\n");
   else
-    fmt::print("{}", table_of(rows));
+    fmt::print("{}", policies::inspection::rendered(rows));
   return 0;
 }
 
@@ -96,19 +86,20 @@ int run_encryption(const encryption_settings& s, const std::string& action) {
   if (action.empty()) return show_encryption(*cluster, s, unwrap(cluster->get(encryption_path)));
   const json::object request{{"do", action}, {"types", json::array(s.types.begin(), s.types.end())}};
   auto found = unwrap(cluster->post(encryption_path, json::serialize(request)));
-  for (auto& type : types_in(found))
+  for (auto& type : api::strings_at(found, {"types"}))
     rewrite_type(*cluster, type, !s.json());
   if (action == "disable") found = unwrap(cluster->post(encryption_path, R"({"do":"end"})"));
   return show_encryption(*cluster, s, found);
 }
 
-} // namespace
-
+/// Rewrites all encrypted objects with a new key. Does nothing if encryption is disabled. Throws a `command_error`.
 void reencrypt(api_client& cluster) {
   if (!api::bool_at(unwrap(cluster.get(encryption_path)), {"enabled"})) return;
-  for (const auto& type : types_in(unwrap(cluster.post(encryption_path, R"({"do":"rotate"})"))))
+  for (const auto& type : api::strings_at(unwrap(cluster.post(encryption_path, R"({"do":"rotate"})")), {"types"}))
     rewrite_type(cluster, type, true);
 }
+
+} // namespace
 
 command_runner declare_store_encryption(CLI::App& store) {
   auto s = std::make_shared<encryption_settings>();

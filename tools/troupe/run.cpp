@@ -34,7 +34,6 @@
 #include "tools/client/endpoint.hpp"
 #include "tools/dashboard/site.hpp"
 #include "tools/image/image.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
 #include <atomic>
@@ -82,25 +81,17 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
                        double seconds) {
   auto headline = c.founder ? fmt::format("Cluster ready in {:.2f} s", seconds)
                             : fmt::format("Node {} ready in {:.2f} s", c.node_name, seconds);
-  auto stop = fmt::format("{}Stop it with: troupe down --data-dir {}", placement_lines(c), shell_word(c.data_dir));
+  auto stop =
+      fmt::format("{}Stop it with: troupe down --data-dir {}", placement_lines(c), text::shell_word(c.data_dir));
   if (!serves_api(c)) return fmt::format("{}\n\n{}", headline, stop);
   std::string etcd;
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
-                       "list\n", c.etcd_url, shell_word(c.data_dir + "/pki"));
+                       "list\n", c.etcd_url, text::shell_word(c.data_dir + "/pki"));
   return fmt::format("{}: {}\n\n  export KUBECONFIG={}\n  kubectl{} get nodes\n{}\n"
                      "If kubectl is not installed, use 'troupe kubectl'.\n{}",
-                     headline, local_api_url(c), shell_word(kubeconfig),
+                     headline, local_api_url(c), text::shell_word(kubeconfig),
                      context.is_current ? "" : " --context " + context.name, etcd, stop);
-}
-
-sigset_t block_signals() {
-  sigset_t set;
-  sigemptyset(&set);
-  for (int s : {SIGINT, SIGTERM, SIGHUP, SIGUSR1}) sigaddset(&set, s);
-  pthread_sigmask(SIG_BLOCK, &set, nullptr);
-  signal(SIGPIPE, SIG_IGN);
-  return set;
 }
 
 int leave(const cluster_config& config) {
@@ -244,7 +235,7 @@ void report_offline(const cluster_config& c, starter& to, service_manager& manag
   manager.ready(headline);
   to.later(fmt::format("{}\nIt keeps trying to connect. Its log is {}/troupe.log\n"
                        "Stop it with: troupe down --data-dir {}",
-                       headline, c.data_dir, shell_word(c.data_dir)));
+                       headline, c.data_dir, text::shell_word(c.data_dir)));
 }
 
 /// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
@@ -280,6 +271,15 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
 }
 
 } // namespace
+
+sigset_t block_signals(std::initializer_list<int> numbers) {
+  sigset_t set;
+  sigemptyset(&set);
+  for (int s : numbers) sigaddset(&set, s);
+  pthread_sigmask(SIG_BLOCK, &set, nullptr);
+  signal(SIGPIPE, SIG_IGN);
+  return set;
+}
 
 int complain(const std::string& what) {
   fmt::print(stderr, "troupe: {}\n", text::escape_controls(what));
@@ -370,7 +370,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   forget_discovery_secret();
   const auto import_errors =
       actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
-  auto signals = block_signals();
+  auto signals = block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1});
   auto manager = service_manager::of_this_process();
   std::atomic<bool> ready{false};
   owner.control->wake = [main_thread = pthread_self()] { pthread_kill(main_thread, SIGUSR1); };

@@ -2,6 +2,7 @@
 #include "actors/cluster/process/process.hpp"
 #include "tools/troupe/settings.hpp"
 #include <chrono>
+#include <csignal>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -22,6 +23,9 @@ int fail(const start_settings& settings, const std::string& why);
 
 /// Returns lines that list the node's components and what is disabled, unless they are the defaults of its roles.
 [[nodiscard]] std::string placement_lines(const actors::cluster::cluster_config& config);
+
+/// Also ignores SIGPIPE. Call this before any thread starts, so that only the main thread receives the signals.
+[[nodiscard]] sigset_t block_signals(std::initializer_list<int> numbers);
 
 /// Sends the log to stderr, as loud as the settings say.
 void set_up_logging(const start_settings& settings);

@@ -14,11 +14,6 @@
 
 namespace troupe::tools {
 
-/// If the change turns on the hardened profile or changes its exemptions, prints the objects that would break to
-/// standard error. Returns their number. `status` is the cluster's current settings.
-std::size_t preview_profile(placement_client& cluster, const api::json::object& status,
-                            const api::json::object& change);
-
 namespace {
 
 constexpr std::array<std::pair<std::string_view, std::string_view>, 11> previewed_kinds{
@@ -49,8 +44,8 @@ policies::hardening profile_after(const api::json::object& status, const api::js
   return out;
 }
 
-} // namespace
-
+/// If the change turns on the hardened profile or changes its exemptions, prints the objects that would break to
+/// standard error. Returns their number. `status` is the cluster's current settings.
 std::size_t preview_profile(placement_client& cluster, const api::json::object& status,
                             const api::json::object& change) {
   const auto now = profile_after(status, {}), wanted = profile_after(status, change);
@@ -75,8 +70,6 @@ std::size_t preview_profile(placement_client& cluster, const api::json::object& 
   }
   return count;
 }
-
-namespace {
 
 constexpr const char* settings_path = "/troupe/v1/settings";
 

@@ -1,3 +1,4 @@
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -107,7 +108,7 @@ void print_checksums(const json::object& response) {
       rows.push_back({cell(shard, "id"), cell(member, "name"), cell(shard, "revision"),
                       member.contains("hash") ? fmt::format("{:08x}", api::int_at(member, {"hash"})) : "-",
                       cell(member, "problem")});
-  fmt::print("{}", table_of(rows));
+  fmt::print("{}", policies::inspection::rendered(rows));
 }
 
 int check_store(const cluster_choice& s) {

@@ -61,11 +61,10 @@ std::string approve_and_wait(api_client& cluster, const std::string& path, json:
     const auto current = unwrap(cluster.get(path));
     if (const auto pem = text::decode_base64(api::string_at(current, {"status", "certificate"})); pem && !pem->empty())
       return *pem;
-    if (const auto* conditions = api::array_at(current, {"status", "conditions"}))
-      for (const auto& condition : *conditions)
-        if (api::string_at(condition, {"type"}) == "Failed")
-          throw command_error(
-              fmt::format("the signer rejected the request: {}", api::string_at(condition, {"message"})));
+    for (const auto& condition : api::list_at(current, {"status", "conditions"}))
+      if (api::string_at(condition, {"type"}) == "Failed")
+        throw command_error(
+            fmt::format("the signer rejected the request: {}", api::string_at(condition, {"message"})));
     std::this_thread::sleep_for(poll_interval);
   }
   throw command_error("the certificate was not signed in time; see 'kubectl get csr'");

@@ -3,6 +3,7 @@
 #include "policies/api/time.hpp"
 #include "policies/cluster/upgrade.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/text_file.hpp"
@@ -14,6 +15,8 @@
 #include <unistd.h>
 
 namespace troupe::tools::upgrade {
+
+namespace {
 
 /// The requests with which `troupe upgrade` changes a cluster. All methods block, and throw a `command_error`.
 class rollout {
@@ -45,8 +48,6 @@ private:
   std::set<std::string> staged_; ///< The nodes that may have a copy of the file that they do not run.
 };
 
-namespace {
-
 namespace json = api::json;
 namespace rules = policies::upgrade;
 
@@ -65,8 +66,6 @@ rules::node node_named(const rules::cluster_health& health, const std::string& n
   if (found == health.nodes.end()) throw command_error(name + " has left the cluster");
   return *found;
 }
-
-} // namespace
 
 rollout::rollout(const cluster_choice& cluster, std::chrono::seconds timeout)
     : transfers_(connect_cluster(cluster)), queries_(unwrap(open_cluster(cluster, query_timeout))), timeout_(timeout),
@@ -207,8 +206,6 @@ void rollout::restart(const std::string& node, const policies::upgrade::build& t
 
 using actors::cluster::own_build;
 
-namespace {
-
 struct upgrade_settings : cluster_choice {
   std::string file, sha256, timeout = "5m";
   std::vector<std::string> nodes;
@@ -259,7 +256,7 @@ void prepare_steps(const upgrade_settings& s, rollout& cluster, std::vector<roll
 }
 
 /// Stops at the first failure, and returns it.
-std::string run_steps(const upgrade_settings& s, rollout& cluster, std::vector<rollout_step>& steps) {
+error_or<> run_steps(const upgrade_settings& s, rollout& cluster, std::vector<rollout_step>& steps) {
   for (std::size_t i = 0; i < steps.size(); ++i) {
     auto& step = steps[i];
     fmt::print(stderr, "[{}/{}] {}: restarting with {}\n", i + 1, steps.size(), step.node.name,
@@ -269,8 +266,9 @@ std::string run_steps(const upgrade_settings& s, rollout& cluster, std::vector<r
       step.status = "done";
     } catch (const command_error& error) {
       step.status = "failed";
-      return fmt::format("stopped at {}: {}\nFix the cause and run the command again{}.", step.node.name, error.what(),
-                         s.rollback || i == 0 ? "" : ", or undo the upgrade with 'troupe upgrade --rollback'");
+      const auto* undo = s.rollback || i == 0 ? "" : ", or undo the upgrade with 'troupe upgrade --rollback'";
+      return failure(fmt::format("stopped at {}: {}\nFix the cause and run the command again{}.", step.node.name,
+                                 error.what(), undo));
     }
   }
   return {};
@@ -287,7 +285,7 @@ void print_steps(const upgrade_settings& s, const std::vector<rollout_step>& ste
   if (s.json())
     print_document(api::json::object{{"items", std::move(items)}, {"error", error}}, s.format);
   else
-    fmt::print("{}", steps.empty() ? "The nodes already run this build.\n" : table_of(rows));
+    fmt::print("{}", steps.empty() ? "The nodes already run this build.\n" : policies::inspection::rendered(rows));
   std::fflush(stdout);
 }
 
@@ -309,10 +307,11 @@ int run_upgrade(const upgrade_settings& s) {
     throw;
   }
   std::string error;
-  if (!s.dry_run)
-    error = run_steps(s, cluster, steps);
-  else if (!steps.empty())
-    error = rules::restart_blocker(health, steps.front().node.name);
+  if (s.dry_run) {
+    if (!steps.empty()) error = rules::restart_blocker(health, steps.front().node.name);
+  } else if (const auto done = run_steps(s, cluster, steps); !done) {
+    error = done.error().message();
+  }
   if (!error.empty()) cluster.discard_staged();
   print_steps(s, steps, error);
   if (!error.empty()) throw command_error(s.dry_run ? "the rollout would have to wait: " + error : error);

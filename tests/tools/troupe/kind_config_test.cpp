@@ -1,6 +1,6 @@
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/kind_config.hpp"
-#include "tools/options/command_error.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::local_cluster {

@@ -1,3 +1,4 @@
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/troupe/master.hpp"
 #include <cstdlib>
 #include <gtest/gtest.h>
@@ -15,7 +16,7 @@ TEST(master, what_is_named_beats_what_is_around) {
 }
 
 TEST(master, tables_have_columns_without_ragged_ends) {
-  EXPECT_EQ(table_of({{"ID", "NAME"}, {"1", "a"}, {"22", ""}}), "ID  NAME\n1   a\n22\n");
+  EXPECT_EQ(policies::inspection::rendered({{"ID", "NAME"}, {"1", "a"}, {"22", ""}}), "ID  NAME\n1   a\n22\n");
   const api::json::object row{{"a", "x"}, {"b", {"y", "z"}}, {"c", nullptr}, {"d", 7}, {"e", ""}};
   EXPECT_EQ(cell(row, "a"), "x");
   EXPECT_EQ(cell(row, "b"), "y,z");

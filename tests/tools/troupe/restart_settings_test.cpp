@@ -1,7 +1,7 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/process/local_host.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
 #include <gtest/gtest.h>

@@ -5,15 +5,15 @@
 #include "policies/diagnostics/chaos/app/starter.hpp"
 #include "policies/diagnostics/chaos/reduce.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/app_run.hpp"
 #include "tools/chaos/app/cluster.hpp"
 #include "tools/chaos/report/app_report.hpp"
 #include "tools/chaos/scenario_run.hpp"
 #include "tools/local_cluster/spec.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/troupe/master.hpp"
 #include <CLI/CLI.hpp>
 #include <filesystem>
@@ -66,12 +66,12 @@ model::scenario minimized(run_settings settings, const model::scenario& scenario
 }
 
 std::string command_for(const run_settings& settings, const std::string& file, std::uint64_t seed) {
-  auto out = fmt::format("troupe chaos run {} --seed {}", shell_word(file), seed);
+  auto out = fmt::format("troupe chaos run {} --seed {}", text::shell_word(file), seed);
   for (const auto& [flag, value] : {std::pair("time", settings.time),
                                     {"cluster", settings.cluster},
                                     {"kubeconfig", settings.kubeconfig},
                                     {"context", settings.context}})
-    if (!value.empty()) out += fmt::format(" --{} {}", flag, shell_word(value));
+    if (!value.empty()) out += fmt::format(" --{} {}", flag, text::shell_word(value));
   return out;
 }
 
@@ -199,12 +199,12 @@ model::object_list read_application(init_settings& settings) {
 }
 
 std::string run_command_for(const init_settings& settings) {
-  auto out = "troupe chaos run " + (settings.file.empty() ? "FILE" : shell_word(settings.file));
+  auto out = "troupe chaos run " + (settings.file.empty() ? "FILE" : text::shell_word(settings.file));
   if (!settings.manifests.empty()) return out;
   if (!settings.cluster.empty()) return out + " --cluster " + settings.cluster;
   if (settings.where.kubeconfig.empty()) return out + " --cluster NAME (or --kubeconfig FILE)";
-  out += " --kubeconfig " + shell_word(settings.where.kubeconfig);
-  return settings.where.context.empty() ? out : out + " --context " + shell_word(settings.where.context);
+  out += " --kubeconfig " + text::shell_word(settings.where.kubeconfig);
+  return settings.where.context.empty() ? out : out + " --context " + text::shell_word(settings.where.context);
 }
 
 int write_starter(init_settings settings) try {

@@ -6,6 +6,7 @@
 #include "policies/diagnostics/chaos/app/settling.hpp"
 #include "policies/diagnostics/chaos/app/verdict.hpp"
 #include "policies/diagnostics/why/checks.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/cluster.hpp"
 #include "tools/chaos/app/endpoint_check.hpp"
@@ -13,20 +14,11 @@
 #include "tools/chaos/app/installation.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/chaos/app/sampler.hpp"
-#include "tools/options/command_error.hpp"
 #include <fmt/format.h>
 #include <future>
 #include <list>
 
 namespace troupe::tools::chaos::app {
-
-/// Adds the check that fails if `troupe inspect why` finds a lasting defect in the namespaces.
-void add_final_diagnosis(model::run_result& result, const target_cluster& cluster, const model::scenario& scenario,
-                         const std::set<std::string>& namespaces);
-
-/// Returns why the pods that `next` may restart are not known to have recovered, or an empty string.
-[[nodiscard]] std::string damage_before(const model::fault& next, const target_cluster& cluster,
-                                        const model::scenario& scenario);
 
 namespace {
 
@@ -115,8 +107,7 @@ struct defect_search {
   }
 };
 
-} // namespace
-
+/// Adds the check that fails if `troupe inspect why` finds a lasting defect in the namespaces.
 void add_final_diagnosis(model::run_result& result, const target_cluster& cluster, const model::scenario& scenario,
                          const std::set<std::string>& namespaces) {
   // A pod without a readiness probe may still be starting.
@@ -140,6 +131,7 @@ void add_final_diagnosis(model::run_result& result, const target_cluster& cluste
   }
 }
 
+/// Returns why the pods that `next` may restart are not known to have recovered, or an empty string.
 std::string damage_before(const model::fault& next, const target_cluster& cluster, const model::scenario& scenario) {
   constexpr int attempts_max = 3;
   for (int attempt = 1;; ++attempt) {
@@ -153,8 +145,6 @@ std::string damage_before(const model::fault& next, const target_cluster& cluste
                        search.defects.empty() ? search.error : text::join(search.defects, "; "));
   }
 }
-
-namespace {
 
 constexpr std::int64_t poll_ms = 100, progress_ms = 15'000, diagnosis_lead_ms = 1'000;
 

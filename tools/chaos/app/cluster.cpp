@@ -4,13 +4,13 @@
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/diagnostics/chaos/app/coverage.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/local_cluster/fault_records.hpp"
 #include "tools/local_cluster/node.hpp"
 #include "tools/local_cluster/supervisor.hpp"
 #include "tools/local_cluster/temporary.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/master.hpp"
 #include <algorithm>
 #include <filesystem>

@@ -7,8 +7,8 @@
 #include "net/owned/process.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/diagnostics/chaos/app/order.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/text_file.hpp"
 #include <array>
 #include <atomic>

@@ -1,10 +1,10 @@
 #include "tools/chaos/app/endpoint_check.hpp"
 #include "net/http/target.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/chaos/app/sampler.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/master.hpp"
 #include <fmt/format.h>
 

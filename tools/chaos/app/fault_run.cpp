@@ -2,8 +2,8 @@
 #include "net/http/target.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/diagnostics/chaos/app/verdict.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/chaos/app/run_clock.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/master.hpp"
 #include <fmt/format.h>
 

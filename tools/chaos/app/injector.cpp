@@ -3,26 +3,19 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/fault_run.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/chaos/recorded_faults.hpp"
 #include "tools/local_cluster/fault_records.hpp"
 #include "tools/local_cluster/supervisor.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/troupe/master.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <limits>
 
 namespace troupe::tools::chaos::app {
-
-/// Returns the names of the nodes that the fault hits. Fails unless the cluster is a local one.
-[[nodiscard]] std::set<std::string> nodes_to_fail(fault_run& run);
-/// Has the cluster's supervisor inject the fault, and returns when the nodes are back.
-void run_node_fault(fault_run& run, const std::set<std::string>& nodes);
-/// Whether the API server reaches the node's process.
-[[nodiscard]] bool node_responds(api_client& cluster, const std::string& node);
 
 namespace {
 
@@ -48,6 +41,13 @@ local_cluster::fault_status await_supervisor(const fault_run& run, const local_c
   return status;
 }
 
+/// Whether the API server reaches the node's process.
+bool node_responds(api_client& cluster, const std::string& node) {
+  const auto response = cluster.get("/troupe/v1/chaos/faults?node=" + node);
+  return response &&
+         std::ranges::any_of(objects_at(*response, "nodes"), [](const auto& each) { return each.contains("faults"); });
+}
+
 void await_nodes(const fault_run& run, const std::set<std::string>& nodes) {
   auto& client = run.cluster.client();
   // An overlapping fault may keep a node or the API server down.
@@ -60,14 +60,7 @@ void await_nodes(const fault_run& run, const std::set<std::string>& nodes) {
     await_condition(fmt::format("the node {} to return", node), node_timeout_ms, [&] { return is_back(node); });
 }
 
-} // namespace
-
-bool node_responds(api_client& cluster, const std::string& node) {
-  const auto response = cluster.get("/troupe/v1/chaos/faults?node=" + node);
-  return response &&
-         std::ranges::any_of(objects_at(*response, "nodes"), [](const auto& each) { return each.contains("faults"); });
-}
-
+/// Returns the names of the nodes that the fault hits. Fails unless the cluster is a local one.
 std::set<std::string> nodes_to_fail(fault_run& run) {
   if (run.cluster.local_name().empty())
     throw command_error("node faults need a local cluster; use --cluster instead of --kubeconfig");
@@ -93,6 +86,7 @@ std::set<std::string> nodes_to_fail(fault_run& run) {
   return chosen;
 }
 
+/// Has the cluster's supervisor inject the fault, and returns when the nodes are back.
 void run_node_fault(fault_run& run, const std::set<std::string>& nodes) {
   const auto spec = local_cluster::load_spec(run.cluster.local_name());
   const auto type = run.fault.type;
@@ -125,13 +119,6 @@ void run_node_fault(fault_run& run, const std::set<std::string>& nodes) {
     }
   }
 }
-
-/// Injects a fault that nodes or API servers hold for a duration, keeps it on the pods that its selector matches, and
-/// collects the evidence. `had_outage` says whether a node fault of the same run explains that a node forgot the fault.
-/// An empty name stands for any node.
-void run_timed_fault(fault_run& run, const std::function<bool(const std::string& node)>& had_outage);
-
-namespace {
 
 class timed_fault {
 public:
@@ -325,15 +312,14 @@ private:
   std::string list_error_;
 };
 
-} // namespace
-
+/// Injects a fault that nodes or API servers hold for a duration, keeps it on the pods that its selector matches, and
+/// collects the evidence. `had_outage` says whether a node fault of the same run explains that a node forgot the fault.
+/// An empty name stands for any node.
 void run_timed_fault(fault_run& run, const std::function<bool(const std::string&)>& had_outage) {
   timed_fault fault(run, had_outage);
   fault.hold();
   fault.end();
 }
-
-namespace {
 
 namespace json = api::json;
 using model::executor;

@@ -3,10 +3,10 @@
 #include "policies/api/image_reference.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/diagnostics/chaos/app/settling.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/spec.hpp"
-#include "tools/options/command_error.hpp"
 #include <fmt/format.h>
 #include <mutex>
 

@@ -2,11 +2,11 @@
 #include "net/http/loop.hpp"
 #include "net/http/target.hpp"
 #include "net/process/process.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/text/ip.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/client/endpoint.hpp"
 #include "tools/local_cluster/fault_records.hpp"
-#include "tools/options/command_error.hpp"
 #include <fmt/format.h>
 #include <poll.h>
 #include <ranges>

@@ -32,19 +32,10 @@
 
 namespace troupe::tools::chaos::live {
 
+namespace {
+
 // A disk that loses unsynced data when its power fails: ext4 in the sparse file `<mount_point>.img`. The kernel
 // releases its loop device with the last mount.
-
-/// The commands that create the disk, and mount it on an existing directory.
-[[nodiscard]] std::vector<words> create_disk_commands(const std::string& mount_point);
-
-/// Fails all further writes, without flushing anything. Rejects a directory that is not the mount of such a disk.
-[[nodiscard]] error_or<> cut_disk_power(const std::string& mount_point);
-
-/// The commands that mount the disk again, after it has lost power and was unmounted.
-[[nodiscard]] std::vector<words> restore_disk_commands(const std::string& mount_point);
-
-namespace {
 
 std::string disk_image_of(const std::string& mount_point) { return mount_point + ".img"; }
 
@@ -55,14 +46,14 @@ words mount_disk_command(const std::string& mount_point) {
   return {"mount", "-t", "ext4", "-o", options, disk_image_of(mount_point), mount_point};
 }
 
-} // namespace
-
+/// The commands that create the disk, and mount it on an existing directory.
 std::vector<words> create_disk_commands(const std::string& mount_point) {
   return {{"mkfs.ext4", "-q", "-J", "size=16", "-E", "lazy_itable_init,lazy_journal_init", disk_image_of(mount_point),
            "16G"},
           mount_disk_command(mount_point)};
 }
 
+/// Fails all further writes, without flushing anything. Rejects a directory that is not the mount of such a disk.
 error_or<> cut_disk_power(const std::string& mount_point) {
   const net::process::fd root(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat status{};
@@ -80,6 +71,7 @@ error_or<> cut_disk_power(const std::string& mount_point) {
   return {};
 }
 
+/// The commands that mount the disk again, after it has lost power and was unmounted.
 std::vector<words> restore_disk_commands(const std::string& mount_point) {
   const auto image = disk_image_of(mount_point), copy = image + ".copy";
   // Removing the directory detaches the mounts that other hosts have inherited. An open file can still keep the failed
@@ -92,8 +84,6 @@ std::vector<words> restore_disk_commands(const std::string& mount_point) {
 }
 
 namespace process = net::process;
-
-namespace {
 
 constexpr const char* disk_size_max = "1g";
 

@@ -98,7 +98,7 @@ private:
   void place_services();
   void look_at_services();
 
-  // leaders.cpp
+  // live_run.cpp
   void ask_who_leads();
 
   // verify.cpp
