@@ -11,8 +11,8 @@
 #include "policies/text/duration.hpp"
 #include "policies/text/gzip.hpp"
 #include <algorithm>
+#include <atomic>
 #include <map>
-#include <mutex>
 #include <tuple>
 
 namespace troupe::actors::apiserver {
@@ -28,14 +28,19 @@ namespace {
 
 namespace routing = policies::routing;
 
-/// All workers share these counters. The keys refer to string literals.
-struct check_counts {
-  std::mutex mutex;
-  std::map<std::tuple<std::string_view, std::string_view, bool>, double> by_name_endpoint_and_result;
-};
+/// The key is the name of a check, its endpoint and its result. The views refer to string literals.
+using check_counts = std::map<std::tuple<std::string_view, std::string_view, bool>, std::atomic<std::int64_t>>;
 
+/// All workers share these counters, so the map has every key from the start.
 check_counts& counts() {
-  static check_counts all;
+  static check_counts all = [] {
+    check_counts zeros;
+    for (const auto endpoint : routing::health_endpoints)
+      for (const auto& check : routing::health_checks(endpoint, {}))
+        for (const bool passed : {false, true})
+          zeros[{check.name, endpoint, passed}] = 0;
+    return zeros;
+  }();
   return all;
 }
 
@@ -50,9 +55,8 @@ routing::health_response health_page(std::string_view path, std::string_view raw
     if (name == "exclude") excluded.emplace_back(value);
   }
   auto response = routing::check_health(path, state, verbose, excluded);
-  const std::lock_guard guard(counts().mutex);
   for (const auto& check : response.ran)
-    ++counts().by_name_endpoint_and_result[{check.name, routing::health_endpoint_of(path), check.passed}];
+    ++counts().at({check.name, routing::health_endpoint_of(path), check.passed});
   return response;
 }
 
@@ -61,10 +65,9 @@ std::string health_metrics(const routing::server_health& state) {
   for (const auto endpoint : routing::health_endpoints)
     for (const auto& check : routing::health_checks(endpoint, state))
       current.push_back({check.name, endpoint, check.passed});
-  const std::lock_guard guard(counts().mutex);
-  for (const auto& [key, count] : counts().by_name_endpoint_and_result) {
+  for (const auto& [key, count] : counts()) {
     const auto& [name, endpoint, passed] = key;
-    totals.push_back({name, endpoint, passed, count});
+    if (count > 0) totals.push_back({name, endpoint, passed, static_cast<double>(count.load())});
   }
   return policies::metrics::health_slis(current, totals);
 }

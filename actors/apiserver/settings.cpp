@@ -19,60 +19,60 @@ namespace troupe::actors::apiserver {
 
 namespace {
 
-std::string tls_sans_error(const std::string& list) {
+error_or<> validate_tls_sans(const std::string& list) {
   namespace formats = policies::validation;
   const auto lowercase = text::lower(list);
   for (const auto name : policies::services::comma_separated(lowercase))
     if (!name.empty() && !formats::parse_ip(name) && !formats::is_dns_subdomain(name).empty() &&
         !formats::is_wildcard_subdomain(name).empty())
-      return fmt::format("\"{}\" is not a DNS name or an IP address", name);
+      return failure(fmt::format("\"{}\" is not a DNS name or an IP address", name));
   return {};
 }
 
-std::string normalize_unicast_address(std::string& value) {
-  auto error = settings::unicast_address_error(value);
-  if (error.empty()) value = policies::validation::canonical_ip(value);
-  return error;
+error_or<> normalize_unicast_address(std::string& value) {
+  auto valid = settings::validate_unicast_address(value);
+  if (valid) value = policies::validation::canonical_ip(value);
+  return valid;
 }
 
 /// k3s passes the flag of kube-apiserver as --kube-apiserver-arg=enable-admission-plugins=NAMES.
-std::string strip_k3s_prefix(std::string& value) {
+error_or<> strip_k3s_prefix(std::string& value) {
   constexpr std::string_view prefix = "enable-admission-plugins=";
-  if (!value.starts_with(prefix)) return fmt::format("only {}NAMES is supported", prefix);
+  if (!value.starts_with(prefix)) return failure(fmt::format("only {}NAMES is supported", prefix));
   value.erase(0, prefix.size());
   return {};
 }
 
 settings::parsed_field admission_plugins_field(std::vector<std::string>& enabled) {
-  const auto add = [&enabled](const std::string& list) {
+  const auto add = [&enabled](const std::string& list) -> error_or<> {
     for (const auto name : policies::services::comma_separated(list)) {
       if (name.empty()) continue;
-      if (auto error = policies::admission::plugin_name_error(name); !error.empty()) return error;
+      if (auto valid = policies::admission::check_enabled_plugin(name); !valid) return valid;
       enabled.emplace_back(name);
     }
-    return std::string();
+    return {};
   };
   return {.set = add, .get = [&enabled] { return text::join(enabled, ","); }, .repeats = true};
 }
 
-std::string cache_ttl_error(const std::string& value) {
-  return value.empty() || settings::parse_duration(value) ? "" : value + " is not a duration such as 30s";
+error_or<> validate_cache_ttl(const std::string& value) {
+  return settings::require(value.empty() || settings::parse_duration(value), value + " is not a duration such as 30s");
 }
 
-std::string oidc_conflict(const access_options& c) {
+error_or<> validate_oidc(const access_options& c) {
   if (c.issuer_url.empty() && c.client_id.empty()) return {};
-  if (!c.configuration_file.empty()) return "authentication-config cannot be used with the oidc settings";
+  if (!c.configuration_file.empty()) return failure("authentication-config cannot be used with the oidc settings");
   const auto issuer =
       policies::authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix,
                                            c.groups_claim, c.groups_prefix, c.required_claims},
                                           "");
-  return issuer ? "" : issuer.error().message();
+  return settings::without_value(issuer);
 }
 
-std::string namespace_list_error(std::string_view list) {
+error_or<> validate_namespace_list(std::string_view list) {
   for (const auto name : text::split(list, ','))
     if (!name.empty() && !policies::validation::is_dns_label(name).empty())
-      return fmt::format("\"{}\" is not a namespace name; separate the names with commas and no spaces", name);
+      return failure(fmt::format("\"{}\" is not a namespace name; separate the names with commas and no spaces", name));
   return {};
 }
 
@@ -82,7 +82,7 @@ void declare_profile(settings::table& table) {
   table
       .add("pod-security-exempt-namespaces", "NAME", &hardening.exempt_namespaces,
            "Namespaces that the hardened profile does not restrict, in addition to kube-system")
-      .check(namespace_list_error);
+      .check(validate_namespace_list);
   table
       .add("profile", "PROFILE", &hardening.profile,
            "With hardened, restrict pods, deny external IPs and names, and write an audit log")
@@ -92,7 +92,7 @@ void declare_profile(settings::table& table) {
 
 void declare_access(settings::table& table) {
   auto& access = table.edit<access_options>();
-  table.constrain([&access] { return oidc_conflict(access); });
+  table.constrain([&access] { return validate_oidc(access); });
   table.section(settings::help_group::oidc, settings::scope::cluster, {policies::cluster::component::apiserver});
   table
       .add("authentication-config", "FILE", &access.configuration_file,
@@ -125,7 +125,7 @@ void declare_access(settings::table& table) {
   table
       .add("authentication-token-webhook-cache-ttl", "DURATION", &access.authentication.allowed_ttl,
            "How long to cache authentication responses")
-      .check(cache_ttl_error);
+      .check(validate_cache_ttl);
   table
       .add("authorization-webhook-config-file", "FILE", &access.authorization.file,
            "Kubeconfig of a webhook that authorizes requests that RBAC does not allow")
@@ -138,11 +138,11 @@ void declare_access(settings::table& table) {
   table
       .add("authorization-webhook-cache-authorized-ttl", "DURATION", &access.authorization.allowed_ttl,
            "How long to cache \"allowed\" responses")
-      .check(cache_ttl_error);
+      .check(validate_cache_ttl);
   table
       .add("authorization-webhook-cache-unauthorized-ttl", "DURATION", &access.authorization.denied_ttl,
            "How long to cache \"denied\" responses")
-      .check(cache_ttl_error);
+      .check(validate_cache_ttl);
 }
 
 } // namespace
@@ -151,7 +151,7 @@ void declare_settings(settings::table& table) {
   auto& listener = table.edit<listener_options>();
   table.section(settings::help_group::node, settings::scope::cluster, {policies::cluster::component::apiserver});
   table.add("tls-san", "NAME", &listener.tls_sans, "Additional DNS name or IP address for the API server's certificate")
-      .check(tls_sans_error)
+      .check(validate_tls_sans)
       .persist(settings::persistence::saved, "tlsSANs");
   table.section(settings::help_group::ports, settings::scope::host);
   table.add("api-port", "PORT", &table.config().api_port, "Port of the Kubernetes API; 0 picks a free port")
@@ -163,9 +163,8 @@ void declare_settings(settings::table& table) {
 
   auto& log = table.edit<audit_options>();
   table.constrain([&log] {
-    return log.policy_file.empty() == log.log_path.empty()
-               ? ""
-               : "audit-policy-file and audit-log-path must be set together";
+    return settings::require(log.policy_file.empty() == log.log_path.empty(),
+                             "audit-policy-file and audit-log-path must be set together");
   });
   table.section(settings::help_group::audit, settings::scope::cluster, {policies::cluster::component::apiserver});
   table
@@ -254,35 +253,25 @@ error_or<std::string> flatten_kubeconfig(const std::string& path) {
   return api::json::serialize(out);
 }
 
-std::string webhook_kubeconfig_error(const std::string& content) {
+error_or<> validate_webhook_kubeconfig(const std::string& content) {
   const auto current = current_kubeconfig_context(content);
   if (!api::string_at(current.cluster, {"server"}).starts_with("https://"))
-    return "the value must be a kubeconfig whose current context has an https:// server";
-  if (api::object_at(current.user, {"exec"})) return "a webhook cannot use a credential plugin";
+    return failure("the value must be a kubeconfig whose current context has an https:// server");
+  if (api::object_at(current.user, {"exec"})) return failure("a webhook cannot use a credential plugin");
   for (const auto* entry : {&current.cluster, &current.user})
     for (const auto& [field, embedded] : kubeconfig_file_fields)
       if (!api::string_at(*entry, {field}).empty())
-        return fmt::format("{} names a file that other hosts lack; use {}, or 'troupe config set'", field, embedded);
+        return failure(
+            fmt::format("{} names a file that other hosts lack; use {}, or 'troupe config set'", field, embedded));
   const auto ca = text::decode_base64(api::string_at(current.cluster, {"certificate-authority-data"}));
   const auto certificate = text::decode_base64(api::string_at(current.user, {"client-certificate-data"}));
   const auto key = text::decode_base64(api::string_at(current.user, {"client-key-data"}));
-  if (!ca || !certificate || !key) return "a certificate or key is not valid base64";
+  if (!ca || !certificate || !key) return failure("a certificate or key is not valid base64");
   net::tls::client_options options;
   options.ca_pem = *ca;
   options.certificate_pem = *certificate;
   options.key_pem = *key;
-  const auto usable = net::tls::context::client(options);
-  return usable ? "" : usable.error().message();
-}
-
-std::string audit_policy_error(const std::string& content) {
-  const auto parsed = policies::audit::read_policy(content);
-  return parsed ? "" : parsed.error().message();
-}
-
-std::string authentication_config_error(const std::string& content) {
-  const auto parsed = policies::authentication::read_issuers(content);
-  return parsed ? "" : parsed.error().message();
+  return settings::without_value(net::tls::context::client(options));
 }
 
 error_or<std::set<std::string>> manifest_files(const std::vector<std::string>& directories) {
@@ -324,11 +313,6 @@ error_or<std::string> flatten_admission_config(const std::string& path) {
   return out;
 }
 
-std::string admission_config_error(const std::string& content) {
-  const auto parsed = policies::admission_policy::read_static_manifests(content);
-  return parsed ? "" : parsed.error().message();
-}
-
 } // namespace
 
 error_or<std::vector<api::object_ptr>> read_admission_manifests(const std::string& path) {
@@ -338,9 +322,11 @@ error_or<std::vector<api::object_ptr>> read_admission_manifests(const std::strin
   return objects;
 }
 
-const settings::file_format admission_config_format{admission_config_error, flatten_admission_config};
-const settings::file_format audit_policy_format{audit_policy_error};
-const settings::file_format authentication_config_format{authentication_config_error};
-const settings::file_format webhook_kubeconfig_format{webhook_kubeconfig_error, flatten_kubeconfig};
+const settings::file_format admission_config_format{
+    settings::validate_with<policies::admission_policy::read_static_manifests>, flatten_admission_config};
+const settings::file_format audit_policy_format{settings::validate_with<policies::audit::read_policy>};
+const settings::file_format authentication_config_format{
+    settings::validate_with<policies::authentication::read_issuers>};
+const settings::file_format webhook_kubeconfig_format{validate_webhook_kubeconfig, flatten_kubeconfig};
 
 } // namespace troupe::actors::apiserver

@@ -30,19 +30,19 @@ controller::binding load_balancer_withdrawal() {
   return out;
 }
 
-std::string provider_name_error(const std::string& name) {
+error_or<> validate_provider_name(const std::string& name) {
   namespace names = policies::cloud;
   if (name == names::builtin_provider || name == names::no_provider || name == names::external_provider) return {};
-  const auto url = names::parse_provider_url(name);
-  return url ? std::string() : url.error().message();
+  return settings::without_value(names::parse_provider_url(name));
 }
 
-std::string bearer_token_error(const std::string& content) {
+error_or<> validate_bearer_token(const std::string& content) {
   const auto token = text::trim(content);
-  return !token.empty() && token.find_first_of("\r\n") == token.npos ? "" : "the value must be one line with a token";
+  return settings::require(!token.empty() && token.find_first_of("\r\n") == token.npos,
+                           "the value must be one line with a token");
 }
 
-constexpr settings::file_format bearer_token_format{bearer_token_error};
+constexpr settings::file_format bearer_token_format{validate_bearer_token};
 
 } // namespace
 
@@ -58,7 +58,7 @@ void declare_settings(settings::table& table) {
   table
       .add("cloud-provider", "PROVIDER", &options.provider,
            "Cloud provider: builtin, none, the URL of a provider, or external for a cloud controller manager")
-      .check(provider_name_error)
+      .check(validate_provider_name)
       .stored_for({policies::cluster::component::cloud_controller, policies::cluster::component::controller_manager,
                    policies::cluster::component::kubelet});
   table

@@ -108,10 +108,10 @@ network::routes_config routes_config_of(const process_config& host) {
   return routes;
 }
 
-std::string trusted_proxies_error(const std::string& list) {
+error_or<> validate_trusted_proxies(const std::string& list) {
   for (const auto entry : policies::services::comma_separated(list))
     if (entry.find('-') != std::string_view::npos || !policies::services::parse_span(entry))
-      return fmt::format("\"{}\" is not an IP address or a CIDR", entry);
+      return failure(fmt::format("\"{}\" is not an IP address or a CIDR", entry));
   return {};
 }
 
@@ -204,13 +204,13 @@ void declare_settings(settings::table& table) {
   table.add("ingress-https-port", "PORT", &router.https_port, "HTTPS port for Ingresses; 0 disables it");
   table.constrain([&router] {
     const bool collide = router.http_port != 0 && router.http_port == router.https_port;
-    return collide ? "ingress-http-port and ingress-https-port must differ" : "";
+    return settings::require(!collide, "ingress-http-port and ingress-https-port must differ");
   });
   table.section(settings::help_group::network, settings::scope::cluster, {component::ingress});
   table
       .add("ingress-trusted-proxies", "LIST", &router.trusted_proxies,
            "Addresses and CIDRs of proxies whose X-Forwarded-For, -Proto and -Port headers Ingresses trust")
-      .check(trusted_proxies_error);
+      .check(validate_trusted_proxies);
   table.add("ingress-deny-external-names", "", &router.denies_external_names,
             "Keep Ingresses from reaching other namespaces and hosts through ExternalName Services or auth-url");
 }

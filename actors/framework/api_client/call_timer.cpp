@@ -15,10 +15,10 @@ const char* http_method_of(verb request) {
 } // namespace
 
 void call_timer::finish(int code) const {
-  static std::mutex mutex;
-  static std::map<std::pair<verb, int>, std::pair<std::shared_ptr<metrics::cell>, std::shared_ptr<metrics::histogram>>>
+  // Each thread caches its own handles to the shared instruments.
+  thread_local std::map<std::pair<verb, int>,
+                        std::pair<std::shared_ptr<metrics::cell>, std::shared_ptr<metrics::histogram>>>
       series;
-  const std::lock_guard guard(mutex);
   auto& [total, duration] = series[{verb_, code}];
   if (!total) {
     auto& all = metrics::instruments::instance();

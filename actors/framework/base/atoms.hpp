@@ -25,7 +25,6 @@ using peer_atom = caf::atom_constant<caf::atom("peer")>;
 using read_atom = caf::atom_constant<caf::atom("read")>;
 using remove_atom = caf::atom_constant<caf::atom("remove")>;
 using restart_atom = caf::atom_constant<caf::atom("restart")>;
-using retry_atom = caf::atom_constant<caf::atom("retry")>;
 using run_atom = caf::atom_constant<caf::atom("run")>;
 using spawn_atom = caf::atom_constant<caf::atom("spawn")>;
 using start_atom = caf::atom_constant<caf::atom("start")>;

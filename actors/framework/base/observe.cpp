@@ -10,7 +10,6 @@
 #include <caf/type_nr.hpp>
 #include <cxxabi.h>
 #include <map>
-#include <shared_mutex>
 #include <typeindex>
 
 // What traces see of a message.
@@ -34,16 +33,14 @@ arrival& arrival_of(const void* mail) {
   return arrivals[reinterpret_cast<std::uintptr_t>(mail) / spacing % arrivals_size];
 }
 
-struct readers {
-  std::shared_mutex mutex;
-  std::map<std::type_index, object_reader> all{
-    {typeid(object_handle), [](const void* element, const object_sink& found) {
-       if (auto& o = *static_cast<const object_handle*>(element)) found(o->ns(), o->name());
-     }}};
-};
-readers& known() {
-  static readers r;
-  return r;
+std::atomic<object_reader> component_reader{nullptr};
+
+void read_element_objects(const std::type_info& type, const void* element, const object_sink& found) {
+  if (type == typeid(object_handle)) {
+    if (const auto& object = *static_cast<const object_handle*>(element)) found(object->ns(), object->name());
+  } else if (const auto reader = component_reader.load()) {
+    reader(type, element, found);
+  }
 }
 
 /// Without the names of namespaces, and what the library puts around values.
@@ -118,8 +115,6 @@ std::string key_of(std::string_view ns, std::string_view name) {
 /// Counts and names what a message carries. True if `wanted` is among it, or empty.
 bool read_content(const caf::type_erased_tuple& content, const std::string& wanted, traced_message& out) {
   bool found = wanted.empty();
-  auto& all = known();
-  std::shared_lock guard(all.mutex);
   for (std::size_t i = 0; i < content.size(); ++i) {
     auto [number, type] = content.type(i);
     if (number == caf::type_nr<std::string>::value) {
@@ -127,9 +122,8 @@ bool read_content(const caf::type_erased_tuple& content, const std::string& want
       out.bytes += text.size();
       found = found || text == wanted;
     }
-    auto reader = number == 0 && type ? all.all.find(*type) : all.all.end();
-    if (reader == all.all.end()) continue;
-    reader->second(content.get(i), [&](std::string_view ns, std::string_view name) {
+    if (number != 0 || !type) continue;
+    read_element_objects(*type, content.get(i), [&](std::string_view ns, std::string_view name) {
       if (++out.elements > objects_read) return;
       bool show = out.objects.size() < objects_shown;
       if (!show && found) return;
@@ -145,11 +139,7 @@ bool read_content(const caf::type_erased_tuple& content, const std::string& want
 
 const std::string& message_type(const caf::type_erased_tuple& content) { return type_of(content); }
 
-void read_objects(const std::type_info& type, object_reader reader) {
-  auto& all = known();
-  std::unique_lock guard(all.mutex);
-  all.all.try_emplace(type, std::move(reader));
-}
+void set_object_reader(object_reader reader) { component_reader = reader; }
 
 void note_arrival(const caf::mailbox_element* mail) {
   auto& a = arrival_of(mail);

@@ -60,9 +60,9 @@ struct trace_batch {
 
 /// Gets the key of each object in a message's element: "namespace/name", or "name".
 using object_sink = std::function<void(std::string_view ns, std::string_view name)>;
-using object_reader = std::function<void(const void* element, const object_sink&)>;
-/// How the objects in elements of a type are found. Call it before traces begin; once more for a type changes nothing.
-void read_objects(const std::type_info& type, object_reader reader);
+using object_reader = void (*)(const std::type_info& type, const void* element, const object_sink&);
+/// Sets the function that finds objects in the message types of components. Call it before traces begin.
+void set_object_reader(object_reader reader);
 
 /// Holds back an actor's messages until `lease` has gone by or `wake` is called; exits pass. Its mailbox keeps them in
 /// their order. A second time renews the lease. False if it has ended. Ends by the clock of the actor's system.

@@ -16,52 +16,53 @@ namespace troupe::actors::settings {
 namespace {
 
 struct field_parser {
-  template <class Integer> std::string operator()(Integer* to) const {
+  template <class Integer> error_or<> operator()(Integer* to) const {
     const auto number = text::parse_integer<Integer>(input);
     if (!number)
-      return fmt::format("\"{}\" is not an integer from 0 to {}", input, std::numeric_limits<Integer>::max());
+      return failure(fmt::format("\"{}\" is not an integer from 0 to {}", input, std::numeric_limits<Integer>::max()));
     *to = *number;
     return {};
   }
-  template <class T> std::string operator()(std::optional<T>* to) const { return (*this)(&to->emplace()); }
-  std::string operator()(bool* to) const {
+  template <class T> error_or<> operator()(std::optional<T>* to) const { return (*this)(&to->emplace()); }
+  error_or<> operator()(bool* to) const {
     *to = input == "true";
-    return *to || input == "false" ? "" : "the value must be true or false";
+    return require(*to || input == "false", "the value must be true or false");
   }
-  std::string operator()(double* to) const {
+  error_or<> operator()(double* to) const {
     char* end = nullptr;
     *to = std::strtod(input.c_str(), &end);
-    return !input.empty() && *end == '\0' && *to >= 0 ? "" : fmt::format("\"{}\" is not a number of at least 0", input);
+    return require(!input.empty() && *end == '\0' && *to >= 0,
+                   fmt::format("\"{}\" is not a number of at least 0", input));
   }
-  std::string operator()(std::string* to) const {
+  error_or<> operator()(std::string* to) const {
     *to = input;
     return {};
   }
-  std::string operator()(std::vector<std::string>* to) const {
+  error_or<> operator()(std::vector<std::string>* to) const {
     to->clear();
     for (const auto item : text::split(input, ','))
       if (!item.empty()) to->emplace_back(item);
     return {};
   }
-  std::string operator()(const parsed_field& to) const { return to.set(input); }
+  error_or<> operator()(const parsed_field& to) const { return to.set(input); }
 
   const std::string& input;
 };
 
-std::string choice_error(const setting& row, std::string_view value) {
+error_or<> validate_choice(const setting& row, std::string_view value) {
   const bool is_list = std::holds_alternative<std::vector<std::string>*>(row.target);
   if (row.choices.empty() || (is_list && value.empty())) return {};
   for (const auto item : is_list ? text::split(value, ',') : std::vector{value})
     if (std::find(row.choices.begin(), row.choices.end(), item) == row.choices.end())
-      return fmt::format("\"{}\" is not one of {}", item, text::join(row.choices, ", "));
+      return failure(fmt::format("\"{}\" is not one of {}", item, text::join(row.choices, ", ")));
   return {};
 }
 
-std::string ca_bundle_error(const std::string& content) {
+error_or<> validate_ca_bundle(const std::string& content) {
   const bool is_valid = content.find("CERTIFICATE-----") != std::string::npos &&
                         net::tls::context::client({.ca_pem = content}).has_value();
-  if (!is_valid) return "the value must contain certificates in PEM format";
-  return content.find("PRIVATE KEY-----") == std::string::npos ? "" : "a CA bundle must not contain a private key";
+  if (!is_valid) return failure("the value must contain certificates in PEM format");
+  return require(content.find("PRIVATE KEY-----") == std::string::npos, "a CA bundle must not contain a private key");
 }
 
 bool is_file_name(std::string_view name) {
@@ -71,7 +72,7 @@ bool is_file_name(std::string_view name) {
 
 } // namespace
 
-const file_format ca_bundle_format{ca_bundle_error};
+const file_format ca_bundle_format{validate_ca_bundle};
 
 error_or<std::string> read_setting_file(const std::string& path) {
   std::error_code error;
@@ -107,15 +108,15 @@ error_or<std::map<std::string, std::string>> directory_files(const std::string& 
   return out;
 }
 
-std::string assign(const setting& row, std::string value) {
-  auto error = row.normalization ? row.normalization(value) : "";
-  if (error.empty() && row.validation) error = row.validation(value);
-  if (error.empty()) error = choice_error(row, value);
-  if (error.empty()) error = std::visit(field_parser{value}, row.target);
-  if (!error.empty() || !row.limits) return error;
+error_or<> assign(const setting& row, std::string value) {
+  auto valid = row.normalization ? row.normalization(value) : error_or<>();
+  if (valid && row.validation) valid = row.validation(value);
+  if (valid) valid = validate_choice(row, value);
+  if (valid) valid = std::visit(field_parser{value}, row.target);
+  if (!valid || !row.limits) return valid;
   const auto [min, max] = *row.limits;
   const double number = std::strtod(value.c_str(), nullptr);
-  return number >= min && number <= max ? "" : fmt::format("{} is not between {} and {}", value, min, max);
+  return require(number >= min && number <= max, fmt::format("{} is not between {} and {}", value, min, max));
 }
 
 } // namespace troupe::actors::settings

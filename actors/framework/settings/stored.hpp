@@ -14,8 +14,8 @@ struct value_origins {
 
 /// Describes the file that a setting names. The cluster stores its content instead of its path.
 struct file_format {
-  /// Returns why the content is invalid, or an empty string. The error must not quote a credential.
-  std::string (*validate)(const std::string& content) = nullptr;
+  /// The error must not quote a credential.
+  error_or<> (*validate)(const std::string& content) = nullptr;
   /// Reads the file and embeds the files that it names. If null, the file is read as it is.
   error_or<std::string> (*read)(const std::string& path) = nullptr;
   /// The content is a YAML mapping from relative paths to the contents of files.
@@ -30,7 +30,7 @@ extern const file_format ca_bundle_format;
 [[nodiscard]] error_or<std::string> stored_value(const setting& row, const std::string& argument);
 /// Parses the content of a directory. Each path has the form DIRECTORY/FILE.
 [[nodiscard]] error_or<std::map<std::string, std::string>> directory_files(const std::string& content);
-/// Validates `value` as the flag would, and sets the row's field. Returns an error, or an empty string.
-[[nodiscard]] std::string assign(const setting& row, std::string value);
+/// Validates `value` as the flag would, and sets the row's field.
+[[nodiscard]] error_or<> assign(const setting& row, std::string value);
 
 } // namespace troupe::actors::settings

@@ -22,6 +22,11 @@ struct field_formatter {
 
 } // namespace
 
+error_or<> require(bool condition, std::string message) {
+  if (!condition) return failure(std::move(message));
+  return {};
+}
+
 setting& setting::check(validator function) {
   validation = std::move(function);
   return *this;
@@ -110,9 +115,9 @@ setting& table::add(std::string_view name, std::string_view value_name, field ta
   return row.show_default(row.value());
 }
 
-std::string table::conflict() const {
+error_or<> table::check_constraints() const {
   for (const auto& rule : rules_)
-    if (auto error = rule(); !error.empty()) return error;
+    if (auto valid = rule(); !valid) return valid;
   return {};
 }
 
@@ -148,11 +153,11 @@ std::optional<std::chrono::microseconds> parse_duration(const std::string& input
 }
 
 parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero) {
-  const auto set = [&to, allow_zero](const std::string& input) {
+  const auto set = [&to, allow_zero](const std::string& input) -> error_or<> {
     const auto parsed = parse_duration(input);
-    if (!parsed || (!allow_zero && parsed->count() == 0)) return input + " is not a duration such as 90s";
+    if (!parsed || (!allow_zero && parsed->count() == 0)) return failure(input + " is not a duration such as 90s");
     to = *parsed;
-    return std::string();
+    return {};
   };
   const auto get = [&to]() -> std::string {
     if (to.count() == 0) return "0";
@@ -165,16 +170,16 @@ parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero) {
   return {set, get};
 }
 
-std::string make_absolute(std::string& path) {
+error_or<> make_absolute(std::string& path) {
   if (!path.empty()) path = std::filesystem::absolute(path).lexically_normal().string();
   return {};
 }
 
-std::string unicast_address_error(const std::string& value) {
+error_or<> validate_unicast_address(const std::string& value) {
   const auto address = policies::services::parse_address(value).value_or(text::ip_address());
   const bool is_special = address.v6 ? address.link_local() || address.multicast() : address.bytes[0] >= 224;
   if (value.empty() || (address.bytes[0] != 0 && !address.loopback() && !is_special)) return {};
-  return value + " is not an IP address such as 192.168.1.10 or 2001:db8::10";
+  return failure(value + " is not an IP address such as 192.168.1.10 or 2001:db8::10");
 }
 
 } // namespace troupe::actors::settings

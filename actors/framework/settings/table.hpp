@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/settings/process_config.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <deque>
 #include <functional>
@@ -40,9 +41,19 @@ enum class help_group : std::uint8_t {
   webhooks
 };
 
-// These two return an error, or an empty string if the value is valid.
-using validator = std::function<std::string(const std::string&)>;
-using normalizer = std::function<std::string(std::string&)>;
+using validator = std::function<error_or<>(const std::string&)>;
+using normalizer = std::function<error_or<>(std::string&)>;
+
+/// Fails with `message` unless `condition` is true.
+[[nodiscard]] error_or<> require(bool condition, std::string message);
+
+template <class T> [[nodiscard]] error_or<> without_value(const error_or<T>& result) {
+  if (!result) return troupe::failure(result.error());
+  return {};
+}
+
+/// A validator that accepts the same input as the function `Parse`.
+template <auto Parse> error_or<> validate_with(const std::string& input) { return without_value(Parse(input)); }
 
 /// A field whose type has its own syntax.
 struct parsed_field {
@@ -65,12 +76,8 @@ struct file_format;
 /// configuration file. The string views must refer to literals.
 struct setting {
   setting& check(validator function);
-  /// `parse` returns a `tl::expected` whose error is a string.
-  template <class Result> setting& accepted_by(Result (*parse)(std::string_view)) {
-    return check([parse](const std::string& input) {
-      const auto parsed = parse(input);
-      return parsed ? std::string() : parsed.error().message();
-    });
+  template <class T> setting& accepted_by(error_or<T> (*parse)(std::string_view)) {
+    return check([parse](const std::string& input) { return without_value(parse(input)); });
   }
   /// The function may rewrite each value before it is checked.
   setting& normalize(normalizer function);
@@ -134,10 +141,10 @@ public:
   setting& add(std::string_view name, std::string_view value_name, field target, std::string_view help);
   [[nodiscard]] const std::deque<setting>& rows() const { return rows_; }
 
-  /// Adds a rule for a combination of stored settings. It returns an error or an empty string, and reads no files.
-  void constrain(std::function<std::string()> rule) { rules_.push_back(std::move(rule)); }
+  /// Adds a rule for a combination of stored settings. It must not read files.
+  void constrain(std::function<error_or<>()> rule) { rules_.push_back(std::move(rule)); }
   /// Returns the first error of these rules.
-  [[nodiscard]] std::string conflict() const;
+  [[nodiscard]] error_or<> check_constraints() const;
 
   /// Returns the values of the rows that have a saved key, except those that come from the cluster.
   [[nodiscard]] api::json::object saved_values() const;
@@ -150,15 +157,15 @@ private:
   help_group group_ = help_group::general;
   scope scope_ = scope::host;
   policies::cluster::component_set needed_by_;
-  std::vector<std::function<std::string()>> rules_;
+  std::vector<std::function<error_or<>()>> rules_;
 };
 
 /// Accepts "0", and values such as "1m30s" of at most a week.
 [[nodiscard]] std::optional<std::chrono::microseconds> parse_duration(const std::string& input);
 [[nodiscard]] parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero);
 /// A normalizer for paths. An empty path stays empty.
-[[nodiscard]] std::string make_absolute(std::string& path);
-/// Returns why other hosts cannot connect to the address, or an empty string. An empty value is valid.
-[[nodiscard]] std::string unicast_address_error(const std::string& value);
+[[nodiscard]] error_or<> make_absolute(std::string& path);
+/// Fails if other hosts cannot connect to the address. An empty value is valid.
+[[nodiscard]] error_or<> validate_unicast_address(const std::string& value);
 
 } // namespace troupe::actors::settings

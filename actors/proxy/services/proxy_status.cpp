@@ -6,7 +6,6 @@
 #include "policies/proxy/services/proxy_health.hpp"
 #include "policies/text/error.hpp"
 #include <atomic>
-#include <mutex>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::proxy {
@@ -34,18 +33,22 @@ void serve_proxy_metrics(const net::http::request& request, const net::http::res
              metrics::instruments::instance().page("kubeproxy_") + metrics::process_page());
 }
 
+net::http::server_config status_server_config(const std::string& address, std::uint16_t port) {
+  net::http::server_config config;
+  config.address = address;
+  config.port = port;
+  config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
+  config.limits.connections_max = 256;
+  return config;
+}
+
 struct status_port {
   std::unique_ptr<net::http::server> server;
   bool failed_before = false;
 
   void open(const std::string& address, std::uint16_t port, const net::http::server::handler& handler) {
     if (server) return;
-    net::http::server_config config;
-    config.address = address;
-    config.port = port;
-    config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
-    config.limits.connections_max = 256;
-    auto started = net::http::server::start(config, handler);
+    auto started = net::http::server::start(status_server_config(address, port), handler);
     if (started)
       server = std::move(*started);
     else if (!std::exchange(failed_before, true))
@@ -58,17 +61,17 @@ struct status_port {
 struct proxy_status::impl {
   void serve_health(const net::http::request& request, const net::http::responder& to) {
     if (request.path != "/healthz" && request.path != "/livez") return respond_text(to, 404, "404 page not found\n");
-    std::unique_lock guard(mutex);
-    auto response = policies::services::report_health(health, request.path == "/livez", env->now());
-    guard.unlock();
+    auto response = policies::services::report_health(*published.load(), request.path == "/livez", env->now());
     to.respond(response.code, {{"Content-Type", "application/json"}, {"X-Content-Type-Options", "nosniff"}},
                std::move(response.body));
   }
 
+  void publish() { published = std::make_shared<const policies::services::proxy_health>(health); }
+
   environment_ptr env;
   std::string health_address;
-  std::mutex mutex; ///< Guards `health`, which the I/O thread reads.
   policies::services::proxy_health health;
+  std::atomic<std::shared_ptr<const policies::services::proxy_health>> published; ///< A snapshot for the I/O thread
   api::time_point sync_start;
   std::optional<api::time_point> endpoints_queued, endpoints_syncing;
   std::shared_ptr<metrics::histogram> sync_duration, programming_duration;
@@ -106,13 +109,14 @@ void proxy_status::open_ports() {
 }
 
 void proxy_status::set_node_eligible(bool eligible) {
-  const std::lock_guard guard(impl_->mutex);
   impl_->health.node_eligible = eligible;
+  impl_->publish();
 }
 
 void proxy_status::change_queued() {
-  const std::lock_guard guard(impl_->mutex);
-  if (!impl_->health.pending_since) impl_->health.pending_since = impl_->env->now();
+  if (impl_->health.pending_since) return;
+  impl_->health.pending_since = impl_->env->now();
+  impl_->publish();
 }
 
 void proxy_status::endpoints_changed() {
@@ -132,9 +136,9 @@ void proxy_status::sync_finished() {
   impl_->sync_duration->observe(seconds(now - impl_->sync_start).count());
   if (const auto received = std::exchange(impl_->endpoints_syncing, std::nullopt))
     impl_->programming_duration->observe(seconds(now - *received).count());
-  const std::lock_guard guard(impl_->mutex);
   impl_->health.last_updated = now;
   impl_->health.pending_since.reset();
+  impl_->publish();
 }
 
 using policies::services::health_check;
@@ -144,11 +148,7 @@ struct health_ports::listener {
   std::unique_ptr<net::http::server> server; ///< null while the port is somebody else's; ends before `answer`
 
   error_or<> open(const std::string& address) {
-    net::http::server_config config;
-    config.address = address;
-    config.port = answer.load()->port;
-    config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
-    config.limits.connections_max = 256;
+    const auto config = status_server_config(address, answer.load()->port);
     auto started = net::http::server::start(config, [this](const net::http::request&, const net::http::responder& to) {
       auto now = answer.load();
       to.respond(now->status,
