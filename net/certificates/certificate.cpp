@@ -1,6 +1,6 @@
 #include "net/certificates/certificate.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/certificates/openssl.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -68,12 +68,12 @@ bool add_authority_extensions(X509* certificate, X509* issuer) {
 
 } // namespace
 
-result<credential> make_authority(const std::string& common_name, const validity& when, const random_source& random) {
+error_or<credential> make_authority(const std::string& common_name, const validity& when, const random_source& random) {
   return key::make_ec().and_then([&](const key& made) { return make_authority(common_name, made, when, random); });
 }
 
-result<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
-                                  const random_source& random) {
+error_or<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
+                                    const random_source& random) {
   const x509_ptr certificate(X509_new());
   auto* subject = X509_get_subject_name(certificate.get());
   if (!prepare(certificate.get(), own, when, random, authority_backdating(when)) ||
@@ -84,11 +84,11 @@ result<credential> make_authority(const std::string& common_name, const key& own
   return credential{to_pem(certificate.get()), own};
 }
 
-result<std::string> cross_sign(const credential& authority, const credential& successor, const validity& when,
-                               const random_source& random) {
+error_or<std::string> cross_sign(const credential& authority, const credential& successor, const validity& when,
+                                 const random_source& random) {
   const auto issuer = parse_certificate(authority.certificate_pem);
   const auto model = parse_certificate(successor.certificate_pem);
-  if (!issuer || !model) return crypto_failure("read a CA certificate", errc::malformed);
+  if (!issuer || !model) return crypto_failure("read a CA certificate", error_code::invalid_argument);
   const x509_ptr certificate(X509_new());
   if (!prepare(certificate.get(), successor.key, when, random, authority_backdating(when)) ||
       X509_set_subject_name(certificate.get(), X509_get_subject_name(model.get())) != 1 ||
@@ -100,10 +100,10 @@ result<std::string> cross_sign(const credential& authority, const credential& su
   return to_pem(certificate.get());
 }
 
-result<std::string> issue_for(const credential& authority, const key& subject, const certificate_request& what,
-                              const validity& when, const random_source& random) {
+error_or<std::string> issue_for(const credential& authority, const key& subject, const certificate_request& what,
+                                const validity& when, const random_source& random) {
   const auto issuer = parse_certificate(authority.certificate_pem);
-  if (!issuer) return crypto_failure("read the CA certificate", errc::malformed);
+  if (!issuer) return crypto_failure("read the CA certificate", error_code::invalid_argument);
   const x509_ptr certificate(X509_new());
   auto* leaf = certificate.get();
   auto* name = X509_get_subject_name(leaf);
@@ -127,8 +127,8 @@ result<std::string> issue_for(const credential& authority, const key& subject, c
   return to_pem(leaf);
 }
 
-result<credential> issue(const credential& authority, const certificate_request& what, const validity& when,
-                         const random_source& random) {
+error_or<credential> issue(const credential& authority, const certificate_request& what, const validity& when,
+                           const random_source& random) {
   auto made = key::make_ec();
   if (!made) return failure(made.error());
   auto pem = issue_for(authority, *made, what, when, random);
@@ -136,9 +136,9 @@ result<credential> issue(const credential& authority, const certificate_request&
   return credential{std::move(*pem), *made};
 }
 
-result<certificate_facts> inspect(std::string_view certificate_pem) {
+error_or<certificate_facts> inspect(std::string_view certificate_pem) {
   const auto certificate = parse_certificate(certificate_pem);
-  if (!certificate) return crypto_failure("read a certificate", errc::malformed);
+  if (!certificate) return crypto_failure("read a certificate", error_code::invalid_argument);
   certificate_facts facts;
   const auto* subject = X509_get_subject_name(certificate.get());
   facts.common_name = tls::common_name_of(subject);
@@ -161,9 +161,9 @@ result<certificate_facts> inspect(std::string_view certificate_pem) {
   return facts;
 }
 
-result<void> verify(std::string_view certificate_pem, std::string_view authority_pem, purpose use, time_point now) {
+error_or<> verify(std::string_view certificate_pem, std::string_view authority_pem, purpose use, time_point now) {
   const auto leaf = parse_certificate(certificate_pem), authority = parse_certificate(authority_pem);
-  if (!leaf || !authority) return crypto_failure("read a certificate", errc::malformed);
+  if (!leaf || !authority) return crypto_failure("read a certificate", error_code::invalid_argument);
   const std::unique_ptr<X509_STORE, releaser<X509_STORE_free>> store(X509_STORE_new());
   const std::unique_ptr<X509_STORE_CTX, releaser<X509_STORE_CTX_free>> context(X509_STORE_CTX_new());
   const auto bundle = reader(authority_pem);
@@ -177,16 +177,16 @@ result<void> verify(std::string_view certificate_pem, std::string_view authority
   const auto why = X509_STORE_CTX_get_error(context.get());
   ERR_clear_error();
   const auto late = why == X509_V_ERR_CERT_HAS_EXPIRED || why == X509_V_ERR_CERT_NOT_YET_VALID;
-  return failure(error{late ? errc::expired : errc::not_trusted, X509_verify_cert_error_string(why)});
+  return failure(late ? error_code::expired : error_code::untrusted, X509_verify_cert_error_string(why));
 }
 
-result<std::string> public_key_hash(std::string_view certificate_pem) {
+error_or<std::string> public_key_hash(std::string_view certificate_pem) {
   const auto certificate = parse_certificate(certificate_pem);
-  if (!certificate) return crypto_failure("read a certificate", errc::malformed);
+  if (!certificate) return crypto_failure("read a certificate", error_code::invalid_argument);
   unsigned char* der = nullptr;
   const auto size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate.get()), &der);
   if (size <= 0) return crypto_failure("read a public key");
-  auto hash = sha256({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
+  auto hash = text::sha256_hex({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
   OPENSSL_free(der);
   return hash;
 }
@@ -272,28 +272,29 @@ std::string no_key(const std::vector<std::string>& skipped) {
 
 } // namespace
 
-std::string pair_complaint(std::string_view certificate_pem, std::string_view key_pem) {
+error_or<> check_key_pair(std::string_view certificate_pem, std::string_view key_pem) {
   std::vector<std::string> skipped;
   const auto certificate =
       find_block(certificate_pem, [](std::string_view type) { return type == "CERTIFICATE"; }, skipped);
-  if (!certificate) return no_certificate(skipped);
+  if (!certificate) return failure(no_certificate(skipped));
   skipped.clear();
   const auto key = find_block(key_pem, is_key, skipped);
-  if (!key) return no_key(skipped);
+  if (!key) return failure(no_key(skipped));
   const auto* bytes = reinterpret_cast<const unsigned char*>(certificate->bytes.data());
   const x509_ptr read(d2i_X509(nullptr, &bytes, static_cast<long>(certificate->bytes.size())));
   auto* shown = read ? X509_get0_pubkey(read.get()) : nullptr;
   ERR_clear_error();
-  if (!shown) return "x509: malformed certificate";
+  if (!shown) return failure("x509: malformed certificate");
   bytes = reinterpret_cast<const unsigned char*>(key->bytes.data());
   const key_ptr secret(d2i_AutoPrivateKey(nullptr, &bytes, static_cast<long>(key->bytes.size())));
   ERR_clear_error();
-  if (!secret) return "tls: failed to parse private key";
+  if (!secret) return failure("tls: failed to parse private key");
   if (EVP_PKEY_get_base_id(secret.get()) != EVP_PKEY_get_base_id(shown))
-    return "tls: private key type does not match public key type";
+    return failure("tls: private key type does not match public key type");
   const bool same = EVP_PKEY_eq(secret.get(), shown) == 1;
   ERR_clear_error();
-  return same ? "" : "tls: private key does not match public key";
+  if (!same) return failure("tls: private key does not match public key");
+  return {};
 }
 
 } // namespace troupe::net::certificates

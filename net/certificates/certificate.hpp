@@ -23,16 +23,16 @@ struct validity {
 };
 
 /// A self-signed authority. It has no path length limit, so that it can sign its successors.
-[[nodiscard]] result<credential> make_authority(const std::string& common_name, const validity& when,
-                                                const random_source& random);
+[[nodiscard]] error_or<credential> make_authority(const std::string& common_name, const validity& when,
+                                                  const random_source& random);
 /// The same with a key that is there. What it signs counts for every such certificate of that name and key.
-[[nodiscard]] result<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
-                                                const random_source& random);
+[[nodiscard]] error_or<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
+                                                  const random_source& random);
 
 /// Returns a certificate for `successor` that `authority` has signed. A server that adds it to its chain stays
 /// acceptable to clients that trust only `authority`.
-[[nodiscard]] result<std::string> cross_sign(const credential& authority, const credential& successor,
-                                             const validity& when, const random_source& random);
+[[nodiscard]] error_or<std::string> cross_sign(const credential& authority, const credential& successor,
+                                               const validity& when, const random_source& random);
 
 struct certificate_request {
   std::string common_name;
@@ -42,12 +42,12 @@ struct certificate_request {
   bool server = false, client = false;   ///< extended key usages
 };
 /// A new P-256 key with a certificate signed by `authority`.
-[[nodiscard]] result<credential> issue(const credential& authority, const certificate_request& what,
-                                       const validity& when, const random_source& random);
+[[nodiscard]] error_or<credential> issue(const credential& authority, const certificate_request& what,
+                                         const validity& when, const random_source& random);
 /// The same for a key of somebody else, of which only the public part is known.
-[[nodiscard]] result<std::string> issue_for(const credential& authority, const key& subject,
-                                            const certificate_request& what, const validity& when,
-                                            const random_source& random);
+[[nodiscard]] error_or<std::string> issue_for(const credential& authority, const key& subject,
+                                              const certificate_request& what, const validity& when,
+                                              const random_source& random);
 
 /// What a certificate says.
 struct certificate_facts {
@@ -58,15 +58,15 @@ struct certificate_facts {
   bool signs_authorities = false; ///< It is a CA without a path length limit.
 };
 /// Reads the first certificate of a PEM text.
-[[nodiscard]] result<certificate_facts> inspect(std::string_view certificate_pem);
+[[nodiscard]] error_or<certificate_facts> inspect(std::string_view certificate_pem);
 
 enum class purpose { server, client };
 /// Checks chain, time and purpose of the first certificate, as a TLS peer would. `authority_pem` can be a bundle.
-[[nodiscard]] result<void> verify(std::string_view certificate_pem, std::string_view authority_pem, purpose use,
-                                  time_point now);
+[[nodiscard]] error_or<> verify(std::string_view certificate_pem, std::string_view authority_pem, purpose use,
+                                time_point now);
 
 /// SHA-256 of the first certificate's public key, hexadecimal: what a join token pins.
-[[nodiscard]] result<std::string> public_key_hash(std::string_view certificate_pem);
+[[nodiscard]] error_or<std::string> public_key_hash(std::string_view certificate_pem);
 
 /// A node can miss this many CA rotations.
 inline constexpr std::size_t successions_max = 32;
@@ -76,8 +76,8 @@ inline constexpr std::size_t successions_max = 32;
 [[nodiscard]] bool is_successor(const std::string& authority, const std::vector<std::string>& trusted,
                                 const std::vector<std::string>& successions);
 
-/// Why a server could not use the certificate with the key, in the words of Go's TLS library, which Kubernetes' clients
-/// know; empty if it could. Both are PEM texts.
-[[nodiscard]] std::string pair_complaint(std::string_view certificate_pem, std::string_view key_pem);
+/// Checks that a server can use the certificate with the key. The messages are those of Go's TLS library, which
+/// Kubernetes clients know.
+[[nodiscard]] error_or<> check_key_pair(std::string_view certificate_pem, std::string_view key_pem);
 
 } // namespace troupe::net::certificates

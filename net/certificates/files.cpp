@@ -2,7 +2,6 @@
 #include "net/owned/directory.hpp"
 #include "storage/files/replace.hpp"
 #include <cerrno>
-#include <cstring>
 #include <fmt/format.h>
 #include <fstream>
 #include <mutex>
@@ -12,8 +11,8 @@ namespace troupe::net::certificates {
 
 namespace {
 
-failure disk_failure(std::string_view verb, const std::filesystem::path& file, const std::string& cause) {
-  return failure(error{errc::file, fmt::format("cannot {} {}: {}", verb, file.string(), cause)});
+tl::unexpected<error> disk_failure(std::string_view verb, const std::filesystem::path& file, const std::string& cause) {
+  return failure(error_code::io, fmt::format("cannot {} {}: {}", verb, file.string(), cause));
 }
 
 class file_system final : public disk {
@@ -22,14 +21,14 @@ public:
     std::error_code code;
     return std::filesystem::symlink_status(file, code).type() != std::filesystem::file_type::not_found;
   }
-  result<std::string> load(const path& file) override { return certificates::load(file); }
+  error_or<std::string> load(const path& file) override { return certificates::load(file); }
   std::optional<std::int64_t> stamp(const path& file) override {
     std::error_code code;
     const auto modified = std::filesystem::last_write_time(file, code);
     if (code) return std::nullopt;
     return modified.time_since_epoch().count();
   }
-  result<std::vector<std::string>> list(const path& directory) override {
+  error_or<std::vector<std::string>> list(const path& directory) override {
     std::vector<std::string> names;
     std::error_code code;
     for (const auto& entry : std::filesystem::directory_iterator(directory, code))
@@ -38,22 +37,22 @@ public:
     return names;
   }
 
-  result<void> save_private(const path& file, std::string_view content) override {
+  error_or<> save_private(const path& file, std::string_view content) override {
     const std::scoped_lock lock(writing_);
     return certificates::save_private(file, content);
   }
-  result<void> save_public(const path& file, std::string_view content) override {
+  error_or<> save_public(const path& file, std::string_view content) override {
     const std::scoped_lock lock(writing_);
     return certificates::save_public(file, content);
   }
-  result<void> remove(const path& file) override {
+  error_or<> remove(const path& file) override {
     if (!exists(file)) return {};
     auto done = owned::directory(file.parent_path()).remove(file.filename().string());
     if (done) done = storage::files::with_message(storage::files::sync(file.parent_path()));
     if (!done) return disk_failure("delete", file, done.error().message());
     return {};
   }
-  result<void> create_directory(const path& directory) override {
+  error_or<> create_directory(const path& directory) override {
     const auto done = storage::files::create_directories(directory, 0755, storage::files::durability::power_failure);
     if (!done) return disk_failure("create", directory, std::generic_category().message(done.error().number));
     (void)owned::directory(directory).set_mode(0755); // Only commands of other users need this.
@@ -75,46 +74,45 @@ namespace {
 
 constexpr std::size_t file_max = 8 << 20; // The roster of a large cluster needs several MiB.
 
-failure file_failure(std::string_view verb, const std::filesystem::path& file) {
-  return failure(error{errc::file, fmt::format("{} {}: {}", verb, file.string(), std::strerror(errno))});
+tl::unexpected<error> file_failure(std::string_view verb, const std::filesystem::path& file) {
+  return failure(error::from_errno(fmt::format("{} {}", verb, file.string()), errno));
 }
 
-result<void> save_with_mode(const std::filesystem::path& file, std::string_view text, mode_t mode) {
+error_or<> save_with_mode(const std::filesystem::path& file, std::string_view text, mode_t mode) {
   const auto saved = storage::files::replace(file, text, storage::files::durability::power_failure, {.mode = mode});
-  if (!saved) return failure(error{errc::file, saved.error().message});
+  if (!saved) return failure(error_code::io, saved.error().message);
   return {};
 }
 
 } // namespace
 
-result<void> save_private(const std::filesystem::path& file, std::string_view text) {
+error_or<> save_private(const std::filesystem::path& file, std::string_view text) {
   return save_with_mode(file, text, S_IRUSR | S_IWUSR);
 }
 
-result<void> save_public(const std::filesystem::path& file, std::string_view text) {
+error_or<> save_public(const std::filesystem::path& file, std::string_view text) {
   return save_with_mode(file, text, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH);
 }
 
-result<std::string> load(const std::filesystem::path& file) {
+error_or<std::string> load(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) return file_failure("open", file);
   std::string text;
   for (char piece[16 << 10]; in && text.size() <= file_max;)
     text.append(piece, static_cast<std::size_t>(in.read(piece, sizeof piece).gcount()));
   if (in.bad()) return file_failure("read", file);
-  if (text.size() > file_max) return failure(error{errc::file, fmt::format("{} is too large", file.string())});
+  if (text.size() > file_max) return failure(error_code::io, fmt::format("{} is too large", file.string()));
   text.shrink_to_fit();
   return text;
 }
 
-result<void> save(const credential& what, const std::filesystem::path& folder, const std::string& stem, disk& files) {
+error_or<> save(const credential& what, const std::filesystem::path& folder, const std::string& stem, disk& files) {
   // The key first: a certificate without its key would look complete.
   if (auto ok = files.save_private(folder / (stem + ".key"), what.key.private_pem()); !ok) return ok;
   return files.save_public(folder / (stem + ".crt"), what.certificate_pem);
 }
 
-result<void> replace(const credential& what, const std::filesystem::path& folder, const std::string& stem,
-                     disk& files) {
+error_or<> replace(const credential& what, const std::filesystem::path& folder, const std::string& stem, disk& files) {
   // Both in one file first: from then on the new pair counts, and writing the two can be repeated.
   const auto both = folder / (stem + ".next");
   if (auto ok = files.save_private(both, what.key.private_pem() + what.certificate_pem); !ok) return ok;
@@ -122,7 +120,7 @@ result<void> replace(const credential& what, const std::filesystem::path& folder
   return files.remove(both);
 }
 
-result<credential> load_credential(const std::filesystem::path& folder, const std::string& stem, disk& files) {
+error_or<credential> load_credential(const std::filesystem::path& folder, const std::string& stem, disk& files) {
   if (const auto both = folder / (stem + ".next"); files.exists(both)) {
     const auto text = files.load(both);
     if (!text) return failure(text.error());

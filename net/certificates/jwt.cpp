@@ -25,7 +25,9 @@ std::string_view algorithm(const key& with) { return with.type() == key::kind::e
 
 const unsigned char* raw(std::string_view text) { return reinterpret_cast<const unsigned char*>(text.data()); }
 
-failure bad_token(std::string_view why) { return failure(error{errc::malformed, std::string(why)}); }
+tl::unexpected<error> bad_token(std::string_view why) {
+  return failure(error_code::invalid_argument, std::string(why));
+}
 
 /// OpenSSL's ECDSA signatures are DER, those of JWS are two plain numbers.
 std::string to_fixed(std::string_view der) {
@@ -81,7 +83,7 @@ std::optional<json::object> token_parts::claims() const {
   return parse_part(signed_text.substr(signed_text.find('.') + 1));
 }
 
-result<token_parts> split_token(std::string_view token) {
+error_or<token_parts> split_token(std::string_view token) {
   if (token.size() > token_max) return bad_token("the token is too long");
   const auto first = token.find('.');
   const auto last = token.rfind('.');
@@ -113,7 +115,7 @@ bool is_signed_by(const token_parts& token, evp_pkey_st* key) {
   return ok;
 }
 
-result<std::string> sign_token(const json::object& claims, const key& signer) {
+error_or<std::string> sign_token(const json::object& claims, const key& signer) {
   const json::object header{{"alg", algorithm(signer)}, {"kid", signer.id()}};
   auto token = text::encode_base64url(json::serialize(header)) + "." + text::encode_base64url(json::serialize(claims));
   const digest_ptr digest(EVP_MD_CTX_new());
@@ -135,7 +137,7 @@ key_set::key_set(std::vector<key> keys) {
     keys_.push_back({each.id(), std::move(each)});
 }
 
-result<json::object> key_set::verify_token(std::string_view token) const {
+error_or<json::object> key_set::verify_token(std::string_view token) const {
   const auto parts = split_token(token);
   if (!parts) return failure(parts.error());
   const auto id = string_member(parts->header, "kid");
@@ -146,7 +148,7 @@ result<json::object> key_set::verify_token(std::string_view token) const {
     if (!claims) return bad_token("the token's claims cannot be read");
     return std::move(*claims);
   }
-  return failure(error{errc::not_trusted, "the token is not signed by a known key"});
+  return failure(error_code::untrusted, "the token is not signed by a known key");
 }
 
 json::object key_set::document() const {
@@ -168,7 +170,7 @@ json::object key_set::document() const {
   return {{"keys", std::move(all)}};
 }
 
-result<void> check_times(const json::object& claims, std::chrono::system_clock::time_point now) {
+error_or<> check_times(const json::object& claims, std::chrono::system_clock::time_point now) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count();
   const auto at = [&](std::string_view name) -> std::optional<double> {
     const auto* value = claims.if_contains(name);
@@ -177,10 +179,10 @@ result<void> check_times(const json::object& claims, std::chrono::system_clock::
   };
   const auto current = static_cast<double>(seconds), slack = static_cast<double>(leeway.count());
   if (const auto exp = at("exp"); exp && current > *exp + slack)
-    return failure(error{errc::expired, "service account token has expired"});
+    return failure(error_code::expired, "service account token has expired");
   for (const auto* name : {"nbf", "iat"})
     if (const auto from = at(name); from && current < *from - slack)
-      return failure(error{errc::expired, "service account token is not valid yet"});
+      return failure(error_code::expired, "service account token is not valid yet");
   return {};
 }
 

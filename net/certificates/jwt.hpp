@@ -11,7 +11,7 @@
 namespace troupe::net::certificates {
 
 /// Signs `claims` as a compact JWS (RFC 7515): ES256 with an EC key, RS256 with an RSA key; the header names the key.
-[[nodiscard]] result<std::string> sign_token(const boost::json::object& claims, const key& signer);
+[[nodiscard]] error_or<std::string> sign_token(const boost::json::object& claims, const key& signer);
 
 /// A compact JWS, taken apart and not yet believed.
 struct token_parts {
@@ -21,7 +21,7 @@ struct token_parts {
   /// Nothing if they cannot be read.
   [[nodiscard]] std::optional<boost::json::object> claims() const;
 };
-[[nodiscard]] result<token_parts> split_token(std::string_view token);
+[[nodiscard]] error_or<token_parts> split_token(std::string_view token);
 /// By the algorithm that the header names, which must be one for that kind of key: RS, PS or ES with 256, 384 or 512.
 [[nodiscard]] bool is_signed_by(const token_parts& token, evp_pkey_st* key);
 /// Empty if it is missing or no string.
@@ -34,7 +34,7 @@ public:
   explicit key_set(std::vector<key> keys);
   /// The claims, if the signature is by one of our keys and of that key's own algorithm ("none" and switched algorithms
   /// are refused). Times and audiences are the caller's to check, see `check_times`. Tokens above 16 KiB are refused.
-  [[nodiscard]] result<boost::json::object> verify_token(std::string_view token) const;
+  [[nodiscard]] error_or<boost::json::object> verify_token(std::string_view token) const;
   /// RFC 7517 document with the public keys, as served at /openid/v1/jwks.
   [[nodiscard]] boost::json::object document() const;
 
@@ -47,7 +47,7 @@ private:
 };
 
 /// `exp`, `nbf` and `iat` against `now`, in seconds since 1970; with the leeway of a minute that Kubernetes gives.
-[[nodiscard]] result<void> check_times(const boost::json::object& claims, std::chrono::system_clock::time_point now);
+[[nodiscard]] error_or<> check_times(const boost::json::object& claims, std::chrono::system_clock::time_point now);
 
 /// The keys with which somebody else signs tokens.
 class published_keys {

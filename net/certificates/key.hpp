@@ -1,30 +1,12 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 struct evp_pkey_st;
 
 namespace troupe::net::certificates {
-
-enum class errc {
-  malformed,      ///< not PEM, not DER, not a token: cannot be read
-  unsupported,    ///< readable, but of a kind that we do not use
-  not_trusted,    ///< signature or chain does not lead to the given authority
-  expired,        ///< not valid at the given time (also: not yet)
-  crypto,         ///< OpenSSL refused
-  file            ///< could not be read from or written to disk
-};
-
-/// A sentence with what was tried and why it failed.
-struct error {
-  errc code;
-  std::string message;
-};
-
-template <class T> using result = tl::expected<T, error>;
-using failure = tl::unexpected<error>;
 
 /// A private or public key, shared and immutable.
 class key {
@@ -32,14 +14,14 @@ public:
   enum class kind { ec_p256, rsa };
 
   /// ECDSA on P-256: about 0.1 ms.
-  [[nodiscard]] static result<key> make_ec();
+  [[nodiscard]] static error_or<key> make_ec();
   /// RSA of 2048 bits: tens of milliseconds.
-  [[nodiscard]] static result<key> make_rsa();
+  [[nodiscard]] static error_or<key> make_rsa();
   /// PKCS#8, SEC 1 or PKCS#1 private keys, or a public key (SubjectPublicKeyInfo), in PEM.
-  [[nodiscard]] static result<key> from_pem(std::string_view pem);
+  [[nodiscard]] static error_or<key> from_pem(std::string_view pem);
 
   /// Another P-256 key that follows from this private one and the purpose, and tells nothing of it.
-  [[nodiscard]] result<key> derived(std::string_view purpose) const;
+  [[nodiscard]] error_or<key> derived(std::string_view purpose) const;
 
   /// SEC 1 or PKCS#1, which all clients read. To be written to files of mode 0600 only, see `save_private`.
   [[nodiscard]] std::string private_pem() const;
@@ -55,7 +37,7 @@ public:
   [[nodiscard]] evp_pkey_st* native() const noexcept { return key_.get(); }
 
 private:
-  [[nodiscard]] static result<key> adopt(evp_pkey_st* raw, bool is_private);
+  [[nodiscard]] static error_or<key> adopt(evp_pkey_st* raw, bool is_private);
   std::shared_ptr<evp_pkey_st> key_;
   key::kind kind_ = kind::ec_p256;
   bool private_ = false;

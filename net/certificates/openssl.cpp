@@ -4,10 +4,10 @@
 
 namespace troupe::net::certificates {
 
-failure crypto_failure(std::string action, errc code) {
+tl::unexpected<error> crypto_failure(std::string action, error_code code) {
   if (const auto* reason = ERR_reason_error_string(ERR_peek_error())) action.append(": ").append(reason);
   ERR_clear_error();
-  return failure(error{code, std::move(action)});
+  return failure(code, std::move(action));
 }
 
 x509_ptr parse_certificate(std::string_view pem) {

@@ -10,7 +10,7 @@ using tls::no_passphrase, tls::reader, tls::to_pem, tls::writer, tls::written;
 using digest_ptr = std::unique_ptr<EVP_MD_CTX, releaser<EVP_MD_CTX_free>>;
 
 /// Appends OpenSSL's reason to `action`, and clears its error queue.
-failure crypto_failure(std::string action, errc code = errc::crypto);
+tl::unexpected<error> crypto_failure(std::string action, error_code code = error_code::unknown);
 /// Returns the first certificate, or null.
 x509_ptr parse_certificate(std::string_view pem);
 

@@ -26,8 +26,8 @@ names_ptr alternative_names(X509_REQ* request) {
 
 } // namespace
 
-result<std::string> make_signing_request(const key& holder, const std::string& common_name,
-                                         const std::vector<std::string>& organizations) {
+error_or<std::string> make_signing_request(const key& holder, const std::string& common_name,
+                                           const std::vector<std::string>& organizations) {
   const request_ptr request(X509_REQ_new());
   auto* name = X509_REQ_get_subject_name(request.get());
   const bool ok =
@@ -42,12 +42,12 @@ result<std::string> make_signing_request(const key& holder, const std::string& c
   return written(out.get());
 }
 
-result<key> verify_signing_request(std::string_view pem) {
-  if (pem.size() > request_max) return failure(error{errc::malformed, "the signing request is too large"});
+error_or<key> verify_signing_request(std::string_view pem) {
+  if (pem.size() > request_max) return failure(error_code::invalid_argument, "the signing request is too large");
   const auto request = parse_request(pem);
-  if (!request) return crypto_failure("read a signing request", errc::malformed);
+  if (!request) return crypto_failure("read a signing request", error_code::invalid_argument);
   auto* inside = X509_REQ_get0_pubkey(request.get());
-  if (inside == nullptr) return crypto_failure("read the key of a signing request", errc::malformed);
+  if (inside == nullptr) return crypto_failure("read the key of a signing request", error_code::invalid_argument);
   const auto out = writer();
   if (PEM_write_bio_PUBKEY(out.get(), inside) != 1) return crypto_failure("read the key of a signing request");
   auto holder = key::from_pem(written(out.get()));
@@ -55,15 +55,15 @@ result<key> verify_signing_request(std::string_view pem) {
   // The signature last: it is what costs, and odd keys are refused without it.
   constexpr int rsa_bits_max = 8192;
   if (EVP_PKEY_get_bits(inside) > rsa_bits_max)
-    return failure(error{errc::unsupported, "an RSA key must have 2048 to 8192 bits"});
+    return failure(error_code::unsupported, "an RSA key must have 2048 to 8192 bits");
   if (X509_REQ_verify(request.get(), inside) != 1)
-    return crypto_failure("the signing request is not signed by its key", errc::not_trusted);
+    return crypto_failure("the signing request is not signed by its key", error_code::untrusted);
   return holder;
 }
 
-result<request_facts> inspect_signing_request(std::string_view pem) {
+error_or<request_facts> inspect_signing_request(std::string_view pem) {
   const auto request = parse_request(pem);
-  if (!request) return crypto_failure("read a signing request", errc::malformed);
+  if (!request) return crypto_failure("read a signing request", error_code::invalid_argument);
   request_facts out;
   const auto* subject = X509_REQ_get_subject_name(request.get());
   out.common_name = tls::common_name_of(subject);
@@ -72,7 +72,8 @@ result<request_facts> inspect_signing_request(std::string_view pem) {
   out.dns_names = tls::names_of_type(names, GEN_DNS);
   for (const auto& bytes : tls::names_of_type(names, GEN_IPADD)) {
     const auto address = text::ip_address::from_bytes(bytes.data(), bytes.size());
-    if (bytes.size() != address.size()) return failure(error{errc::malformed, "an IP address has an invalid length"});
+    if (bytes.size() != address.size())
+      return failure(error_code::invalid_argument, "an IP address has an invalid length");
     out.ip_addresses.push_back(address.to_string());
   }
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
@@ -83,13 +84,13 @@ result<request_facts> inspect_signing_request(std::string_view pem) {
   return out;
 }
 
-result<std::string> sign_request(const credential& authority, std::string_view pem, const key_use& use,
-                                 const validity& when, const random_source& random) {
+error_or<std::string> sign_request(const credential& authority, std::string_view pem, const key_use& use,
+                                   const validity& when, const random_source& random) {
   const auto holder = verify_signing_request(pem);
   if (!holder) return failure(holder.error());
   const auto request = parse_request(pem);
   const auto issuer = parse_certificate(authority.certificate_pem);
-  if (!request || !issuer) return crypto_failure("read a certificate", errc::malformed);
+  if (!request || !issuer) return crypto_failure("read a certificate", error_code::invalid_argument);
   const x509_ptr certificate(X509_new());
   auto* leaf = certificate.get();
   bool ok = prepare(leaf, *holder, when, random) &&

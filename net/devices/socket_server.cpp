@@ -91,7 +91,7 @@ public:
     if (!listener_ || ::fchmod(listener_.number(), 0600) != 0 ||
         ::bind(listener_.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
         ::stat(path.c_str(), &bound_) != 0 || ::listen(listener_.number(), SOMAXCONN) != 0)
-      return failure("listen on " + path + ": " + std::strerror(errno));
+      return failure(error::from_errno("listen on " + path, errno));
     acceptor_ = std::thread([this] { accept_all(); });
     return {};
   }

@@ -1,10 +1,8 @@
 #include "net/discovery/message.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cstdlib>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 // magic(4) version(1) kind(1) nonce(16) body proof(32); the proof is the HMAC-SHA256 of all before it.
 // The body of an answer: ca(32), length(1) and cluster, count(1), then length(1) and text of each address.
@@ -16,18 +14,6 @@ constexpr std::string_view magic = "trpd";
 constexpr char version = 1, query_kind = 1, answer_kind = 2;
 constexpr std::size_t nonce_at = 6, body_at = nonce_at + nonce().size(), proof_size = 32, hash_size = 32;
 constexpr std::size_t addresses_max = 16, cluster_max = 64, address_max = 255;
-
-std::string proof_of(std::string_view bytes, std::string_view key) {
-  std::string out(proof_size, '\0');
-  unsigned size = 0;
-  // It fails for want of memory only; a proof of zeros must never pass.
-  if (!HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-            reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
-            reinterpret_cast<unsigned char*>(out.data()), &size) ||
-      size != proof_size)
-    std::abort();
-  return out;
-}
 
 std::string begin(char kind, const nonce& n) {
   std::string out(magic);
@@ -44,7 +30,7 @@ tl::expected<std::string_view, fault> opened(std::string_view bytes, char kind, 
   if (bytes[magic.size()] != version) return tl::make_unexpected(fault::other_version);
   if (bytes[magic.size() + 1] != kind) return tl::make_unexpected(fault::malformed);
   auto said = bytes.substr(0, bytes.size() - proof_size);
-  if (!certificates::equal_secrets(bytes.substr(said.size()), proof_of(said, key)))
+  if (!text::equal_secrets(bytes.substr(said.size()), text::hmac_sha256(key, said)))
     return tl::make_unexpected(fault::forged);
   return said.substr(body_at);
 }
@@ -107,7 +93,7 @@ std::string bytes_of(std::string_view hexadecimal) {
 
 std::string encode_query(const nonce& n, std::string_view query_key) {
   auto out = begin(query_kind, n);
-  return out + proof_of(out, query_key);
+  return out + text::hmac_sha256(query_key, out);
 }
 
 tl::expected<nonce, fault> read_query(std::string_view bytes, std::string_view query_key) {
@@ -130,7 +116,7 @@ std::string encode_answer(const nonce& n, const answer& a, std::string_view answ
     put_text(out, each);
     out[count_at] = static_cast<char>(count + 1);
   }
-  return out + proof_of(out, answer_key);
+  return out + text::hmac_sha256(answer_key, out);
 }
 
 tl::expected<answered, fault> read_answer(std::string_view bytes, std::string_view answer_key) {

@@ -1,6 +1,6 @@
 #include "net/discovery/secret.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <array>
 #include <cstdlib>
@@ -22,13 +22,7 @@ constexpr std::size_t secret_bytes = 32, sum_bytes = 4, text_max = 256;
 constexpr std::size_t distinct_min = 16; ///< of 32 bytes; random ones have about 30
 
 /// The first bytes of a hash, as bytes: a slip of the pen is told at once, and not by silence.
-std::string sum_of(std::string_view bytes) {
-  auto digits = certificates::sha256(bytes);
-  std::string out;
-  for (std::size_t i = 0; i < sum_bytes; ++i)
-    out += static_cast<char>(std::strtoul(digits.substr(2 * i, 2).c_str(), nullptr, 16));
-  return out;
-}
+std::string sum_of(std::string_view bytes) { return text::sha256(bytes).substr(0, sum_bytes); }
 
 tl::unexpected<error> unusable(std::string_view what) {
   return failure(fmt::format(

@@ -35,7 +35,7 @@ struct descriptor_message {
 };
 
 tl::unexpected<error> handover_error(std::string_view action, const std::string& path) {
-  return failure(fmt::format("cannot {} {}: {}", action, path, std::strerror(errno)));
+  return failure(error::from_errno(fmt::format("cannot {} {}", action, path), errno));
 }
 
 bool limit_waits(const process::fd& socket) {

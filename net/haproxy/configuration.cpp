@@ -1,8 +1,8 @@
 #include "net/haproxy/configuration.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/haproxy/frontends.hpp"
 #include "net/haproxy/options.hpp"
 #include "policies/text/address_span.hpp"
+#include "policies/text/digest.hpp"
 #include <fmt/format.h>
 #include <span>
 #include <utility>
@@ -200,7 +200,7 @@ std::string frontend_section(const settings& how, const routing_table& table, st
   auto out = fmt::format("\nfrontend port{0}\n  mode {1}\n{2}", port, http ? "http" : "tcp", bind_line(how, port));
   if (secure || frontend.speaks == protocol::tls_terminated) {
     auto list = certificates_of(table, frontend, shared ? of_routes : certificate_list{}, to).text();
-    auto file = certificates::sha256(list) + ".list";
+    auto file = text::sha256_hex(list) + ".list";
     to.files[file] = std::move(list);
     out += fmt::format(" ssl crt-list {}{}", file, secure ? " alpn h2,http/1.1" : "");
     if (shared) out += parts.bind_options();
@@ -238,9 +238,7 @@ std::string frontend_sections(const settings& how, const routing_table& table, c
 
 } // namespace
 
-std::string backend_name(std::string_view name_in_table) {
-  return "b" + certificates::sha256(name_in_table).substr(0, 32);
-}
+std::string backend_name(std::string_view name_in_table) { return "b" + text::sha256_hex(name_in_table).substr(0, 32); }
 
 std::string server_name(const policies::services::endpoint& endpoint) {
   return fmt::format("s{:08x}_{}", endpoint.address.number(), endpoint.port);
@@ -276,7 +274,7 @@ configuration configure(const settings& how, const routing_table& table) {
                        fmt::arg("user", user_option(how)), fmt::arg("tuning", tuning));
   };
   out.digest =
-      certificates::sha256(head("") + middle + without_servers + parts.lookup.map + out.files["certificates.list"]);
+      text::sha256_hex(head("") + middle + without_servers + parts.lookup.map + out.files["certificates.list"]);
   out.files["routes.map"] = parts.lookup.map;
   out.files[std::string(main_file)] = head(out.digest) + middle + backends;
   return out;

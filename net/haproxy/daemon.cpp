@@ -1,10 +1,10 @@
 #include "net/haproxy/daemon.hpp"
 #include "net/certificates/certificate.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <csignal>
@@ -69,10 +69,25 @@ std::string first_alert(const process::outcome& ended) {
   return text.empty() ? fmt::format("exited with code {}", ended.code) : std::string(text);
 }
 
-std::string first_look(const policies::http_routes::certificate& certificate) {
+/// Classifies HAProxy's alert. A port conflict has the code `in_use`.
+error start_error(const std::string& alert, const settings& config, const routing_table& table) {
+  if (alert.find("Address already in use") == alert.npos) return alert;
+  const auto mentions = [&](auto port) { return alert.find(fmt::format(":{}]", port)) != alert.npos; };
+  for (const auto& [port, frontend] : table.frontends)
+    if (mentions(port))
+      return {error_code::in_use, fmt::format("node port {} of a Gateway is in use by another process", port)};
+  const bool https = mentions(config.https_port);
+  return {error_code::in_use,
+          fmt::format("port {} is in use by another process; stop that process, or choose another port with "
+                      "--ingress-{}-port",
+                      https ? config.https_port : config.http_port, https ? "https" : "http")};
+}
+
+error_or<> first_look(const policies::http_routes::certificate& certificate) {
   // For such a block, wherever it stands, the program would wait for a password at the terminal.
-  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos) return "it contains a password-protected PEM block";
-  return certificates::pair_complaint(certificate.chain_pem, certificate.key_pem);
+  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos)
+    return failure("it contains a password-protected PEM block");
+  return certificates::check_key_pair(certificate.chain_pem, certificate.key_pem);
 }
 
 /// Keys that are not used any more go.
@@ -80,7 +95,7 @@ error_or<> write_files(const std::string& directory, const configuration& wanted
   for (auto& [name, text] : wanted.files) {
     auto path = path_in(directory, name);
     if (name.ends_with(".pem") && ::access(path.c_str(), F_OK) == 0) continue;
-    if (auto done = certificates::save_private(path, text); !done) return tl::unexpected(done.error().message);
+    if (auto done = certificates::save_private(path, text); !done) return done;
   }
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
@@ -143,10 +158,8 @@ error_or<> daemon::prepare(std::chrono::system_clock::time_point now) {
   auto fallback = path_in(how_.directory, fallback_certificate_file);
   if (fs::exists(fallback, error)) return {};
   auto made = certificates::make_authority("Troupe ingress fallback", {now}, certificates::system_random());
-  if (!made) return tl::unexpected(made.error().message);
-  auto saved = certificates::save_private(fallback, made->certificate_pem + made->key.private_pem());
-  if (!saved) return tl::unexpected(saved.error().message);
-  return {};
+  if (!made) return failure(made.error());
+  return certificates::save_private(fallback, made->certificate_pem + made->key.private_pem());
 }
 
 std::optional<std::string> daemon::running_digest() const {
@@ -186,12 +199,12 @@ error_or<> daemon::bring_to(const routing_table& table) {
       argv.add({std::to_string(pid)});
   }
   auto ended = process::run({.argv = std::move(argv)});
-  if (!ended.ok()) return tl::unexpected(first_alert(ended));
+  if (!ended.ok()) return failure(start_error(first_alert(ended), how_, table));
   return {};
 }
 
 /// The program refuses more than a look at the pair finds, as keys that are too short.
-std::string daemon::judge(const policies::http_routes::certificate& certificate) const {
+error_or<> daemon::judge(const policies::http_routes::certificate& certificate) const {
   auto pem = path_in(how_.directory, "trial.pem"), file = path_in(how_.directory, "trial.cfg");
   if (!certificates::save_private(pem, pem_of(certificate)) ||
       !certificates::save_private(file,
@@ -200,20 +213,19 @@ std::string daemon::judge(const policies::http_routes::certificate& certificate)
     return {};
   auto ended = process::run({.argv = {program_, "-c", "-f", file}});
   ::unlink(pem.c_str());
-  return ended.code > 0 && !ended.timed_out
-             ? "HAProxy cannot use it; the key may be too short, or the chain damaged or weakly signed"
-             : "";
+  if (ended.code <= 0 || ended.timed_out) return {};
+  return failure("HAProxy cannot use it; the key may be too short, or the chain damaged or weakly signed");
 }
 
 void daemon::leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program) {
   std::map<std::string, verdict> kept;
   for (auto& [name, certificate] : table.certificates) {
-    auto digest = certificates::sha256(pem_of(certificate));
+    auto digest = text::sha256_hex(pem_of(certificate));
     auto [known, fresh] = verdicts_.try_emplace(digest);
     auto& judged = known->second;
-    if (fresh) judged.complaint = first_look(certificate);
-    if (ask_program && !judged.final && judged.complaint.empty()) judged = {judge(certificate), true};
-    if (!judged.complaint.empty()) to.refused[name] = judged.complaint;
+    if (fresh) judged.usable = first_look(certificate);
+    if (ask_program && !judged.final && judged.usable) judged = {judge(certificate), true};
+    if (!judged.usable) to.refused[name] = judged.usable.error().message();
     kept[digest] = judged;
   }
   if (!ask_program) verdicts_ = std::move(kept);
@@ -253,20 +265,10 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
   if (!done) {
     auto refused = out.refused.size() + out.disabled.size();
     leave_out_bad_certificates(table, out, true);
-    if (done.error().message().find("Address already in use") == std::string::npos) disable_rejected(table, out, true);
+    if (done.error().code() != error_code::in_use) disable_rejected(table, out, true);
     if (out.refused.size() + out.disabled.size() > refused) done = bring_to(table);
   }
-  if (!done && done.error().message().find("Address already in use") != std::string::npos) {
-    for (auto& each : table.frontends)
-      if (done.error().message().find(fmt::format(":{}]", each.first)) != std::string::npos)
-        return failed("PortInUse", fmt::format("node port {} of a Gateway is in use by another process", each.first));
-    bool https = done.error().message().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
-    return failed(
-        "PortInUse",
-        fmt::format(
-            "port {} is in use by another process; stop that process, or choose another port with --ingress-{}-port",
-            https ? how_.https_port : how_.http_port, https ? "https" : "http"));
-  }
+  if (!done && done.error().code() == error_code::in_use) return failed("PortInUse", done.error().message());
   if (!done) return failed("ProxyFailed", "HAProxy failed to start: " + done.error().message());
   for (auto& [digest, judged] : verdicts_)
     judged.final = true;

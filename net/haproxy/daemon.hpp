@@ -41,14 +41,14 @@ private:
   [[nodiscard]] error_or<> prepare(std::chrono::system_clock::time_point now);
   [[nodiscard]] error_or<> bring_to(const routing_table& table);
   [[nodiscard]] bool update_servers(const routing_table& table) const;
-  [[nodiscard]] std::string judge(const policies::http_routes::certificate& certificate) const;
+  [[nodiscard]] error_or<> judge(const policies::http_routes::certificate& certificate) const;
   [[nodiscard]] std::optional<std::string> running_digest() const;
   void leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program);
   void disable_rejected(routing_table& table, outcome& to, bool ask_program);
 
   struct verdict {
-    std::string complaint; ///< empty: none
-    bool final = false;    ///< the program has loaded the certificate, or refused it
+    error_or<> usable;
+    bool final = false; ///< the program has loaded the certificate, or refused it
   };
   settings how_;
   std::string program_, digest_;

@@ -1,6 +1,6 @@
 #include "net/haproxy/frontends.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/haproxy/options.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -187,7 +187,7 @@ std::string template_format(const policies::http_routes::text_template& parts) {
 }
 
 std::string add_file(configuration& to, std::string content, std::string_view extension) {
-  auto name = certificates::sha256(content).append(extension);
+  auto name = text::sha256_hex(content).append(extension);
   to.files[name] = std::move(content);
   return name;
 }

@@ -1,7 +1,7 @@
 #include "net/haproxy/options.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/haproxy/frontends.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <string_view>
@@ -209,10 +209,10 @@ std::string server_options(const model::backend& backend) {
   const auto& tls = *backend.options->tls;
   const bool named = model::is_host(tls.name);
   std::string out = backend.http2 ? " ssl alpn h2 proto h2" : " ssl";
-  out += tls.ca_pem.empty() ? " verify none" : " verify required ca-file " + certificates::sha256(tls.ca_pem) + ".pem";
+  out += tls.ca_pem.empty() ? " verify none" : " verify required ca-file " + text::sha256_hex(tls.ca_pem) + ".pem";
   if (!tls.ca_pem.empty() && named) out += " verifyhost " + tls.name;
   if (tls.send_name && named) out += fmt::format(" sni str({})", tls.name);
-  if (!tls.client_pem.empty()) out += " crt " + certificates::sha256(tls.client_pem) + ".pem";
+  if (!tls.client_pem.empty()) out += " crt " + text::sha256_hex(tls.client_pem) + ".pem";
   return out;
 }
 

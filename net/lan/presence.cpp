@@ -39,7 +39,7 @@ public:
     for (auto [socket, type] :
          {std::pair<descriptor*, std::uint16_t>(&arp_, ETHERTYPE_ARP), {&nodes_, advertisement_ethertype}}) {
       const int made = ::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(type));
-      if (made < 0) return failure(std::string("open a packet socket: ") + std::strerror(errno));
+      if (made < 0) return failure(error::from_errno("open a packet socket", errno));
       socket->assign(made);
       receive(*socket);
     }
@@ -139,7 +139,7 @@ private:
 
   void announce_ipv6(const address& own, const interface& on) {
     const int socket = ::socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
-    if (socket < 0) return complain(failure(std::string("open an ICMPv6 socket: ") + std::strerror(errno)));
+    if (socket < 0) return complain(failure(error::from_errno("open an ICMPv6 socket", errno)));
     const int hops = 255, loop = 0;
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof hops);
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &loop, sizeof loop);

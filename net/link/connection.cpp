@@ -106,7 +106,7 @@ error_or<int> connection::relay() {
 error_or<int> connection::begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed) {
   int fds[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
-    return failure(fmt::format("socketpair: {}", std::strerror(errno)));
+    return failure(error::from_errno("socketpair", errno));
   auto filters = std::make_shared<std::unique_ptr<basp_filter>>(std::move(filter)); // What is dispatched is copied.
   dispatch([self = shared_from_this(), fd = fds[0], filters, closed = std::move(closed)]() mutable {
     if (self->shut_) {

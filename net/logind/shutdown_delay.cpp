@@ -125,8 +125,7 @@ error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& w
   auto p = std::make_unique<parts>();
   p->told = std::move(told);
   sd_bus* raw = nullptr;
-  if (auto code = sd_bus_open_system(&raw); code < 0)
-    return failure(fmt::format("no system bus: {}", std::strerror(-code)));
+  if (auto code = sd_bus_open_system(&raw); code < 0) return failure(error::from_errno("no system bus", -code));
   p->bus.reset(raw);
   if (auto raised = raise_limit(raw, wanted); !raised) return tl::unexpected(std::move(raised.error()));
   auto heard = [](sd_bus_message* m, void* data, sd_bus_error*) {
@@ -140,7 +139,7 @@ error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& w
     return 0;
   };
   auto code = sd_bus_match_signal(raw, nullptr, service, path, manager, "PrepareForShutdown", heard, p.get());
-  if (code < 0) return failure(fmt::format("cannot listen to systemd-logind: {}", std::strerror(-code)));
+  if (code < 0) return failure(error::from_errno("cannot listen to systemd-logind", -code));
   auto lock = inhibit(raw);
   if (!lock) return tl::unexpected(std::move(lock.error()));
   p->lock = *lock;

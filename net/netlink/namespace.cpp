@@ -25,9 +25,7 @@ namespace troupe::net::netlink {
 
 namespace {
 
-tl::unexpected<error> errno_failure(std::string_view what) {
-  return failure(fmt::format("{}: {}", what, std::strerror(errno)));
-}
+tl::unexpected<error> errno_failure(std::string_view what) { return failure(error::from_errno(what, errno)); }
 
 /// Errors refer to the file as `name`.
 error_or<> write_file(const std::string& path, const std::string& text, const std::string& name) {

@@ -40,18 +40,18 @@ error_or<std::string> run_nft(text::command_line argv) {
 /// The commands are passed in a file. Through a pipe, nft would commit the first part of a transaction if this process
 /// were killed while writing it.
 error_or<std::string> client::run(const std::string& commands) {
-  auto failed = [](std::string_view reason) { return failure(fmt::format("cannot pass commands to nft: {}", reason)); };
+  auto failed = [](int number) { return failure(error::from_errno("cannot pass commands to nft", number)); };
   process::fd file(::memfd_create("nft-commands", MFD_CLOEXEC));
-  if (!file) return failed(std::strerror(errno));
+  if (!file) return failed(errno);
   const auto text = commands + '\n';
   for (std::string_view rest = text; !rest.empty();) {
     const auto written = ::write(file.number(), rest.data(), rest.size());
-    if (written < 0) return failed(std::strerror(errno));
+    if (written < 0) return failed(errno);
     rest.remove_prefix(static_cast<std::size_t>(written));
   }
   std::error_code error;
   const auto self = std::filesystem::read_symlink("/proc/self", error);
-  if (error) return failed(error.message());
+  if (error) return failed(error.value());
   return run_nft({"nft", "--file", fmt::format("/proc/{}/fd/{}", self.string(), file.number())});
 }
 

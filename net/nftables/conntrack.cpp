@@ -61,9 +61,7 @@ int visit(nf_conntrack_msg_type, nf_conntrack* flow, void* data) {
   return NFCT_CB_CONTINUE;
 }
 
-tl::unexpected<error> failed(const char* what) {
-  return failure(std::string(what) + ": " + std::strerror(errno));
-}
+tl::unexpected<error> failed(const char* what) { return failure(error::from_errno(what, errno)); }
 
 template <class Change>
 error_or<std::size_t> for_each_entry(const std::set<udp_flow>& flows, const udp_targets& targets, Change change_entry) {

@@ -1,5 +1,6 @@
 #include "net/owned/tree_change.hpp"
 #include "net/owned/walk.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/varint.hpp"
 #include <algorithm>
 #include <cerrno>
@@ -7,7 +8,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <memory>
-#include <openssl/sha.h>
 #include <stdexcept>
 #include <sys/xattr.h>
 
@@ -77,9 +77,7 @@ tree_change decode_change(std::string_view& bytes) {
 }
 
 tree_digest tree_digest_of(std::string_view bytes) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> whole{};
-  if (!::SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), whole.data()))
-    throw std::runtime_error("cannot compute a SHA-256 digest");
+  const auto whole = text::sha256(bytes);
   tree_digest digest{};
   std::copy_n(whole.begin(), digest.size(), digest.begin());
   return digest;

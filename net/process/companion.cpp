@@ -13,7 +13,7 @@ namespace troupe::net::process {
 error_or<std::unique_ptr<companion>> companion::start(command_line argv, std::vector<std::string> env) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return failure(std::string("cannot create a socket: ") + std::strerror(errno));
+    return failure(error::from_errno("cannot create a socket", errno));
   fd ours(ends[0]);
   const fd theirs(ends[1]);
   auto started = process::start(

@@ -147,8 +147,7 @@ error_or<child> start(const launch& what) {
   auto spawn = [&] {
     return posix_spawn(&out.pid, program.c_str(), &setup.files, &setup.attributes, argv.data(), env.data());
   };
-  if (auto e = what.mask < 0 ? spawn() : with_mask(what.mask, spawn))
-    return failure(fmt::format("{}: {}", program, std::strerror(e)));
+  if (auto e = what.mask < 0 ? spawn() : with_mask(what.mask, spawn)) return failure(error::from_errno(program, e));
   out.handle.reset(static_cast<int>(syscall(SYS_pidfd_open, out.pid, 0)));
   return out;
 }

@@ -1,4 +1,5 @@
 #include "net/registry/blob.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -27,7 +28,7 @@ answer<void> blob_reader::connect() {
 
 /// False if nobody waits for the blob any more.
 bool blob_reader::pause() {
-  return from_.limits().sleep(std::min(how_.first_pause * (1 << std::min(failures_ - 1, 16)), how_.longest_pause));
+  return from_.limits().sleep(policies::queueing::backoff_delay(how_.first_pause, how_.longest_pause, failures_ - 1));
 }
 
 answer<std::size_t> blob_reader::read_on(std::span<char> into) {

@@ -1,24 +1,16 @@
 #pragma once
-#include <memory>
-#include <string>
-#include <string_view>
-
-struct evp_md_ctx_st;
+#include "policies/text/digest.hpp"
+#include "policies/text/strings.hpp"
 
 namespace troupe::net::registry {
 
-/// sha256 of bytes that come in pieces, as "sha256:…".
-class digester {
+/// Computes an OCI digest, "sha256:…", of input that arrives in pieces.
+class digester : public troupe::text::sha256_hasher {
 public:
-  digester();
-  void add(std::string_view bytes);
-  /// Once, at the end.
-  [[nodiscard]] std::string text();
-
-private:
-  std::shared_ptr<evp_md_ctx_st> context_;
+  /// Call this once, after the last piece.
+  [[nodiscard]] std::string text() { return "sha256:" + troupe::text::to_hex(finish()); }
 };
 
-[[nodiscard]] std::string digest_of(std::string_view bytes);
+[[nodiscard]] inline std::string digest_of(std::string_view bytes) { return "sha256:" + text::sha256_hex(bytes); }
 
 } // namespace troupe::net::registry

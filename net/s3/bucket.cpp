@@ -1,7 +1,8 @@
 #include "net/s3/bucket.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/curl/url.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -11,9 +12,7 @@
 #include <fmt/format.h>
 #include <map>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 #include <stdexcept>
 
 namespace troupe::net::s3 {
@@ -80,7 +79,7 @@ bool is_retryable_response(int status, std::string_view body) {
 std::chrono::milliseconds backoff_after(int attempt) {
   unsigned char jitter = 0;
   if (RAND_bytes(&jitter, 1) != 1) jitter = 128;
-  return std::chrono::milliseconds((256 + jitter) << attempt);
+  return policies::queueing::backoff_delay(std::chrono::milliseconds(256 + jitter), std::chrono::minutes(1), attempt);
 }
 
 /// Object Lock requires a checksum. Unlike the x-amz-checksum headers, Content-MD5 works on all compatible servers.
@@ -108,7 +107,7 @@ struct bucket::operation {
   std::string method = "GET";
   std::string path{}; ///< Follows the bucket's name in the URL
   http::query_parameters query{};
-  std::string sha256 = certificates::sha256("");
+  std::string sha256 = text::sha256_hex("");
   std::string md5{}, range{};
   body_opener open{};
   body_reader consume{};
@@ -236,15 +235,6 @@ namespace {
 
 constexpr std::string_view signature_algorithm = "AWS4-HMAC-SHA256";
 
-std::string hmac_sha256(std::string_view key, std::string_view message) {
-  std::string out(SHA256_DIGEST_LENGTH, '\0');
-  if (!HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-            reinterpret_cast<const unsigned char*>(message.data()), message.size(),
-            reinterpret_cast<unsigned char*>(out.data()), nullptr))
-    throw std::runtime_error("HMAC-SHA256 failed");
-  return out;
-}
-
 /// Returns a time such as "20130524T000000Z".
 std::string amz_date(std::chrono::system_clock::time_point now) {
   const auto seconds = std::chrono::system_clock::to_time_t(now);
@@ -314,13 +304,13 @@ curl::request sign(const unsigned_request& request, const policies::cluster::s3_
                                              headers.names, request.content_sha256);
   const auto scope = fmt::format("{}/{}/s3/aws4_request", day, region);
   const auto string_to_sign =
-      fmt::format("{}\n{}\n{}\n{}", signature_algorithm, time, scope, certificates::sha256(canonical_request));
+      fmt::format("{}\n{}\n{}\n{}", signature_algorithm, time, scope, text::sha256_hex(canonical_request));
   auto key = "AWS4" + credentials.secret_key;
   for (const auto part : std::array<std::string_view, 4>{day, region, "s3", "aws4_request"})
-    key = hmac_sha256(key, part);
+    key = text::hmac_sha256(key, part);
   out.fields.set("authorization", fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}",
                                               signature_algorithm, credentials.access_key, scope, headers.names,
-                                              text::to_hex(hmac_sha256(key, string_to_sign))));
+                                              text::to_hex(text::hmac_sha256(key, string_to_sign))));
   return out;
 }
 

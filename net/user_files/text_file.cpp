@@ -22,7 +22,7 @@ template <class Decode> error_or<std::string> read_as(const std::string& path, D
 } // namespace
 
 error_or<std::string> read_bytes(const std::string& path, std::size_t most) {
-  auto failed = [&] { return failure(fmt::format("{}: {}", path, std::strerror(errno))); };
+  auto failed = [&] { return failure(error::from_errno(path, errno)); };
   const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return failed();
   std::string out;

@@ -1,4 +1,5 @@
 #include "storage/backup/reader.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
@@ -165,9 +166,9 @@ result<void> reader::finish(std::string_view payload) {
   digest_.add(*padding);
   if (padding->find_first_not_of('\0') != std::string::npos)
     return fail(errc::damaged, "the padding at its end contains data");
-  auto sum = take(digest::bytes);
+  auto sum = take(text::sha256_size);
   if (!sum) return tl::unexpected(sum.error());
-  if (sum->size() < digest::bytes) return fail(errc::cut);
+  if (sum->size() < text::sha256_size) return fail(errc::cut);
   if (*sum != digest_.finish()) return fail(errc::damaged, "the SHA-256 checksum at its end does not match");
   found_.sha256 = text::to_hex(*sum);
   auto behind = take(1);

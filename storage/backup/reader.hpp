@@ -1,6 +1,6 @@
 #pragma once
+#include "policies/text/digest.hpp"
 #include "policies/text/error.hpp"
-#include "storage/backup/digest.hpp"
 #include "storage/backup/records.hpp"
 #include <cstdint>
 #include <functional>
@@ -61,7 +61,7 @@ private:
   [[nodiscard]] result<void> count(const shard& s, bool begins_chunk);
 
   source from_;
-  digest digest_;
+  text::sha256_hasher digest_;
   summary found_;
   std::string chunk_;
   std::size_t at_ = 0;       ///< in chunk_

@@ -1,5 +1,5 @@
 #pragma once
-#include "storage/backup/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "storage/backup/reader.hpp"
 #include "storage/backup/records.hpp"
 #include "storage/engine/engine.hpp"
@@ -28,7 +28,7 @@ private:
   void emit(std::string_view bytes);
 
   std::size_t chunk_bytes_;
-  digest digest_;
+  text::sha256_hasher digest_;
   std::string ready_, chunk_;
   std::uint32_t number_ = 0; ///< of the next chunk
   std::uint64_t leases_ = 0, keys_ = 0, size_ = 0;

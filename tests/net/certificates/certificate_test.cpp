@@ -20,7 +20,7 @@ TEST(certificate, says_what_was_asked_for) {
   const auto made = issue(w.ca, {.common_name = "kube-apiserver", .organizations = {"b", "a"},
                                  .dns_names = {"kubernetes", "kubernetes.default.svc"},
                                  .ip_addresses = {"10.96.0.1", "::1"}, .server = true}, year, w.random);
-  ASSERT_TRUE(made.has_value()) << made.error().message;
+  ASSERT_TRUE(made.has_value()) << made.error().message();
   const auto facts = inspect(made->certificate_pem).value();
   EXPECT_EQ(facts.common_name, "kube-apiserver");
   EXPECT_EQ(facts.organizations, (std::vector<std::string>{"b", "a"}));
@@ -37,14 +37,15 @@ TEST(certificate, is_trusted_for_its_purpose_and_time_only) {
   world w, other;
   const auto client = issue(w.ca, {.common_name = "alice", .client = true}, year, w.random).value();
   EXPECT_TRUE(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now).has_value());
-  EXPECT_EQ(verify(client.certificate_pem, w.ca.certificate_pem, purpose::server, now).error().code, errc::not_trusted);
-  EXPECT_EQ(verify(client.certificate_pem, other.ca.certificate_pem, purpose::client, now).error().code,
-            errc::not_trusted);
+  EXPECT_EQ(verify(client.certificate_pem, w.ca.certificate_pem, purpose::server, now).error().code(),
+            error_code::untrusted);
+  EXPECT_EQ(verify(client.certificate_pem, other.ca.certificate_pem, purpose::client, now).error().code(),
+            error_code::untrusted);
   EXPECT_EQ(
-      verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now + year.lifetime + 1s).error().code,
-      errc::expired);
-  EXPECT_EQ(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 25h).error().code,
-            errc::expired);
+      verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now + year.lifetime + 1s).error().code(),
+      error_code::expired);
+  EXPECT_EQ(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 25h).error().code(),
+            error_code::expired);
   EXPECT_TRUE(verify(client.certificate_pem, w.ca.certificate_pem, purpose::client, now - 23h).has_value());
 }
 
@@ -81,7 +82,7 @@ TEST(certificate, serials_and_hashes_differ_from_key_to_key) {
 TEST(certificate, bad_input_is_an_error_with_a_reason) {
   world w;
   for (const auto* bad : {"", "hello", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"}) {
-    EXPECT_EQ(inspect(bad).error().code, errc::malformed);
+    EXPECT_EQ(inspect(bad).error().code(), error_code::invalid_argument);
     EXPECT_FALSE(verify(bad, w.ca.certificate_pem, purpose::client, now).has_value());
     EXPECT_FALSE(public_key_hash(bad).has_value());
   }

@@ -42,7 +42,7 @@ TEST(files, a_failed_write_leaves_the_old_file) {
   std::filesystem::create_directory(in.path / "x.new");
   const auto result = save_private(in.path / "x", "new");
   ASSERT_FALSE(result.has_value());
-  EXPECT_EQ(result.error().code, errc::file);
+  EXPECT_EQ(result.error().code(), error_code::io);
   EXPECT_EQ(load(in.path / "x"), "old");
 }
 
@@ -68,7 +68,7 @@ TEST(files, a_pair_that_is_replaced_is_the_old_or_the_new_one) {
 TEST(files, what_is_missing_is_named) {
   const auto result = load("/nowhere/ca.crt");
   ASSERT_FALSE(result.has_value());
-  EXPECT_EQ(result.error().message, "open /nowhere/ca.crt: No such file or directory");
+  EXPECT_EQ(result.error().message(), "open /nowhere/ca.crt: No such file or directory");
 }
 
 } // namespace

@@ -26,7 +26,7 @@ TEST(jwt, both_algorithms_verify_what_they_signed) {
     const auto token = sign_token(claims, signer).value();
     EXPECT_THAT(token, testing::MatchesRegex("[-_a-zA-Z0-9]+(\\.[-_a-zA-Z0-9]+){2}"));
     const auto read = all().both.verify_token(token);
-    ASSERT_TRUE(read.has_value()) << read.error().message;
+    ASSERT_TRUE(read.has_value()) << read.error().message();
     EXPECT_EQ(*read, claims);
     const auto header = json::parse(*text::decode_base64url_strict(token.substr(0, token.find('.'))));
     EXPECT_EQ(header.at("kid").as_string(), signer.id());
@@ -35,7 +35,7 @@ TEST(jwt, both_algorithms_verify_what_they_signed) {
 
 TEST(jwt, another_key_is_not_trusted) {
   const auto token = sign_token(claims, key::make_ec().value()).value();
-  EXPECT_EQ(all().both.verify_token(token).error().code, errc::not_trusted);
+  EXPECT_EQ(all().both.verify_token(token).error().code(), error_code::untrusted);
 }
 
 TEST(jwt, the_token_does_not_choose_its_algorithm) {
@@ -66,7 +66,7 @@ TEST(jwt, no_changed_byte_passes) {
   }
   for (const auto* bad : {"", ".", "..", "...", "a.b.c", "a.b.c.d"})
     EXPECT_FALSE(all().both.verify_token(bad).has_value()) << bad;
-  EXPECT_EQ(all().both.verify_token(std::string(20'000, 'a')).error().message, "the token is too long");
+  EXPECT_EQ(all().both.verify_token(std::string(20'000, 'a')).error().message(), "the token is too long");
 }
 
 TEST(jwt, the_published_document_has_the_public_parts_only) {
@@ -86,7 +86,7 @@ TEST(jwt, times_have_a_minute_of_leeway) {
   const json::object timed{{"nbf", 1000}, {"iat", 1000}, {"exp", 2000}};
   EXPECT_TRUE(check_times(timed, at(1500)).has_value());
   EXPECT_TRUE(check_times(timed, at(2060)).has_value());
-  EXPECT_EQ(check_times(timed, at(2061)).error().message, "service account token has expired");
+  EXPECT_EQ(check_times(timed, at(2061)).error().message(), "service account token has expired");
   EXPECT_TRUE(check_times(timed, at(940)).has_value());
   EXPECT_FALSE(check_times(timed, at(939)).has_value());
   EXPECT_TRUE(check_times({}, at(0)).has_value());

@@ -63,11 +63,12 @@ TEST(key, its_id_is_what_openssl_computes) {
 }
 
 TEST(key, refuses_what_we_do_not_use) {
-  EXPECT_EQ(key::from_pem("no key").error().code, errc::malformed);
-  EXPECT_EQ(key::from_pem(run("openssl genpkey -algorithm ed25519 2>/dev/null")).error().code, errc::unsupported);
-  EXPECT_EQ(key::from_pem(run("openssl ecparam -name secp384r1 -genkey -noout 2>/dev/null")).error().code,
-            errc::unsupported);
-  EXPECT_EQ(key::from_pem(run("openssl genrsa 1024 2>/dev/null")).error().code, errc::unsupported);
+  EXPECT_EQ(key::from_pem("no key").error().code(), error_code::invalid_argument);
+  EXPECT_EQ(key::from_pem(run("openssl genpkey -algorithm ed25519 2>/dev/null")).error().code(),
+            error_code::unsupported);
+  EXPECT_EQ(key::from_pem(run("openssl ecparam -name secp384r1 -genkey -noout 2>/dev/null")).error().code(),
+            error_code::unsupported);
+  EXPECT_EQ(key::from_pem(run("openssl genrsa 1024 2>/dev/null")).error().code(), error_code::unsupported);
   EXPECT_TRUE(key::from_pem(run("openssl ecparam -name prime256v1 -genkey -noout 2>/dev/null")).has_value());
 }
 

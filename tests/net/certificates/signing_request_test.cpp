@@ -22,7 +22,7 @@ TEST(signing_request, gives_the_key_of_who_signed_it) {
   const auto holder = key::make_ec().value();
   const auto request = make_signing_request(holder, "node-7").value();
   const auto found = verify_signing_request(request);
-  ASSERT_TRUE(found.has_value()) << found.error().message;
+  ASSERT_TRUE(found.has_value()) << found.error().message();
   EXPECT_EQ(found->id(), holder.id());
   EXPECT_FALSE(found->is_private());
 }
@@ -44,7 +44,7 @@ TEST(signing_request, is_signed_as_it_is) {
   const auto ca = make_authority("ca", year, random).value();
   const auto request = make_signing_request(key::make_ec().value(), "jane").value();
   const auto asked = inspect_signing_request(request);
-  ASSERT_TRUE(asked.has_value()) << asked.error().message;
+  ASSERT_TRUE(asked.has_value()) << asked.error().message();
   EXPECT_EQ(asked->common_name, "jane");
   EXPECT_TRUE(asked->organizations.empty() && asked->dns_names.empty());
   const auto pem = sign_request(ca, request, {"digitalSignature", "clientAuth"}, year, random).value();
@@ -65,7 +65,7 @@ TEST(signing_request, is_refused_when_it_is_not_signed_by_its_key) {
   const auto at = renamed.find("\x0c\x01" "a");
   ASSERT_NE(at, std::string::npos);
   renamed[at + 2] = 'b';
-  EXPECT_EQ(verify_signing_request(pem_of(renamed)).error().code, errc::not_trusted);
+  EXPECT_EQ(verify_signing_request(pem_of(renamed)).error().code(), error_code::untrusted);
 }
 
 TEST(signing_request, takes_any_bytes) {

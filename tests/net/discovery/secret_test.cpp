@@ -1,6 +1,6 @@
 #include "net/discovery/secret.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::discovery {
@@ -13,7 +13,7 @@ void counting(std::span<std::uint8_t> into) {
 }
 
 std::string with_sum(const std::string& secret) {
-  auto digits = certificates::sha256(secret);
+  auto digits = text::sha256_hex(secret);
   std::string sum;
   for (int i = 0; i < 4; ++i) sum += static_cast<char>(std::stoi(digits.substr(2 * i, 2), nullptr, 16));
   return "troupelan1." + text::encode_base64url(secret + sum);
@@ -33,8 +33,8 @@ TEST(secret, is_one_word_of_256_random_bits) {
 TEST(secret, gives_the_keys_that_the_format_says) {
   auto k = parse_secret(" \n" + make_secret(counting) + "\r\n");
   ASSERT_TRUE(k.has_value()) << k.error();
-  EXPECT_EQ(certificates::sha256(k->query), "7542f6446782ecfcd45c25d3ea573c308321abfea0170f2a37333f6b40f618e1");
-  EXPECT_EQ(certificates::sha256(k->answer), "bd74d39c412dc1a314838983a1f2ad9a636658c3f114d417a89b82dc91062131");
+  EXPECT_EQ(text::sha256_hex(k->query), "7542f6446782ecfcd45c25d3ea573c308321abfea0170f2a37333f6b40f618e1");
+  EXPECT_EQ(text::sha256_hex(k->answer), "bd74d39c412dc1a314838983a1f2ad9a636658c3f114d417a89b82dc91062131");
   EXPECT_EQ(k->token_id, "b242310646338aac");
   EXPECT_EQ(k->token_secret, "JoMHbuZjkDhmruTkvYRh5Q");
 }

@@ -1,5 +1,5 @@
-#include "net/certificates/digest.hpp"
 #include "net/s3/bucket.hpp"
+#include "policies/text/digest.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::s3 {
@@ -12,7 +12,7 @@ curl::request sign_example(unsigned_request request, std::string_view server = e
                            const std::string& session_token = "") {
   using namespace std::chrono;
   request.server = http::parse_url(server).value();
-  if (request.content_sha256.empty()) request.content_sha256 = certificates::sha256("");
+  if (request.content_sha256.empty()) request.content_sha256 = text::sha256_hex("");
   return sign(request, {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", session_token}, "us-east-1",
               sys_days(2013y / May / 24));
 }
@@ -31,7 +31,7 @@ TEST(s3_signature, matches_the_examples_of_aws) {
                 {.method = "PUT",
                  .path = "/test$file.text",
                  .fields = {{"Date", "Fri, 24 May 2013 00:00:00 GMT"}, {"x-amz-storage-class", "REDUCED_REDUNDANCY"}},
-                 .content_sha256 = certificates::sha256("Welcome to Amazon S3.")})),
+                 .content_sha256 = text::sha256_hex("Welcome to Amazon S3.")})),
             "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd");
   EXPECT_EQ(signature_of(sign_example({.query = {{"lifecycle", ""}}})),
             "fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543");

@@ -1,5 +1,5 @@
-#include "net/certificates/digest.hpp"
 #include "net/s3/bucket.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "tests/net/http/loopback.hpp"
 #include <fmt/format.h>
@@ -13,7 +13,7 @@ bool has_valid_signature(const http::request& r, const policies::cluster::s3_cre
   const auto authorization = r.fields.find("authorization");
   unsigned_request received{r.method, http::parse_url(fmt::format("https://{}", r.fields.find("host"))).value(),
                             http::percent_decode(r.path).value(), http::parse_query(r.query)};
-  received.content_sha256 = certificates::sha256(r.body);
+  received.content_sha256 = text::sha256_hex(r.body);
   auto names = authorization.substr(authorization.find("SignedHeaders="));
   text::take_until(names, '=');
   for (const auto name : text::split(text::take_until(names, ','), ';'))
@@ -64,7 +64,7 @@ struct signed_requests_test : testing::Test {
     const auto source = [rest = std::string_view(name)](char* to, std::size_t max) mutable {
       return error_or<std::size_t>(std::exchange(rest, "").copy(to, max));
     };
-    return client.put(name, [&] { return curl::body_stream{name.size(), source}; }, certificates::sha256(name));
+    return client.put(name, [&] { return curl::body_stream{name.size(), source}; }, text::sha256_hex(name));
   }
 
   const std::vector<std::string> names{"%2F%2e", "../up", "./here", "<&amp;\">", "a b",  "a+b",

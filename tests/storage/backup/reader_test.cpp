@@ -1,3 +1,4 @@
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
@@ -81,7 +82,7 @@ TEST(reader, reads_the_format_of_one_shard) {
   for (std::uint64_t n : {std::uint64_t(1), std::uint64_t(0), std::uint64_t(sum)}) out.number(n);
   chunk(snapshot::chunk_kind::end);
   bytes.resize((bytes.size() + block_bytes - 1) / block_bytes * block_bytes);
-  digest d;
+  text::sha256_hasher d;
   d.add(bytes);
   bytes += d.finish();
   reader r(from(bytes));

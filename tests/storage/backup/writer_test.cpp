@@ -1,3 +1,4 @@
+#include "policies/text/digest.hpp"
 #include "tests/storage/backup/fixture.hpp"
 
 namespace troupe::storage::backup {
@@ -7,7 +8,7 @@ TEST(writer, a_file_has_its_name_in_front_and_a_digest_behind_whole_blocks) {
   auto bytes = test::sample();
   EXPECT_TRUE(bytes.starts_with("troupe-backup 2\n"));
   EXPECT_EQ(bytes.size() % 512, 32U) << "by which etcdctl tells a whole file";
-  digest d;
+  text::sha256_hasher d;
   d.add(std::string_view(bytes).substr(0, bytes.size() - 32));
   EXPECT_EQ(d.finish(), bytes.substr(bytes.size() - 32));
 }
