@@ -46,10 +46,6 @@ struct new_store_state {
   std::function<void()> done;
 };
 
-task_actor::behavior_type new_store(new_store_state::self_pointer self, const environment_ptr& env,
-                                    const directory::directory_actor& directory, shards::cipher_ptr cipher,
-                                    std::function<void()> done);
-
 namespace {
 
 namespace mvcc = store::mvcc;

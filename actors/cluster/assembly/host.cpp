@@ -31,10 +31,6 @@
 
 namespace troupe::actors::cluster {
 
-/// Returns one election for each of the controller manager, the cloud controller and the scheduler that the host runs.
-[[nodiscard]] std::vector<supervisor::child_spec> elected_components(const cluster_config& config,
-                                                                     const host_parts& parts);
-
 namespace {
 
 using supervisor::child_of;
@@ -72,6 +68,7 @@ child_spec elect(component owner, election::children_factory children, const clu
 
 } // namespace
 
+/// Returns one election for each of the controller manager, the cloud controller and the scheduler that the host runs.
 std::vector<child_spec> elected_components(const cluster_config& config, const host_parts& parts) {
   const auto& env = parts.node.env;
   const auto& directory = parts.node.directory;
@@ -97,11 +94,6 @@ std::vector<child_spec> elected_components(const cluster_config& config, const h
   }
   return out;
 }
-
-/// Returns the children that stand in for the API server on a host without one: an informer for each type that the
-/// host's components follow and, for the controller manager, a copy of the resource types.
-[[nodiscard]] std::vector<supervisor::child_spec> remote_api(const cluster_config& config, const environment_ptr& env,
-                                                             const directory::directory_actor& directory);
 
 namespace {
 
@@ -198,6 +190,8 @@ child_spec informer_for(const policies::cluster::cache_grant& grant, const polic
 
 } // namespace
 
+/// Returns the children that stand in for the API server on a host without one: an informer for each type that the
+/// host's components follow and, for the controller manager, a copy of the resource types.
 std::vector<child_spec> remote_api(const cluster_config& config, const environment_ptr& env,
                                    const directory::directory_actor& directory) {
   std::vector<child_spec> out;

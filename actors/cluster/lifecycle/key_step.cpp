@@ -25,6 +25,15 @@ void create_keys(const running_node& node, const policies::cluster::key_version&
   if (keyring_in(files).version != wanted) save_key_files(directory, rotated(files, wanted, host.now()), host.disk());
 }
 
+/// Makes all components use the files in `<data-dir>/pki`. The caller holds `node.loaded->try_lock()`.
+void reload_keys(running_node& node) {
+  const auto saved = unwrap(open_pki(node.config, node.context.host));
+  node.loaded->reload(saved);
+  node.keys = saved.version;
+  spdlog::info("troupe: keys_loaded version={} step={}", saved.version.number, saved.version.step);
+  save_recovery_copies({node.config.data_dir, node.context.host.disk()}); // Saving keys has deleted their digests.
+}
+
 struct key_follower final : lifecycle_step {
   key_follower() : lifecycle_step(health::keys_not_updated) {}
 
@@ -58,14 +67,6 @@ struct key_follower final : lifecycle_step {
 };
 
 } // namespace
-
-void reload_keys(running_node& node) {
-  const auto saved = unwrap(open_pki(node.config, node.context.host));
-  node.loaded->reload(saved);
-  node.keys = saved.version;
-  spdlog::info("troupe: keys_loaded version={} step={}", saved.version.number, saved.version.step);
-  save_recovery_copies({node.config.data_dir, node.context.host.disk()}); // Saving keys has deleted their digests.
-}
 
 step_ptr key_step() { return std::make_unique<key_follower>(); }
 

@@ -6,9 +6,6 @@ namespace troupe::actors::cluster {
 /// The node's part in a key rotation: it saves and loads the keys that its record asks for, and reports their version.
 [[nodiscard]] step_ptr key_step();
 
-/// Makes all components use the files in `<data-dir>/pki`. The caller holds `node.loaded->try_lock()`.
-void reload_keys(running_node& node);
-
 // How a worker gets a certificate after the CA was rotated without it. `config` must outlive the tasks.
 
 /// Saves a certificate from the current CA if the worker is behind, and returns whether it did. It tries no further

@@ -160,10 +160,7 @@ supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shar
   config.nodes_file = node.config.data_dir + "/roster.json";
   config.disk = &node.context.host.disk();
   if (node.config.control_plane) config.channels = std::move(channels);
-  config.linked = [process = node.process](bool linked) {
-    process->set_linked(linked);
-    actors::notify(process->standing.get(), peer_atom::value, linked);
-  };
+  config.linked = [process = node.process](bool linked) { process->set_linked(linked); };
   auto child = supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);
   child.make = [make = child.make, process = node.process](caf::event_based_actor* parent) {
     return process->links.set(make(parent).handle());
@@ -177,9 +174,7 @@ child_list lifecycle_children(const lifecycle_parts& parts) {
     return process->attach(spawn_blocking(*parent, *parts.env, run_lifecycle, parts));
   };
   const auto standing = [config = standing_of(*parts.node), process](caf::event_based_actor* parent) {
-    auto instance = process->standing.set(parent->spawn(join::watch_standing, config));
-    if (process->is_linked()) actors::notify(instance, peer_atom::value, true);
-    return instance;
+    return process->attach_standing(parent->spawn(join::watch_standing, config));
   };
   return {{.name = "lifecycle", .make = lifecycle},
           {.name = "standing", .make = standing},

@@ -1,28 +1,35 @@
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/framework/base/response.hpp"
+#include "net/process/fd.hpp"
 #include "policies/api/json.hpp"
 #include "policies/text/encoding.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/scheduled_actor.hpp>
+#include <csignal>
 #include <fmt/format.h>
-#include <thread>
+#include <poll.h>
+#include <sys/signalfd.h>
 
 namespace troupe::actors::cluster {
 
 namespace {
 
-namespace json = api::json;
-
-json::object parsed(const std::string& text) {
-  boost::system::error_code error;
-  auto value = json::parse(text, error);
-  return !error && value.is_object() ? std::move(value.get_object()) : json::object();
+/// Throws if a blocked stop signal is or becomes pending, and leaves it pending. An unblocked one has its usual effect.
+void wait_unless_stopped(std::chrono::milliseconds timeout) {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SIGTERM);
+  const net::process::fd pending(::signalfd(-1, &signals, SFD_CLOEXEC));
+  pollfd event{pending.number(), POLLIN, 0};
+  if (::poll(&event, 1, static_cast<int>(timeout.count())) > 0)
+    throw command_error("stopped by a signal before the node was ready");
 }
 
 } // namespace
 
 std::string cluster_response::message() const {
-  auto document = parsed(body);
+  auto document = api::parse_or_empty(body);
   auto text = api::string_at(document, {"message"});
   constexpr std::size_t shown_max = 200;
   return text.empty() ? fmt::format("status {}: {}", code, text::first_bytes(body, shown_max)) : std::string(text);
@@ -31,7 +38,7 @@ std::string cluster_response::message() const {
 error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& response, const std::string& ca_hash) {
   if (!response) return tl::make_unexpected(response.error());
   if (response->code == 503) return tl::make_unexpected(response->message());
-  auto document = parsed(response->body);
+  auto document = api::parse_or_empty(response->body);
   cluster_info out;
   out.authority_pem = api::string_at(document, {"authority"});
   out.clock = api::int_at(document, {"clock"});
@@ -46,7 +53,7 @@ error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& respons
 }
 
 task<> node_context::pause(std::chrono::milliseconds duration) const {
-  if (actor == nullptr) co_return std::this_thread::sleep_for(duration);
+  if (actor == nullptr) co_return wait_unless_stopped(duration);
   co_await wait_for(*actor, duration);
 }
 

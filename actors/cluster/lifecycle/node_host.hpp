@@ -103,8 +103,8 @@ public:
   [[nodiscard]] virtual policies::cluster::host_network network(const std::vector<text::ip_address>& peers) = 0;
   /// Whether the result of `network` may have changed since the previous call of this method.
   [[nodiscard]] virtual bool network_changed() { return false; }
-  /// Returns why a TCP connection fails, or an empty string. It blocks for up to a second.
-  [[nodiscard]] virtual std::string probe(const std::string& /*address*/, std::uint16_t /*port*/) { return {}; }
+  /// Opens and closes a TCP connection. It blocks for up to a second.
+  [[nodiscard]] virtual error_or<> probe(const std::string& /*address*/, std::uint16_t /*port*/) { return {}; }
   [[nodiscard]] virtual bool port_is_free(const std::string& listen_address, std::uint16_t port) = 0;
   /// Returns the networks that a cluster's CIDRs must avoid.
   [[nodiscard]] virtual std::vector<policies::network::used_network> networks() = 0;
@@ -129,6 +129,7 @@ struct node_context {
   [[nodiscard]] task<error_or<cluster_response>> send(cluster_request request) const {
     return host.send(actor, std::move(request));
   }
+  /// Without an actor, SIGINT and SIGTERM end the wait. If they are blocked, it throws a `command_error`.
   [[nodiscard]] task<> pause(std::chrono::milliseconds duration) const;
   /// Returns the monotonic clock.
   [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const;

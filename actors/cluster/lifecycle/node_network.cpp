@@ -219,12 +219,13 @@ private:
     while (!suspects_.empty()) {
       auto& [name, each] = *std::ranges::min_element(suspects_, {}, urgency);
       if (each.responded) return;
-      auto error = node.context.host.probe(each.address, each.port);
-      each.responded = error.empty();
+      const auto connected = node.context.host.probe(each.address, each.port);
+      each.responded = connected.has_value();
+      std::string error;
       if (!each.responded)
         error = fmt::format("node {} connects from {}, but does not respond at its address {} ({}), so its pods may be "
                             "unreachable",
-                            name, each.remote, each.address, error);
+                            name, each.remote, each.address, connected.error());
       node.problems.set(health::node_address_unreachable, "nodes/" + name, error);
       if (each.responded) continue;
       ++each.failures;

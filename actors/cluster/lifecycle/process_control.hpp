@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/directory/nodes.hpp"
@@ -62,6 +63,7 @@ public:
   void set_linked(bool linked) {
     const std::scoped_lock lock(mutex_);
     if (std::exchange(is_linked_, linked) != linked) lifecycle_.notify(link_state_atom::value, linked);
+    standing_.notify(peer_atom::value, linked);
   }
   void set_reassigned() {
     const std::scoped_lock lock(mutex_);
@@ -76,6 +78,13 @@ public:
     if (is_serving_) lifecycle_.notify(serving_atom::value);
     return instance;
   }
+  /// Does the same for the actor that checks the node's membership, which gets only the state of the links.
+  template <class Handle> Handle attach_standing(Handle instance) {
+    const std::scoped_lock lock(mutex_);
+    standing_ = any_actor(instance).handle();
+    if (is_linked_) standing_.notify(peer_atom::value, true);
+    return instance;
+  }
 
   /// Returns null if there is no instance.
   [[nodiscard]] lifecycle_actor lifecycle() const {
@@ -86,18 +95,15 @@ public:
     const std::scoped_lock lock(mutex_);
     return is_serving_;
   }
-  [[nodiscard]] bool is_linked() const {
-    const std::scoped_lock lock(mutex_);
-    return is_linked_;
-  }
 
   std::function<void()> wake = [] {};                      ///< Set by the owner before any actor starts
   std::atomic<process_exit> requested{process_exit::none}; ///< The owner waits for signals, and has no mailbox.
-  actor_slot links, standing;
+  actor_slot links;
 
 private:
   mutable std::mutex mutex_; ///< Also keeps a repeated message from overtaking a newer one.
   weak_handle<lifecycle_actor> lifecycle_;
+  weak_handle<> standing_;
   bool is_serving_ = false, is_linked_ = false, is_reassigned_ = false;
 };
 

@@ -107,8 +107,7 @@ bool remove_other_files(node_disk& disk, const std::filesystem::path& root, cons
   return changed;
 }
 
-} // namespace
-
+/// Makes the directory of the settings' files match `values`. Returns whether it had to change anything.
 bool write_settings_files(const cluster_config& config, node_disk& disk, const stored_settings::value_map& values) {
   const std::filesystem::path root = settings_directory(config.data_dir);
   if (values.empty() && !disk.exists(root)) return false;
@@ -123,6 +122,7 @@ bool write_settings_files(const cluster_config& config, node_disk& disk, const s
   return changed;
 }
 
+/// Replaces stored-settings.json if `next` differs from it, and records its serial number in cluster.json.
 void save_settings(cluster_config& config, node_host& host, stored_settings::local_copy next) {
   auto& state = settings_state(config);
   if (next != state.copy) {
@@ -140,6 +140,8 @@ void save_settings(cluster_config& config, node_host& host, stored_settings::loc
   config.settings_serial = updated.settings_serial;
   config.flags_only = flags_only;
 }
+
+} // namespace
 
 stored_settings::sync_request settings_request(const cluster_config& config) {
   const auto& state = settings_state(config);

@@ -12,10 +12,6 @@ task<> adopt_settings(node_context context, cluster_config& config, bool is_conn
 /// the cause. The process must then restart, and uses the previous values or none.
 [[nodiscard]] bool revert_settings(const cluster_config& config, node_host& host, const std::string& cause);
 
-/// Replaces stored-settings.json if `next` differs from it, and records its serial number in cluster.json.
-void save_settings(cluster_config& config, node_host& host, stored_settings::local_copy next);
-/// Makes the directory of the settings' files match `values`. Returns whether it had to change anything.
-bool write_settings_files(const cluster_config& config, node_disk& disk, const stored_settings::value_map& values);
 [[nodiscard]] inline std::string settings_file(const cluster_config& config) {
   return config.data_dir + "/stored-settings.json";
 }

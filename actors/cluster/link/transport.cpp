@@ -25,16 +25,6 @@ void transport::stop() {
   set({});
 }
 
-void transport::set(links_actor minder) {
-  std::lock_guard guard(mutex_);
-  minder_ = std::move(minder);
-}
-
-links_actor transport::minder() const {
-  std::lock_guard guard(mutex_);
-  return minder_;
-}
-
 void transport::dial(const std::string& address, std::uint16_t port, std::uint64_t node) {
   endpoint_->dial(address, port, [this, node](error_or<net::link::connection_ptr> c) {
     auto m = minder();
@@ -51,7 +41,7 @@ error_or<node_list> load_nodes(const std::string& file, net::certificates::disk&
   const auto text = disk.load(file);
   if (!text) return failure(fmt::format("{}: cannot {}", file, text.error().message));
   auto out = policies::cluster::decode_nodes(*text);
-  if (!out) return failure(fmt::format("{}", file), out.error());
+  if (!out) return failure(file, out.error());
   return out;
 }
 

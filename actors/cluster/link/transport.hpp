@@ -1,11 +1,11 @@
 #pragma once
 #include "actors/cluster/link/messages.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
-#include <mutex>
 
 namespace troupe::actors::link {
 
@@ -19,7 +19,7 @@ public:
   virtual ~transport();
 
   [[nodiscard]] std::uint16_t port() const noexcept { return endpoint_->port(); }
-  void set(links_actor minder);
+  void set(links_actor minder) { minder_.set(std::move(minder)); }
   /// Sends the links actor `open_atom` or `dial_error_atom`.
   virtual void dial(const std::string& address, std::uint16_t port, std::uint64_t node);
   [[nodiscard]] error_or<> renew(const net::link::credential& own) {
@@ -27,11 +27,10 @@ public:
   }
   void stop();
 
-  [[nodiscard]] links_actor minder() const;
+  [[nodiscard]] links_actor minder() const { return minder_.get(); }
 
 private:
-  mutable std::mutex mutex_;
-  links_actor minder_;
+  reloadable<links_actor> minder_;
   std::unique_ptr<net::link::endpoint> endpoint_;
 };
 

@@ -29,9 +29,9 @@ bool is_host_address(const text::ip_address& vip) {
     const auto found = std::ranges::find(assigned, vip, &net::netlink::address::ip);
     if (found == assigned.end()) return false;
     if (found->permanent || found->bits != vip.bits() || left.count() <= 0) return true;
-    // Without a subscription, the address is checked again at the deadline.
+    const auto timeout = changes ? left : std::min(left, std::chrono::milliseconds(100));
     pollfd event{changes ? changes->number() : -1, POLLIN, 0};
-    if (::poll(&event, 1, static_cast<int>(left.count())) > 0) net::netlink::take_changes(event.fd);
+    if (::poll(&event, 1, static_cast<int>(timeout.count())) > 0) net::netlink::take_changes(event.fd);
   }
 }
 

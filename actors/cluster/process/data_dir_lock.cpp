@@ -2,6 +2,7 @@
 #include "policies/framework/command_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
@@ -13,7 +14,7 @@
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <thread>
+#include <tuple>
 #include <unistd.h>
 
 namespace troupe::actors::cluster {
@@ -36,14 +37,15 @@ error_or<> write_own_pid(int lock, const std::string& file) {
 }
 
 /// Waits for `running_in` of other processes, which holds a shared lock for a moment. It does not wait for a node.
-bool lock_exclusively(int lock) {
-  for (int attempt = 0; attempt < 500; ++attempt) {
-    if (flock(lock, LOCK_EX | LOCK_NB) == 0) return true;
-    if (flock(lock, LOCK_SH | LOCK_NB) != 0) return false;
+bool lock_exclusively(int lock, const std::string& file) {
+  bool is_locked = false;
+  await_lock_file(file, std::chrono::seconds(10), [&] {
+    is_locked = flock(lock, LOCK_EX | LOCK_NB) == 0;
+    if (is_locked || flock(lock, LOCK_SH | LOCK_NB) != 0) return true;
     flock(lock, LOCK_UN);
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
-  return false;
+    return false;
+  });
+  return is_locked;
 }
 
 /// For other users, who cannot open the file. Lines look like "1: FLOCK ADVISORY WRITE 812 fe:01:5301 0 EOF".
@@ -71,7 +73,7 @@ error_or<data_dir_lock> data_dir_lock::take(const std::string& data_dir) {
   const int fd = lock.number();
   if (fd < 0) return failure(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
   fchmod(fd, 0600); // Any user who can read the file can lock it. Earlier releases made it readable.
-  if (!lock_exclusively(fd)) {
+  if (!lock_exclusively(fd, file)) {
     auto pid = pid_in_lock(fd);
     return failure(
         fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
@@ -121,15 +123,18 @@ std::optional<pid_t> running_in(const std::string& data_dir) {
 
 bool await_lock_file(const std::string& file, std::chrono::milliseconds timeout, const std::function<bool()>& is_done) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
+  if (is_done()) return true;
+  // The release of a lock causes no event, and inotify may be unavailable.
+  constexpr std::chrono::milliseconds recheck_interval{20};
+  const net::process::fd changes(::inotify_init1(IN_CLOEXEC));
+  ::inotify_add_watch(changes.number(), file.c_str(), IN_MODIFY | IN_ATTRIB | IN_CLOSE);
   while (!is_done()) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     if (left.count() <= 0) return false;
-    const net::process::fd changes(::inotify_init1(IN_CLOEXEC));
-    const int watch = ::inotify_add_watch(changes.number(), file.c_str(), IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE);
-    if (watch < 0 && errno == ENOENT) continue;
-    if (is_done()) break; // The change came before the watch.
     pollfd event{changes.number(), POLLIN, 0};
-    ::poll(&event, 1, static_cast<int>(left.count()));
+    if (::poll(&event, 1, static_cast<int>(std::min(left, recheck_interval).count())) <= 0) continue;
+    char events[4096];
+    std::ignore = ::read(event.fd, events, sizeof events);
   }
   return true;
 }

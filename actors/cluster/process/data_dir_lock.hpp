@@ -24,7 +24,7 @@ private:
 /// Returns the process that holds the lock of a data directory, if any.
 [[nodiscard]] std::optional<pid_t> running_in(const std::string& data_dir);
 
-/// Calls `is_done` now, after each change or removal of `file`, and at the timeout. Returns whether it became true.
+/// Calls `is_done` now, after each change of `file`, and at short intervals. Returns whether it became true in time.
 bool await_lock_file(const std::string& file, std::chrono::milliseconds timeout, const std::function<bool()>& is_done);
 
 } // namespace troupe::actors::cluster

@@ -65,11 +65,14 @@ registrar_call_actor::behavior_type registrar_call(stateful<registrar_call_state
             return self->state.promise.emplace(self->make_promise<bool>());
           },
           [=](close_atom) {
-            client->close();
             self->state.promise.value().deliver(true);
             self->quit();
           }};
 }
+
+struct https_client_closer {
+  void operator()(net::http::client* client) const { client->close(); }
+};
 
 /// All actors share one I/O thread. Blocking callers do not use it, because their process may still fork.
 const std::shared_ptr<net::http::loop>& registrar_loop() {
@@ -93,6 +96,8 @@ task<error_or<cluster_response>> send_over_https(actor_core* caller, cluster_req
   if (caller == nullptr) co_return call_registrar(request);
   const auto client = registrar_client_for(request, registrar_loop());
   if (!client) co_return failure(client.error());
+  // If the caller exits, this cancels the request, so that a shutdown does not wait for its timeout.
+  const std::unique_ptr<net::http::client, https_client_closer> close_on_exit(client->get());
   const auto result = std::make_shared<error_or<cluster_response>>();
   const auto helper = caller->self().spawn(registrar_call, *client, request, result);
   const caf::timespan timeout = request.timeout + std::chrono::seconds(10);

@@ -35,11 +35,9 @@
 
 namespace troupe::actors::cluster {
 
-// Implements the methods of `node_host` for the network of this machine. The functions throw a `command_error`.
+namespace {
 
-[[nodiscard]] policies::cluster::host_network read_host_network(const std::vector<text::ip_address>& peers);
-[[nodiscard]] bool host_network_changed();
-[[nodiscard]] std::string probe_host(const std::string& address, std::uint16_t port);
+namespace fs = std::filesystem;
 
 policies::cluster::host_network read_host_network(const std::vector<text::ip_address>& peers) {
   namespace netlink = net::netlink;
@@ -66,21 +64,17 @@ bool host_network_changed() {
   return net::netlink::take_changes(subscription.number());
 }
 
-std::string probe_host(const std::string& address, std::uint16_t port) {
+error_or<> probe_host(const std::string& address, std::uint16_t port) {
   const auto ip = text::parse_strict_ip(address);
-  if (!ip) return "it is not an IP address";
+  if (!ip) return failure("it is not an IP address");
   const net::netlink::socket_address to(*ip, port);
   const net::process::fd client(::socket(to.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval timeout{1, 0};
   if (::setsockopt(client.number(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0)
     throw command_error(std::string("cannot create a socket: ") + std::strerror(errno));
   if (::connect(client.number(), to.get(), to.size()) == 0) return {};
-  return std::strerror(errno == EINPROGRESS ? ETIMEDOUT : errno);
+  return failure(std::strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
 }
-
-namespace {
-
-namespace fs = std::filesystem;
 
 struct this_machine final : node_host {
   this_machine() {
@@ -106,7 +100,7 @@ struct this_machine final : node_host {
     return read_host_network(peers);
   }
   bool network_changed() override { return host_network_changed(); }
-  std::string probe(const std::string& address, std::uint16_t port) override { return probe_host(address, port); }
+  error_or<> probe(const std::string& address, std::uint16_t port) override { return probe_host(address, port); }
   bool port_is_free(const std::string& listen_address, std::uint16_t port) override {
     return cluster::port_is_free(listen_address, port);
   }

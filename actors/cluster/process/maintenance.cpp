@@ -18,10 +18,6 @@
 
 namespace troupe::actors::cluster {
 
-/// Returns the settings without the cluster's identity. If there is a schedule, it throws a `command_error` for flags
-/// that do not fit together, or name a file that cannot be used.
-[[nodiscard]] backup::schedule_config backup_settings_of(const cluster_config& config);
-
 /// Returns the bytes that must stay free in a directory so that this host evicts no pods, including a margin. The
 /// result is 0 if eviction does not watch that file system, or if the host runs no kubelet. Blocks briefly.
 [[nodiscard]] std::uintmax_t eviction_reserve(const cluster_config& config, const std::string& existing_directory);
@@ -96,6 +92,8 @@ private:
 
 } // namespace
 
+/// Returns the settings without the cluster's identity. If there is a schedule, it throws a `command_error` for flags
+/// that do not fit together, or name a file that cannot be used.
 backup::schedule_config backup_settings_of(const cluster_config& config) {
   const auto& options = config.options.get<backup_options>();
   auto out = config.options.get<backup::schedule_config>();

@@ -104,7 +104,11 @@ struct stores_on_disk final : node_stores {
   void mark_initialized(const std::string& data_dir) override {
     if (fs::exists(data_dir + "/store/FORMAT")) store::record_replicas(data_dir + "/store", {});
   }
-  void set_aside(const std::string& data_dir) override { set_released_stores_aside(data_dir); }
+  /// The cluster may be restored from a backup before the node gets the store back.
+  void set_aside(const std::string& data_dir) override {
+    if (const auto aside = set_stores_aside(data_dir, std::time(nullptr)); !aside.empty())
+      spdlog::info("troupe: store_set_aside path={}", aside);
+  }
   void release_reserve(const std::string& data_dir) override {
     constexpr std::uint64_t file_bytes_max = 64 << 10;
     std::optional<storage::engine::disk_reserve> reserve;
@@ -228,11 +232,6 @@ std::string set_stores_aside(const std::filesystem::path& data_dir, std::int64_t
     aside = data_dir / fmt::format("{}-{}", name, attempt);
   move_stores(data_dir, aside);
   return aside.string();
-}
-
-void set_released_stores_aside(const std::filesystem::path& data_dir) {
-  if (const auto aside = set_stores_aside(data_dir, std::time(nullptr)); !aside.empty())
-    spdlog::info("troupe: store_set_aside path={}", aside);
 }
 
 } // namespace troupe::actors::cluster

@@ -24,8 +24,5 @@ namespace troupe::actors::cluster {
 void move_stores(const std::filesystem::path& from, const std::filesystem::path& to);
 /// Moves them to "replaced-<time>" in the data directory and returns that path, or nothing if there are none.
 std::string set_stores_aside(const std::filesystem::path& data_dir, std::int64_t now_seconds);
-/// Does the same on a node that no longer has the store. If it gets the store back, it must start empty, because the
-/// cluster may have been restored from a backup in the meantime.
-void set_released_stores_aside(const std::filesystem::path& data_dir);
 
 } // namespace troupe::actors::cluster

@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
-#include <semaphore>
+#include <mutex>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -131,27 +131,14 @@ private:
   std::uintmax_t free_bytes_min_;
 };
 
-/// Limits the process to one drill. The node's lock on the data directory excludes other processes. No actor can hold
-/// this limit, because the thread of a drill may outlive the actor that started it.
-class drill_permit {
-public:
-  drill_permit() {
-    if (!available_.try_acquire())
-      throw command_error("another restore drill is running on this node; try again when it has finished");
-  }
-  drill_permit(const drill_permit&) = delete;
-  drill_permit& operator=(const drill_permit&) = delete;
-  ~drill_permit() { available_.release(); }
-
-private:
-  static inline std::binary_semaphore available_{1};
-};
-
 } // namespace
 
 drilled_store drill_store(storage::backup::reader::source from, const std::string& data_dir,
                           std::uintmax_t free_bytes_min) try {
-  const drill_permit permit;
+  // A drill's thread may outlive the actor that started it. The lock on the data directory excludes other processes.
+  static std::mutex running;
+  const std::unique_lock lock(running, std::try_to_lock);
+  if (!lock) throw command_error("another restore drill is running on this node; try again when it has finished");
   unwrap(net::owned::directory(data_dir).remove(drill_directory_name));
 
   storage::backup::reader input(std::move(from));

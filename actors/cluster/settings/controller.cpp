@@ -22,15 +22,6 @@ struct settings_objects {
   [[nodiscard]] stored_settings::value_map data(const stored_settings::value_map& previous) const;
 };
 
-task<object_handle> get_settings_object(const join::registrar_context& context, bool is_secret, std::string_view name);
-/// Creates or updates an object unless it has this data. Returns false if it has changed since it was read as `seen`.
-task<bool> put_settings_object(const join::registrar_context& context, bool is_secret, std::string_view name,
-                               object_handle seen, stored_settings::value_map data);
-
-task<settings_objects> read_settings_objects(const join::registrar_context& context);
-task<bool> write_settings_objects(const join::registrar_context& context, const settings_objects& seen,
-                                  const stored_settings::value_map& data);
-
 namespace {
 
 stored_settings::value_map settings_part(stored_settings::value_map values, bool is_secret) {
@@ -77,6 +68,7 @@ task<object_handle> get_settings_object(const join::registrar_context& context, 
   co_return reply->object;
 }
 
+/// Creates or updates an object unless it has this data. Returns false if it has changed since it was read as `seen`.
 task<bool> put_settings_object(const join::registrar_context& context, bool is_secret, std::string_view name,
                                object_handle seen, stored_settings::value_map data) {
   if (seen ? stored_settings::data_of(seen->body(), is_secret) == data : data.empty()) co_return true;

@@ -3,16 +3,6 @@
 
 namespace troupe::actors::cluster {
 
-stored_settings::host_values host_settings::current() const {
-  const std::scoped_lock lock(mutex_);
-  return current_;
-}
-
-void host_settings::set_current(stored_settings::host_values values) {
-  const std::scoped_lock lock(mutex_);
-  current_ = std::move(values);
-}
-
 component_set withheld_components(const cluster_config& config) {
   const auto& state = config.options.get<host_settings_ptr>();
   if (!state) return {};

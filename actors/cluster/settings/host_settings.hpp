@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "policies/cluster/settings/local_copy.hpp"
-#include <mutex>
 
 namespace troupe::actors::cluster {
 
@@ -10,8 +10,8 @@ namespace troupe::actors::cluster {
 class host_settings {
 public:
   // The placement actor reads these values, so the two methods are thread-safe.
-  [[nodiscard]] stored_settings::host_values current() const;
-  void set_current(stored_settings::host_values values);
+  [[nodiscard]] stored_settings::host_values current() const { return current_.get(); }
+  void set_current(stored_settings::host_values values) { current_.set(std::move(values)); }
 
   // These are constant after the start.
   stored_settings::value_map flags;       ///< The values of this host's flags, with the contents of files
@@ -24,8 +24,7 @@ public:
   std::string damage; ///< Why stored-settings.json could not be used
 
 private:
-  mutable std::mutex mutex_;
-  stored_settings::host_values current_;
+  reloadable<stored_settings::host_values> current_;
 };
 /// One of a configuration's options. It is null in a process without stored settings, such as `troupe envtest`.
 using host_settings_ptr = std::shared_ptr<host_settings>;

@@ -4,6 +4,7 @@
 #include "actors/diagnostics/inspector/caller_reads.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 
 namespace troupe::actors::inspector {
@@ -32,13 +33,13 @@ public:
   pod_observer(inspector_state& state, const apiserver::user& user)
       : state_(state), user_(user), objects_(state, user) {}
 
-  /// Returns why the user cannot see the pod's failures, or an empty string.
-  task<std::string> authorize(corev1::pod pod) {
+  /// Fails if the user cannot see the pod's failures.
+  task<error_or<>> authorize(corev1::pod pod) {
     auto allowed = co_await review(log_access_review(pod.ns(), ""));
     if (allowed == false) allowed = co_await review(log_access_review(pod.ns(), pod.name()));
-    if (!allowed) co_return "the permission check failed";
-    if (!*allowed) co_return "requires permission to get pods/log";
-    co_return "";
+    if (!allowed) co_return failure("the permission check failed");
+    if (!*allowed) co_return failure("requires permission to get pods/log");
+    co_return error_or<>();
   }
 
   /// Removes the denied requests for which the pod has since got permission.
@@ -139,12 +140,12 @@ task<inspection::node_response> observe_pods(inspector_state& state, const apise
   pod_observer observer(state, user);
   std::vector<corev1::pod> visible;
   for (const auto pod : pods) {
-    const auto obstacle = co_await observer.authorize(pod);
-    if (obstacle.empty()) {
+    const auto authorized = co_await observer.authorize(pod);
+    if (authorized) {
       visible.push_back(pod);
       continue;
     }
-    const auto history = inspection::unread_failure_history(obstacle);
+    const auto history = inspection::unread_failure_history(authorized.error().message());
     auto result = co_await observer.explain(pod, history);
     entries[pod.uid()] = std::move(result);
   }

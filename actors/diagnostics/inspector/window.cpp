@@ -22,7 +22,6 @@ void refuse(const net::http::responder& to, int code, std::string reason, std::s
 } // namespace
 
 error_or<net::http::server*> window::server(bool refuses) {
-  std::lock_guard guard(mutex_);
   auto& slot = refuses ? refusing_ : server_;
   if (slot) return slot.get();
   net::http::server_config c;
@@ -55,21 +54,10 @@ void window::receive(const net::link::connection_ptr& c) {
   (*to)->adopt(*local, std::move(who));
 }
 
-void window::set(inspector_actor who) {
-  std::lock_guard guard(mutex_);
-  inspector_ = std::move(who);
-}
-
 void window::stop() {
-  std::unique_ptr<net::http::server> last[2];
-  {
-    std::lock_guard guard(mutex_);
-    inspector_ = nullptr;
-    last[0] = std::move(server_);
-    last[1] = std::move(refusing_);
-  }
-  for (auto& each : last)
-    if (each) each->stop(); // Its thread may be in `ask`, which takes the lock.
+  set({});
+  for (auto* slot : {&server_, &refusing_})
+    if (const auto running = std::exchange(*slot, nullptr)) running->stop();
 }
 
 void window::ask(net::http::request r, net::http::responder to) const {
@@ -82,11 +70,7 @@ void window::ask(net::http::request r, net::http::responder to) const {
                               "certificate or one of system:masters",
                               shown.common_name, host_.name));
   }
-  inspector_actor target;
-  {
-    std::lock_guard guard(mutex_);
-    target = inspector_;
-  }
+  const auto target = inspector_.get();
   if (!target) return refuse(to, 503, "ServiceUnavailable", "the inspector of this node is unavailable; try again");
   apiserver::user who{shown.common_name, {}, shown.organizations, {}};
   auto x = std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)});

@@ -53,13 +53,9 @@ task_actor::behavior_type operation_actor(stateful<operation_state, task_actor::
 } // namespace
 
 void operation_status::set(std::string_view field, api::json::value value) {
-  const std::lock_guard guard(mutex_);
-  fields_[field] = std::move(value);
-}
-
-api::json::object operation_status::get() const {
-  const std::lock_guard guard(mutex_);
-  return fields_;
+  auto next = fields_.get();
+  next[field] = std::move(value);
+  fields_.set(std::move(next));
 }
 
 apiserver::client volume_operation::api_client() const {

@@ -2,10 +2,11 @@
 #include "actors/backup/interface/settings.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/reloadable.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "net/curl/session.hpp"
 #include "policies/framework/command_error.hpp"
-#include <mutex>
+#include <atomic>
 
 namespace troupe::actors::backup {
 
@@ -13,18 +14,18 @@ inline const apiserver::resource_path claims_path{"", "v1", "persistentvolumecla
     volumes_path{"", "v1", "persistentvolumes"}, classes_path{"storage.k8s.io", "v1", "storageclasses"},
     namespaces_path{"", "v1", "namespaces"}, nodes_path{"", "v1", "nodes"}, pods_path{"", "v1", "pods"};
 
-/// The progress and the result of an operation. All threads may use it.
+/// The progress and the result of an operation. Its actor may block, so it publishes snapshots for other threads.
 class operation_status {
 public:
+  /// Only one actor may call this.
   void set(std::string_view field, api::json::value value);
   /// Has "progress", and when the operation has ended, "done" and either "result" or "error".
-  [[nodiscard]] api::json::object get() const;
+  [[nodiscard]] api::json::object get() const { return fields_.get(); }
 
   std::atomic<bool> canceled{false};
 
 private:
-  mutable std::mutex mutex_;
-  api::json::object fields_;
+  reloadable<api::json::object> fields_;
 };
 
 struct agent_reply {

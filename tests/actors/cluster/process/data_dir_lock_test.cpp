@@ -22,6 +22,15 @@ TEST(data_dir_lock, a_status_check_does_not_look_like_a_running_node) {
   EXPECT_FALSE(data_dir_lock::take(directory).has_value());
 }
 
+TEST(data_dir_lock, a_wait_without_a_watch_neither_spins_nor_lasts_until_the_timeout) {
+  const machine host;
+  int checks = 0;
+  const auto start = std::chrono::steady_clock::now();
+  const auto is_done = [&checks] { return ++checks == 5; };
+  EXPECT_TRUE(await_lock_file(host.config.data_dir + "/missing", std::chrono::seconds(10), is_done));
+  EXPECT_GE(std::chrono::steady_clock::now() - start, std::chrono::milliseconds(20));
+}
+
 TEST(data_dir_lock, other_users_cannot_open_it) {
   const machine host;
   const auto file = host.config.data_dir + "/lock";

@@ -27,13 +27,15 @@ TEST(resident, releasing_free_memory_leaves_the_code_mapped) {
 
 TEST(resident, other_threads_run_on_and_load_libraries_meanwhile) {
   std::atomic<bool> over{false};
-  std::atomic<int> rounds{0};
+  std::atomic<int> rounds{0}, failed_loads{0}, damaged_messages{0};
   std::thread busy([&] {
     while (!over) {
-      if (auto* library = dlopen("libresolv.so.2", RTLD_NOW)) dlclose(library);
+      auto* library = dlopen("libresolv.so.2", RTLD_NOW);
+      if (library == nullptr || dlclose(library) != 0) ++failed_loads;
       try {
         throw std::runtime_error(std::to_string(rounds));
-      } catch (const std::runtime_error&) {
+      } catch (const std::runtime_error& thrown) {
+        if (thrown.what() != std::to_string(rounds)) ++damaged_messages;
         ++rounds;
       }
     }
@@ -47,6 +49,8 @@ TEST(resident, other_threads_run_on_and_load_libraries_meanwhile) {
     std::this_thread::yield();
   over = true;
   busy.join();
+  EXPECT_EQ(failed_loads.load(), 0);
+  EXPECT_EQ(damaged_messages.load(), 0);
 }
 
 } // namespace
