@@ -51,13 +51,13 @@ std::string_view request_state(const api::json::object& request) {
   return conditions.empty() ? "Pending" : api::string_at(conditions.front(), {"type"});
 }
 
-std::string stub_request_error(std::string_view der) {
+error_or<> check_pkcs10_stub(std::string_view der) {
   const error_queue_guard guard;
   const auto request = decode_der(der, d2i_X509_REQ, X509_REQ_free);
-  if (!request) return "must be a valid PKCS#10 CSR";
+  if (!request) return failure("must be a valid PKCS#10 CSR");
   auto* key = X509_REQ_get0_pubkey(request.get());
-  if (const auto error = key_type_error(key); !error.empty()) return std::string(error);
-  return X509_REQ_verify(request.get(), key) == 1 ? "" : "invalid signature";
+  if (const auto error = key_type_error(key); !error.empty()) return failure(std::string(error));
+  return X509_REQ_verify(request.get(), key) == 1 ? error_or<>() : failure("invalid signature");
 }
 
 bool has_requested_key(std::string_view certificate, std::string_view request) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,8 +15,8 @@ inline const api::group_resource pod_requests_type{"certificates.k8s.io", "podce
 /// Returns "Pending", "Issued", "Denied" or "Failed".
 [[nodiscard]] std::string_view request_state(const api::json::object& request);
 
-/// Returns why a PKCS#10 request in DER cannot be a `stubPKCS10Request`, or an empty string.
-[[nodiscard]] std::string stub_request_error(std::string_view der);
+/// Checks that a PKCS#10 request in DER can be a `stubPKCS10Request`.
+[[nodiscard]] error_or<> check_pkcs10_stub(std::string_view der);
 /// Whether a certificate and a PKCS#10 request, both in DER, have the same public key.
 [[nodiscard]] bool has_requested_key(std::string_view certificate, std::string_view request);
 

@@ -137,16 +137,17 @@ json::value parse_stored(std::string_view text, const json::storage_ptr& memory)
   return copy;
 }
 
-std::string storage_error(const json::object& document, const json::object* before) {
-  if (!text::is_utf8(string_at(document, {"metadata", "name"}))) return "its name is not valid UTF-8";
+error_or<> check_storable(const json::object& document, const json::object* before) {
+  if (!text::is_utf8(string_at(document, {"metadata", "name"}))) return troupe::failure("its name is not valid UTF-8");
   document_shape shape, stored;
   shape.add_object(document, 1);
-  if (!shape.finite) return "it contains NaN or an infinite number";
+  if (!shape.finite) return troupe::failure("it contains NaN or an infinite number");
   if (shape.depth <= written_depth_max) return {};
   // It must be possible to remove the finalizers of an object that is already too deep.
   if (before != nullptr) stored.add_object(*before, 1);
   if (shape.depth <= stored.depth) return {};
-  return fmt::format("it has {} levels of nesting, and the limit is {}", shape.depth, written_depth_max);
+  return troupe::failure(
+      fmt::format("it has {} levels of nesting, and the limit is {}", shape.depth, written_depth_max));
 }
 
 void replace_invalid_utf8(json::object& document) {

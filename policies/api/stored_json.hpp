@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
 
@@ -10,8 +11,8 @@ namespace troupe::api {
 /// correctly and accepts deep nesting. It also repairs the invalid UTF-8, NaN and infinities of earlier releases.
 [[nodiscard]] json::value parse_stored(std::string_view text, const json::storage_ptr& memory = {});
 
-/// Returns why some host could not read `document` back, or an empty string. `before` is its stored version, or null.
-[[nodiscard]] std::string storage_error(const json::object& document, const json::object* before);
+/// Fails if some host could not read `document` back. `before` is its stored version, or null.
+[[nodiscard]] error_or<> check_storable(const json::object& document, const json::object* before);
 
 /// Applies `text::valid_utf8` to all keys and strings.
 void replace_invalid_utf8(json::object& document);

@@ -62,17 +62,17 @@ bool bundles_overlap(std::string_view first, std::string_view second) {
   return first == second || std::ranges::find_first_of(certificates, certificates_in(second)) != certificates.end();
 }
 
-std::string anchor_error(const pem_block& block) {
-  if (block.type != "CERTIFICATE") return "has bad block type: " + block.type;
-  if (block.has_headers) return "has PEM block headers";
+error_or<> check_anchor(const pem_block& block) {
+  if (block.type != "CERTIFICATE") return failure("has bad block type: " + block.type);
+  if (block.has_headers) return failure("has PEM block headers");
   const auto* next = reinterpret_cast<const unsigned char*>(block.der.data());
   const auto* const end = next + block.der.size();
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(d2i_X509(nullptr, &next, end - next), X509_free);
   const bool parsed = certificate && next == end;
   const bool is_ca = parsed && (X509_get_extension_flags(certificate.get()) & EXFLAG_CA) != 0;
   ERR_clear_error();
-  if (!parsed) return "does not parse as X.509";
-  return is_ca ? "" : "does not have the CA bit set";
+  if (!parsed) return failure("does not parse as X.509");
+  return is_ca ? error_or<>() : failure("does not have the CA bit set");
 }
 
 } // namespace troupe::policies::trust

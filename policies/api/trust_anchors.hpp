@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,7 +28,7 @@ struct pem_block {
 [[nodiscard]] std::vector<std::string> certificates_in(std::string_view bundle);
 /// Whether two bundles are equal or have a certificate in common, as those before and after a rotation step do.
 [[nodiscard]] bool bundles_overlap(std::string_view first, std::string_view second);
-/// Returns why the block cannot be a trust anchor, in Kubernetes' words, or an empty string.
-[[nodiscard]] std::string anchor_error(const pem_block& block);
+/// Checks that the block can be a trust anchor. The errors are those of Kubernetes.
+[[nodiscard]] error_or<> check_anchor(const pem_block& block);
 
 } // namespace troupe::policies::trust

@@ -31,6 +31,15 @@ status usable(const pod_info& pod, const pod_claim& wanted, const api::object_pt
   return {};
 }
 
+/// The volume with the nodes that reach it.
+claims_view::bound_volume volume_with_nodes(const api::object_ptr& volume) {
+  claims_view::bound_volume out{volume, {}};
+  if (!volume) return out;
+  if (const auto nodes = corev1::persistent_volume(*volume).spec().node_affinity().required())
+    out.nodes = node_terms_of(nodes);
+  return out;
+}
+
 claims_view look_at_claims(const pod_info& pod, const storage_tables& tables) {
   claims_view out;
   for (auto& wanted : pod.claims) {
@@ -67,14 +76,6 @@ bool claims_view::bound_volume::reaches(const node_info& node) const {
 
 bool claims_view::waiting_claim::has_room(const node_info& node) const {
   return !room || std::ranges::any_of(*room, [&](auto& pool) { return pool.nodes.matches(node.object()->labels()); });
-}
-
-claims_view::bound_volume volume_with_nodes(const api::object_ptr& volume) {
-  claims_view::bound_volume out{volume, {}};
-  if (!volume) return out;
-  if (const auto nodes = corev1::persistent_volume(*volume).spec().node_affinity().required())
-    out.nodes = node_terms_of(nodes);
-  return out;
 }
 
 const claims_view& claims_of(const cycle& c) {

@@ -28,9 +28,6 @@ struct claims_view {
 /// Made once for an attempt. A pod without claims has nothing in it.
 [[nodiscard]] const claims_view& claims_of(const cycle& c);
 
-/// The volume with the nodes that reach it.
-[[nodiscard]] claims_view::bound_volume volume_with_nodes(const api::object_ptr& volume);
-
 /// Whether a pod uses the claim.
 [[nodiscard]] bool uses_claim(const pod_info& pod, const api::object& claim) noexcept;
 

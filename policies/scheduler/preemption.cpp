@@ -15,6 +15,14 @@ struct candidate {
   std::size_t violations = 0;   ///< victims for which a disruption budget has no room
 };
 
+/// Orders pods by descending priority, and then by start time.
+bool more_important(const pod_ptr& a, const pod_ptr& b) {
+  if (a->priority != b->priority) return a->priority > b->priority;
+  auto sa = a->start_time, sb = b->start_time;
+  if (sa.has_value() != sb.has_value()) return !sb;
+  return sa != sb ? sa < sb : a->key < b->key;
+}
+
 /// Removes all pods of lower priority, then takes back as many as still fit, first those that a disruption budget
 /// protects, of each kind the important ones first. On success the rest are the victims; otherwise the status says why
 /// the node does not do.
@@ -82,13 +90,6 @@ bool waits_for_victims(const pod_info& pod, const cluster& all, const diagnosis&
 }
 
 } // namespace
-
-bool more_important(const pod_ptr& a, const pod_ptr& b) {
-  if (a->priority != b->priority) return a->priority > b->priority;
-  auto sa = a->start_time, sb = b->start_time;
-  if (sa.has_value() != sb.has_value()) return !sb;
-  return sa != sb ? sa < sb : a->key < b->key;
-}
 
 preemption_result preempt(const algorithm& how, const pod_info& pod, const cluster& all, const diagnosis& why,
                           std::mt19937_64& chance) {

@@ -13,9 +13,6 @@ struct preemption_result {
   bool waiting = false;
 };
 
-/// Orders pods by descending priority, and then by start time.
-[[nodiscard]] bool more_important(const pod_ptr& a, const pod_ptr& b);
-
 /// The post-filter (kube-scheduler DefaultPreemption): of the nodes where evicting pods of lower priority helps, the
 /// one whose victims matter least: by the number of those for which a disruption budget has no room, by the highest
 /// priority among them, then by the sum of priorities, then by their number, then by the latest start of those of the

@@ -1,4 +1,5 @@
 #include "policies/scheduler/scheduling_queue.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 
 namespace troupe::policies::scheduling {
@@ -22,10 +23,7 @@ void scheduling_queue::activate(entry& e) {
 }
 
 queueing::instant scheduling_queue::backoff_end(const entry& e) const {
-  auto delay = config_.backoff_min;
-  for (int i = 1; i < e.attempts && delay < config_.backoff_max; ++i)
-    delay *= 2;
-  return e.since + std::min(delay, config_.backoff_max);
+  return e.since + queueing::backoff_delay(config_.backoff_min, config_.backoff_max, e.attempts - 1);
 }
 
 void scheduling_queue::retry(entry& e, queueing::instant now) {

@@ -67,12 +67,12 @@ error_or<program> compile(std::string_view source, std::span<const variable> var
   return program(std::move(body));
 }
 
-std::string syntax_errors(std::string_view source) {
+error_or<> check_syntax(std::string_view source) {
   try {
     std::ignore = parse(source);
-    return "";
+    return {};
   } catch (const diagnostic& fatal) {
-    return describe(source, {fatal});
+    return failure(describe(source, {fatal}));
   }
 }
 

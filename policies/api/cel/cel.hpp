@@ -49,8 +49,8 @@ private:
 /// The error is in cel-go's words: "ERROR: <input>:1:5: undefined field 'x'\n | self.x\n | ....^".
 [[nodiscard]] error_or<program> compile(std::string_view source, std::span<const variable> variables,
                                         const options& how = {});
-/// What is wrong with the syntax alone, in the same words; empty if nothing is.
-[[nodiscard]] std::string syntax_errors(std::string_view source);
+/// Checks only the syntax. The messages are the same as those of a compilation.
+[[nodiscard]] error_or<> check_syntax(std::string_view source);
 
 /// The value of a variable, read through its declared type as far as the expression looks; nothing is copied.
 struct binding {

@@ -1,6 +1,7 @@
 #include "policies/api/cel/network_address.hpp"
 #include "policies/api/cel/text.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -18,34 +19,37 @@ bool only_letters_digits_or(std::string_view text, std::string_view others) {
                      [&](char c) { return is_letter(c) || is_digit(c) || others.find(c) != others.npos; });
 }
 
-/// What is wrong with the part between "//" and the path; empty if nothing is.
-std::string read_authority(std::string_view authority, url& out) {
+/// Reads the part between "//" and the path.
+error_or<> read_authority(std::string_view authority, url& out) {
   const auto at = authority.rfind('@');
   if (at != authority.npos && !only_letters_digits_or(authority.substr(0, at), "-._:~!$&'()*+,;=%@"))
-    return "net/url: invalid userinfo";
+    return failure("net/url: invalid userinfo");
   out.hostname = out.host = authority.substr(at + 1);
   const bool bracketed = out.host.starts_with('[');
   const auto end = out.host.rfind(bracketed ? ']' : ':');
-  if (bracketed && end == out.host.npos) return "missing ']' in host";
+  if (bracketed && end == out.host.npos) return failure("missing ']' in host");
   if (end != out.host.npos) {
     const auto port = out.host.substr(end + bracketed);
     if (!port.empty() && (port[0] != ':' || (port.size() > 1 && !all_digits(port.substr(1)))))
-      return fmt::format("invalid port {} after host", api::quote_string(port));
+      return failure(fmt::format("invalid port {} after host", api::quote_string(port)));
     out.port = port.substr(!port.empty());
     out.hostname = out.host.substr(bracketed, end - bracketed);
   }
   for (const char& c : out.host)
     if (!(c & 0x80) && !only_letters_digits_or({&c, 1}, "-._~!$&'()*+,;=:[]<>\"%"))
-      return fmt::format("invalid character {} in host name", api::quote_string({&c, 1}));
-  return percent_decode(authority) ? "" : "invalid URL escape";
+      return failure(fmt::format("invalid character {} in host name", api::quote_string({&c, 1})));
+  return percent_decode(authority) ? error_or<>() : failure("invalid URL escape");
 }
 
-std::string read_url(std::string_view text, url& out) {
-  if (text.empty()) return "empty url";
+error_or<> read_url(std::string_view text, url& out) {
+  if (text.empty()) return failure("empty url");
   if (std::any_of(text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7F; }))
-    return "net/url: invalid control character in URL";
-  if (text == "*") return out.path = text, "";
-  if (text[0] == ':') return "missing protocol scheme";
+    return failure("net/url: invalid control character in URL");
+  if (text == "*") {
+    out.path = text;
+    return {};
+  }
+  if (text[0] == ':') return failure("missing protocol scheme");
   const auto colon = text.find(':');
   if (colon != text.npos && is_letter(text[0]) && only_letters_digits_or(text.substr(0, colon), "+-.")) {
     out.scheme = text.substr(0, colon);
@@ -53,14 +57,14 @@ std::string read_url(std::string_view text, url& out) {
   }
   if (const auto mark = text.find('?'); mark != text.npos)
     out.query = text.substr(mark + 1), text = text.substr(0, mark);
-  if (!text.starts_with('/')) return out.scheme.empty() ? "invalid URI for request" : "";
+  if (!text.starts_with('/')) return out.scheme.empty() ? failure("invalid URI for request") : error_or<>();
   if (!out.scheme.empty() && text.starts_with("//")) {
     const auto authority = text.substr(0, text.find('/', 2)).substr(2);
-    if (auto complaint = read_authority(authority, out); !complaint.empty()) return complaint;
+    if (auto checked = read_authority(authority, out); !checked) return checked;
     text.remove_prefix(2 + authority.size());
   }
   out.path = text;
-  return percent_decode(text) ? "" : "invalid URL escape";
+  return percent_decode(text) ? error_or<>() : failure("invalid URL escape");
 }
 
 } // namespace
@@ -95,9 +99,8 @@ std::string prefix_text(std::string_view bytes) {
 
 error_or<url> parse_url(std::string_view text) {
   url out;
-  const auto complaint = read_url(text, out);
-  if (complaint.empty()) return out;
-  return tl::unexpected(fmt::format("parse {}: {}", api::quote_string(text), complaint));
+  if (const auto read = read_url(text, out); !read) return failure("parse " + api::quote_string(text), read.error());
+  return out;
 }
 
 } // namespace troupe::policies::cel

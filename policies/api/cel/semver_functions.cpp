@@ -2,6 +2,7 @@
 #include "policies/api/cel/functions.hpp"
 #include "policies/api/cel/text.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -26,30 +27,30 @@ bool is_version_word(std::string_view word) {
          std::all_of(word.begin(), word.end(), [](char c) { return is_letter(c) || is_digit(c) || c == '-'; });
 }
 
-/// Empty if nothing is wrong.
-std::string version_complaint(std::string_view text) {
-  if (text.empty()) return "Version string empty";
+error_or<> check_semver_text(std::string_view text) {
+  if (text.empty()) return failure("Version string empty");
   const auto build = text.find('+');
   const auto parts = parts_of_version(text.substr(0, build));
-  if (parts.numbers.size() < 3) return "No Major.Minor.Patch elements found";
+  if (parts.numbers.size() < 3) return failure("No Major.Minor.Patch elements found");
   for (std::size_t i = 0; i < 3; ++i) {
     const auto number = parts.numbers[i];
     const auto* name = i == 0 ? "major" : i == 1 ? "minor" : "patch";
     if (!parse_integer<std::uint64_t>(number) || (i == 2 && parts.numbers.size() > 3))
-      return fmt::format("Invalid character(s) found in {} number {}", name, api::quote_string(number));
+      return failure(fmt::format("Invalid character(s) found in {} number {}", name, api::quote_string(number)));
     if (number.size() > 1 && number[0] == '0')
-      return fmt::format("{}{} number must not contain leading zeroes {}", char(name[0] - 32), name + 1,
-                         api::quote_string(number));
+      return failure(fmt::format("{}{} number must not contain leading zeroes {}", char(name[0] - 32), name + 1,
+                                 api::quote_string(number)));
   }
   for (const auto word : parts.prerelease) {
-    if (!is_version_word(word)) return "Invalid character(s) found in prerelease " + api::quote_string(word);
+    if (!is_version_word(word)) return failure("Invalid character(s) found in prerelease " + api::quote_string(word));
     if (all_digits(word) && word.size() > 1 && word[0] == '0')
-      return "Numeric PreRelease version must not contain leading zeroes " + api::quote_string(word);
+      return failure("Numeric PreRelease version must not contain leading zeroes " + api::quote_string(word));
   }
   if (build != text.npos)
     for (const auto word : split(text.substr(build + 1), '.'))
-      if (!is_version_word(word)) return "Invalid character(s) found in build meta data " + api::quote_string(word);
-  return "";
+      if (!is_version_word(word))
+        return failure("Invalid character(s) found in build meta data " + api::quote_string(word));
+  return {};
 }
 
 /// Without "v" and leading zeros, with all three numbers.
@@ -70,7 +71,7 @@ std::string normalized_version(std::string_view text) {
 
 value version_from(const call& c) {
   const auto text = c.count() == 2 && c[1].boolean ? normalized_version(c[0].text()) : std::string(c[0].text());
-  if (const auto complaint = version_complaint(text); !complaint.empty()) return c.run.error(complaint);
+  if (const auto valid = check_semver_text(text); !valid) return c.run.error(valid.error().message());
   return c.run.opaque(library_type("Semver"), text.substr(0, text.find('+')));
 }
 

@@ -42,11 +42,11 @@ bool has_claims(const api::object& pod) noexcept {
          corev1::pod_status(pod.status()).extended_resource_claim_status();
 }
 
-std::string foreign_claim(const api::object& pod, const pod_claim& entry, const api::object& claim) {
+error_or<> check_claim_owner(const api::object& pod, const pod_claim& entry, const api::object& claim) {
   const metav1::owner_reference owner = claim.controller_owner();
   if ((entry.from_template.empty() && !entry.extended) || (owner && owner.uid() == pod.uid())) return {};
-  return fmt::format("ResourceClaim {} was not created for Pod {} (Pod is not owner)", claim.key().text(),
-                     pod.key().text());
+  return failure(fmt::format("ResourceClaim {} was not created for Pod {} (Pod is not owner)", claim.key().text(),
+                             pod.key().text()));
 }
 
 resourcev1::allocation_result allocation_of(const api::object& claim) noexcept {

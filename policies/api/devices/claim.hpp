@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/resource_v1.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <optional>
 #include <string>
@@ -31,8 +32,8 @@ struct pod_claim {
 [[nodiscard]] std::vector<pod_claim> claims_of(corev1::pod pod);
 [[nodiscard]] bool has_claims(const api::object& pod) noexcept;
 
-/// Why the pod cannot use the claim that has the entry's name; empty if it can.
-[[nodiscard]] std::string foreign_claim(const api::object& pod, const pod_claim& entry, const api::object& claim);
+/// Fails if the entry needs a generated claim, and the pod does not own `claim`.
+[[nodiscard]] error_or<> check_claim_owner(const api::object& pod, const pod_claim& entry, const api::object& claim);
 [[nodiscard]] resourcev1::allocation_result allocation_of(const api::object& claim) noexcept;
 [[nodiscard]] api::list_view<resourcev1::resource_claim_consumer_reference>
 users_of(resourcev1::resource_claim claim) noexcept;

@@ -52,7 +52,7 @@ held_claim held_claim::read(const json::value& document) {
 }
 
 error_or<held_claim> hold(const api::object& pod, const pod_claim& entry, const api::object& claim) {
-  if (auto why = foreign_claim(pod, entry, claim); !why.empty()) return tl::unexpected(why);
+  if (auto owned = check_claim_owner(pod, entry, claim); !owned) return failure(owned.error());
   const auto allocation = allocation_of(claim);
   if (!allocation || !is_reserved_for(claim, pod.uid()))
     return tl::unexpected(fmt::format("pod {} ({}) is not allowed to use ResourceClaim {} ({})", pod.name(), pod.uid(),

@@ -30,7 +30,7 @@ bool is_plain(std::string_view text) {
   if (may_be_number(text)) return false;
   schema::document_tree tree;
   schema::node meaning;
-  return schema::resolve_yaml_scalar(std::string(text), "?", tree, meaning).empty() &&
+  return schema::resolve_yaml_scalar(std::string(text), "?", tree, meaning) &&
          meaning.is == schema::node::shape::string;
 }
 

@@ -237,9 +237,9 @@ bool conformer::convert_text_form(const node& from, const value_info& to, json::
     normal = text::format_duration(*nanos);
   } else {
     const bool micro = to.kind == value_kind::micro_time;
-    auto error = go_time_error(from.text, micro);
-    normal = error.empty() ? normal_time(from.text, micro) : std::nullopt;
-    if (!normal) return abort(from, error.empty() ? "parsing time " + go_quote(from.text) : error, out);
+    if (const auto valid = check_go_time(from.text, micro); !valid) return abort(from, valid.error().message(), out);
+    normal = normal_time(from.text, micro);
+    if (!normal) return abort(from, "parsing time " + go_quote(from.text), out);
   }
   out.emplace_string() = *normal;
   return true;

@@ -1,5 +1,6 @@
 #include "policies/api/schema/go_text.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
@@ -30,15 +31,15 @@ constexpr element elements[] = {
 struct time_reader {
   std::string_view text, layout, rest;
 
-  std::string cannot(std::string_view wanted) const {
-    return fmt::format("parsing time {} as {}: cannot parse {} as {}", go_quote(text), go_quote(layout), go_quote(rest),
-                       go_quote(wanted));
+  error_or<> cannot(std::string_view wanted) const {
+    return failure(fmt::format("parsing time {} as {}: cannot parse {} as {}", go_quote(text), go_quote(layout),
+                               go_quote(rest), go_quote(wanted)));
   }
-  std::string out_of_range(std::string_view what) const {
-    return fmt::format("parsing time {}: {} out of range", go_quote(text), what);
+  error_or<> out_of_range(std::string_view what) const {
+    return failure(fmt::format("parsing time {}: {} out of range", go_quote(text), what));
   }
 
-  std::string fraction(bool micro) {
+  error_or<> fraction(bool micro) {
     constexpr std::string_view wanted = ".000000";
     std::size_t digits = 0;
     if (!rest.empty() && (rest[0] == '.' || rest[0] == ','))
@@ -50,7 +51,7 @@ struct time_reader {
     return {};
   }
 
-  std::string zone() {
+  error_or<> zone() {
     constexpr std::string_view wanted = "Z07:00";
     if (!rest.empty() && rest[0] == 'Z') {
       rest.remove_prefix(1);
@@ -82,7 +83,7 @@ std::string go_quote_byte(char c) {
 
 std::string go_quote(std::string_view text) { return "\"" + text::backslash_escape(text, "\a\b\f\n\r\t\v\\\"") + "\""; }
 
-std::string go_time_error(std::string_view text, bool micro) {
+error_or<> check_go_time(std::string_view text, bool micro) {
   time_reader read{text, micro ? "2006-01-02T15:04:05.000000Z07:00" : "2006-01-02T15:04:05Z07:00", text};
   int values[11] = {};
   for (std::size_t i = 0; i < std::size(elements); ++i) {
@@ -98,9 +99,10 @@ std::string go_time_error(std::string_view text, bool micro) {
     if (e.digits && !day && (values[i] < e.low || values[i] > e.high)) return read.out_of_range(e.range);
     read.rest.remove_prefix(width);
   }
-  if (auto error = read.fraction(micro); !error.empty()) return error;
-  if (auto error = read.zone(); !error.empty()) return error;
-  if (!read.rest.empty()) return fmt::format("parsing time {}: extra text: {}", go_quote(text), go_quote(read.rest));
+  if (auto checked = read.fraction(micro); !checked) return checked;
+  if (auto checked = read.zone(); !checked) return checked;
+  if (!read.rest.empty())
+    return failure(fmt::format("parsing time {}: extra text: {}", go_quote(text), go_quote(read.rest)));
   if (!(std::chrono::year(values[0]) / values[2] / values[4]).ok()) return read.out_of_range("day");
   return {};
 }

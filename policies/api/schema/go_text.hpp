@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
 
@@ -9,9 +10,8 @@ namespace troupe::policies::schema {
 /// strconv.Quote: `"a\"b\n"`.
 [[nodiscard]] std::string go_quote(std::string_view text);
 
-/// The error of `time.Parse` for a text that is not of the layout RFC 3339, with six fractional digits if `micro`.
-/// Empty if the text is well-formed.
-[[nodiscard]] std::string go_time_error(std::string_view text, bool micro);
+/// Checks the layout RFC 3339, with six fractional digits if `micro`. The errors are those of Go's `time.Parse`.
+[[nodiscard]] error_or<> check_go_time(std::string_view text, bool micro);
 
 /// The error of `resource.ParseQuantity` for a text that is no quantity.
 [[nodiscard]] std::string_view go_quantity_error(std::string_view text) noexcept;

@@ -266,7 +266,8 @@ bool has_special_yaml_character(std::string_view bytes) {
 
 /// YAML converts numbers when it reads them, so that `1.0` is an integer.
 bool resolve_yaml_numbers(node& value, document_tree& tree) {
-  if (value.is == node::shape::number) return resolve_yaml_scalar(std::string(value.text), "?", tree, value).empty();
+  if (value.is == node::shape::number)
+    return resolve_yaml_scalar(std::string(value.text), "?", tree, value).has_value();
   for (auto* child = value.first; child; child = child->next)
     if (!resolve_yaml_numbers(*child, tree)) return false;
   return true;

@@ -3,6 +3,7 @@
 #include "policies/api/schema/scalar.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/error.hpp"
 #include <cmath>
 #include <cstdint>
 #include <fmt/format.h>
@@ -36,7 +37,7 @@ std::string_view kind_of(value_kind to) noexcept {
 
 bool is_whole(const json::value& from) noexcept { return from.is_int64() || from.is_uint64(); }
 
-std::string plain_error(const json::value& from, const value_info& to) {
+error_or<> check_restorable_plain(const json::value& from, const value_info& to) {
   const bool number = from.is_number();
   const bool fits = to.kind == value_kind::boolean  ? from.is_bool()
                     : to.kind == value_kind::string ? from.is_string()
@@ -46,8 +47,8 @@ std::string plain_error(const json::value& from, const value_info& to) {
   if (fits) return {};
   // Go could convert these, to something else than the text or number that is meant.
   const bool convertible = to.kind == value_kind::string ? is_whole(from) : number && to.kind != value_kind::boolean;
-  return convertible ? fmt::format("cannot convert {} to {}", kind_of(from), to.go_type)
-                     : fmt::format("unrecognized type: {}", kind_of(to.kind));
+  return failure(convertible ? fmt::format("cannot convert {} to {}", kind_of(from), to.go_type)
+                             : fmt::format("unrecognized type: {}", kind_of(to.kind)));
 }
 
 std::string json_word(const json::value& from) {
@@ -56,39 +57,38 @@ std::string json_word(const json::value& from) {
 }
 
 /// Types that read themselves from JSON.
-std::string text_form_error(const json::value& from, const value_info& to) {
+error_or<> check_restorable_text_form(const json::value& from, const value_info& to) {
   auto wrong = [](const std::string& word, std::string_view type) {
     return fmt::format("json: cannot unmarshal {} into Go value of type {}", word, type);
   };
   auto* text = from.if_string();
   if (to.kind == value_kind::int_or_string) {
     if (text) return {};
-    if (!from.is_number()) return wrong(json_word(from), "int32");
+    if (!from.is_number()) return failure(wrong(json_word(from), "int32"));
     using limits = std::numeric_limits<std::int32_t>;
     const bool fits = from.is_int64() && from.get_int64() >= limits::min() && from.get_int64() <= limits::max();
-    return fits ? std::string() : wrong("number " + json::serialize(from), "int32");
+    return fits ? error_or<>() : failure(wrong("number " + json::serialize(from), "int32"));
   }
   if (to.kind == value_kind::quantity) {
     auto written = text ? std::string(*text) : from.is_number() ? json::serialize(from) : "{}";
-    return normal_quantity(written) ? std::string() : std::string(go_quantity_error(written));
+    return normal_quantity(written) ? error_or<>() : failure(std::string(go_quantity_error(written)));
   }
-  if (!text) return wrong(json_word(from), "string");
+  if (!text) return failure(wrong(json_word(from), "string"));
   if (to.kind == value_kind::duration)
-    return text::parse_duration(*text) ? std::string() : "time: invalid duration " + go_quote(*text);
-  return go_time_error(*text, to.kind == value_kind::micro_time);
+    return text::parse_duration(*text) ? error_or<>() : failure("time: invalid duration " + go_quote(*text));
+  return check_go_time(*text, to.kind == value_kind::micro_time);
 }
 
-std::string bytes_error(const json::value& from) {
+error_or<> check_restorable_bytes(const json::value& from) {
   auto* text = from.if_string();
-  if (!text) return from.is_array() ? std::string() : fmt::format("cannot restore slice from {}", kind_of(from));
+  if (!text)
+    return from.is_array() ? error_or<>() : failure(fmt::format("cannot restore slice from {}", kind_of(from)));
   std::size_t at = 0;
   if (text::decode_base64(*text, &at)) return {};
-  return fmt::format("error decoding from json: illegal base64 data at input byte {}", at);
+  return failure(fmt::format("error decoding from json: illegal base64 data at input byte {}", at));
 }
 
-std::string struct_error(const json::value& from, const type_info& type);
-
-std::string value_error(const json::value& from, const value_info& to) {
+error_or<> check_restorable_value(const json::value& from, const value_info& to) {
   if (from.is_null()) return {};
   switch (to.kind) {
   case value_kind::boolean:
@@ -96,26 +96,26 @@ std::string value_error(const json::value& from, const value_info& to) {
   case value_kind::int32:
   case value_kind::int64:
   case value_kind::number:
-    return plain_error(from, to);
+    return check_restorable_plain(from, to);
   case value_kind::bytes:
-    return bytes_error(from);
+    return check_restorable_bytes(from);
   case value_kind::time:
   case value_kind::micro_time:
   case value_kind::duration:
   case value_kind::quantity:
   case value_kind::int_or_string:
-    return text_form_error(from, to);
+    return check_restorable_text_form(from, to);
   case value_kind::object:
-    return struct_error(from, *to.type);
+    return check_restorable(from, *to.type);
   case value_kind::array:
-    if (!from.is_array()) return fmt::format("cannot restore slice from {}", kind_of(from));
+    if (!from.is_array()) return failure(fmt::format("cannot restore slice from {}", kind_of(from)));
     for (auto& item : from.get_array())
-      if (auto error = value_error(item, *to.element); !error.empty()) return error;
+      if (auto checked = check_restorable_value(item, *to.element); !checked) return checked;
     return {};
   case value_kind::map:
-    if (!from.is_object()) return fmt::format("cannot restore map from {}", kind_of(from));
+    if (!from.is_object()) return failure(fmt::format("cannot restore map from {}", kind_of(from)));
     for (auto& member : from.get_object())
-      if (auto error = value_error(member.value(), *to.element); !error.empty()) return error;
+      if (auto checked = check_restorable_value(member.value(), *to.element); !checked) return checked;
     return {};
   case value_kind::any:
     return {};
@@ -123,17 +123,15 @@ std::string value_error(const json::value& from, const value_info& to) {
   return {};
 }
 
-std::string struct_error(const json::value& from, const type_info& type) {
-  auto* members = from.if_object();
-  if (!members) return fmt::format("cannot restore struct from: {}", kind_of(from));
-  for (auto& field : type.fields)
-    if (auto* value = members->if_contains(field.name))
-      if (auto error = value_error(*value, field.value); !error.empty()) return error;
-  return {};
-}
-
 } // namespace
 
-std::string restore_error(const json::value& document, const type_info& type) { return struct_error(document, type); }
+error_or<> check_restorable(const json::value& from, const type_info& type) {
+  auto* members = from.if_object();
+  if (!members) return failure(fmt::format("cannot restore struct from: {}", kind_of(from)));
+  for (auto& field : type.fields)
+    if (auto* value = members->if_contains(field.name))
+      if (auto checked = check_restorable_value(*value, field.value); !checked) return checked;
+  return {};
+}
 
 } // namespace troupe::policies::schema

@@ -231,13 +231,12 @@ private:
     const std::string text(reinterpret_cast<const char*>(from.value), from.length);
     const bool plain = from.style == YAML_PLAIN_SCALAR_STYLE;
     if (how_.single && plain && has_invisible_edge(text)) return fail("an invisible character is part of a word");
-    auto error = resolve_yaml_scalar(text, from.tag ? text_of(from.tag) : plain ? "?" : "!", tree_, *made);
-    if (how_.as_written && !from.tag && made->key.empty() && (!error.empty() || made->is != node::shape::null)) {
+    const auto resolved = resolve_yaml_scalar(text, from.tag ? text_of(from.tag) : plain ? "?" : "!", tree_, *made);
+    if (how_.as_written && !from.tag && made->key.empty() && (!resolved || made->is != node::shape::null)) {
       made->is = node::shape::string;
       made->text = tree_.copy(text);
-    } else if (!error.empty()) {
-      constexpr std::string_view prefix = "yaml: ";
-      return fail(error.starts_with(prefix) ? error.substr(prefix.size()) : std::move(error));
+    } else if (!resolved) {
+      return fail(resolved.error().message());
     }
     return add(made, now_, text_of(from.anchor), 1, 1);
   }

@@ -99,12 +99,12 @@ bool resolve_number(std::string_view text, document_tree& tree, node& out) {
 
 } // namespace
 
-std::string resolve_yaml_scalar(const std::string& text, std::string_view tag, document_tree& tree, node& out) {
+error_or<> resolve_yaml_scalar(const std::string& text, std::string_view tag, document_tree& tree, node& out) {
   constexpr std::string_view standard = "tag:yaml.org,2002:";
   const bool plain = tag == "?" || tag.empty();
   if (tag == "tag:yaml.org,2002:binary") {
     auto bytes = text::decode_base64(text);
-    if (!bytes) return "yaml: !!binary value contains invalid base64 data";
+    if (!bytes) return failure("!!binary value contains invalid base64 data");
     set_text(out, text::valid_utf8(*bytes), tree);
     return {};
   }
@@ -119,10 +119,10 @@ std::string resolve_yaml_scalar(const std::string& text, std::string_view tag, d
     out.truth = one_of(truths, text);
     return {};
   }
-  if (one_of(not_finite, text)) return std::string("json: unsupported value: ") + not_finite_name(text);
+  if (one_of(not_finite, text)) return failure(std::string("json: unsupported value: ") + not_finite_name(text));
   const char first = text[0];
   if ((is_digit(first) || first == '-' || first == '+' || first == '.') && resolve_number(text, tree, out)) return {};
-  if (!plain) return fmt::format("yaml: cannot decode !!str {} as a {}", go_quote(text), tag);
+  if (!plain) return failure(fmt::format("cannot decode !!str {} as a {}", go_quote(text), tag));
   set_text(out, text, tree);
   if (text == yaml_merge_mark) out.key = yaml_merge_mark;
   return {};

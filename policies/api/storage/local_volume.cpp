@@ -43,9 +43,9 @@ void block_scheduling(api::json::object& volume, bool blocked) {
 
 } // namespace
 
-std::string class_error(storagev1::storage_class type) {
+error_or<> check_class_parameters(storagev1::storage_class type) {
   if (volume_handle::parse(handle_in_class(type, "name"))) return {};
-  return R"(the parameter "directory" must be an absolute path other than "/", without "." or "..")";
+  return failure(R"(the parameter "directory" must be an absolute path other than "/", without "." or "..")");
 }
 
 bool is_outside_class_directory(const api::object& volume, storagev1::storage_class type) {

@@ -2,6 +2,7 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <vector>
 
@@ -12,8 +13,7 @@ namespace troupe::policies::volumes {
 /// Keeps a volume until its directory is deleted.
 inline constexpr std::string_view directory_finalizer = "external-provisioner.volume.kubernetes.io/finalizer";
 
-/// Returns why the parameters of a StorageClass are invalid, or an empty string.
-[[nodiscard]] std::string class_error(storagev1::storage_class type);
+[[nodiscard]] error_or<> check_class_parameters(storagev1::storage_class type);
 /// Older releases ignore the parameter "directory" when they provision a volume.
 [[nodiscard]] bool is_outside_class_directory(const api::object& volume, storagev1::storage_class type);
 [[nodiscard]] api::json::object directory_volume(const api::object& claim, storagev1::storage_class type,

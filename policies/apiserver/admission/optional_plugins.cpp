@@ -25,7 +25,7 @@ outcome deny_new_external_ips(const request& req) {
 
 } // namespace
 
-std::string plugin_name_error(std::string_view name) {
+error_or<> check_enabled_plugin(std::string_view name) {
   // The first ones are stages of the API server. One step of the chain may stand for several plugins.
   std::string always_on = " ResourceQuota MutatingAdmissionWebhook ValidatingAdmissionWebhook MutatingAdmissionPolicy "
                           "ValidatingAdmissionPolicy ";
@@ -35,15 +35,13 @@ std::string plugin_name_error(std::string_view name) {
   std::string word(" ");
   word.append(name).append(" ");
   if (name == deny_external_ips_name || (name != "and" && always_on.find(word) != std::string::npos)) return {};
-  return std::string("the admission plugin \"")
-      .append(name)
-      .append("\" is not supported; the only optional plugin is ")
-      .append(deny_external_ips_name);
+  return failure(fmt::format("the admission plugin \"{}\" is not supported; the only optional plugin is {}", name,
+                             deny_external_ips_name));
 }
 
-std::string disabled_plugin_error(std::string_view name) {
+error_or<> check_disabled_plugin(std::string_view name) {
   if (std::ranges::find(chain(), name, &plugin::name) != chain().end()) return {};
-  return std::string("the admission plugin \"").append(name).append("\" cannot be disabled");
+  return failure(std::string("the admission plugin \"").append(name).append("\" cannot be disabled"));
 }
 
 api::result<void> check_optional(const std::vector<std::string>& enabled, const request& req) {

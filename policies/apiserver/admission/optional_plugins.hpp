@@ -1,15 +1,16 @@
 #pragma once
 #include "policies/api/status.hpp"
 #include "policies/apiserver/interface/admission_attributes.hpp"
+#include "policies/text/error.hpp"
 
 /// Admission plugins that are off unless `--enable-admission-plugins` names them.
 namespace troupe::policies::admission {
 
-/// Why the flag cannot have this name; empty if it can. Plugins that are always on are accepted, too.
-[[nodiscard]] std::string plugin_name_error(std::string_view name);
+/// Checks a name in `--enable-admission-plugins`. Plugins that are always on are accepted, too.
+[[nodiscard]] error_or<> check_enabled_plugin(std::string_view name);
 
-/// Returns why `--disable-admission-plugins` cannot have this name, or an empty string.
-[[nodiscard]] std::string disabled_plugin_error(std::string_view name);
+/// Checks a name in `--disable-admission-plugins`.
+[[nodiscard]] error_or<> check_disabled_plugin(std::string_view name);
 
 /// Runs the enabled plugins. Call it after `check`.
 [[nodiscard]] api::result<void> check_optional(const std::vector<std::string>& enabled, const request& req);

@@ -11,10 +11,9 @@
 
 namespace troupe::policies::admission_policy {
 
-webhooks::verdict evaluate(const evaluation& asked) {
-  return asked.bound.rules->compiled.mutations.empty() ? validate(asked) : mutate(asked);
-}
+namespace {
 
+/// The scope of one run of a policy. Views the request, the policy and the two documents.
 webhooks::request_scope scope_of(const evaluation& asked, const json::value& request, const json::value& home,
                                  const json::value& parameter) {
   std::vector<cel::binding> more{{"namespaceObject", &home}, {"params", &parameter}};
@@ -22,8 +21,6 @@ webhooks::request_scope scope_of(const evaluation& asked, const json::value& req
     if (variable.program) more.push_back({name, nullptr, &*variable.program});
   return {request, asked.review, std::move(more)};
 }
-
-namespace {
 
 using managed_fields::shape;
 
@@ -63,18 +60,18 @@ error_or<json::value> with_operations(const json::value& object, const json::val
 }
 
 /// Changes the object in `request` by one run of the policy; the first error, if any.
-std::string run_mutations(const evaluation& asked, json::value& request, const json::value& parameter) {
+error_or<> run_mutations(const evaluation& asked, json::value& request, const json::value& parameter) {
   auto& rules = *asked.bound.rules;
   const auto home = webhooks::as_sent(asked.home);
   {
     auto scope = scope_of(asked, request, home, parameter);
     const auto wanted = rules.conditions.hold_in(scope);
-    if (!wanted || !*wanted) return wanted ? "" : wanted.error().message();
+    if (!wanted || !*wanted) return wanted ? error_or<>() : failure(wanted.error());
   }
   auto& declared = webhooks::type_of_object(asked.of, asked.version);
   const auto type = shape::of(declared);
   auto& object = request.at("object");
-  std::string failure;
+  error_or<> outcome;
   for (std::size_t i = 0; i < rules.compiled.mutations.size(); ++i) {
     // Each sees what those before it have done, also through variables.
     const auto result = scope_of(asked, request, home, parameter).evaluate(rules.compiled.mutations[i]);
@@ -88,10 +85,10 @@ std::string run_mutations(const evaluation& asked, json::value& request, const j
         next = troupe::failure("strict decoding error: " + read->strict_errors.front());
     if (next)
       object = std::move(*next);
-    else if (failure.empty())
-      failure = next.error().message();
+    else if (outcome)
+      outcome = failure(next.error());
   }
-  return failure;
+  return outcome;
 }
 
 webhooks::verdict refusal_of(const evaluation& asked, std::string_view why, std::string_view reason) {
@@ -103,8 +100,6 @@ webhooks::verdict refusal_of(const evaluation& asked, std::string_view why, std:
   return {std::move(out)};
 }
 
-} // namespace
-
 webhooks::verdict mutate(const evaluation& asked) {
   const bool lenient = asked.bound.rules->fails_open();
   if (!asked.object || (!asked.parameters && lenient)) return {};
@@ -113,14 +108,12 @@ webhooks::verdict mutate(const evaluation& asked) {
   auto request = webhooks::admission_request(asked.of, asked.version, asked.object, asked.old, "");
   const auto before = request.at("object");
   for (auto& each : *asked.parameters)
-    if (auto failure = run_mutations(asked, request, webhooks::as_sent(each.get())); !failure.empty() && !lenient)
-      return refusal_of(asked, failure, "Invalid");
+    if (auto mutated = run_mutations(asked, request, webhooks::as_sent(each.get())); !mutated && !lenient)
+      return refusal_of(asked, mutated.error().message(), "Invalid");
   auto changed = webhooks::read_back(before, request.at("object"), webhooks::type_of_object(asked.of, asked.version));
   if (changed) return {.changed = std::move(*changed)};
   return lenient ? webhooks::verdict{} : refusal_of(asked, changed.error().message(), "Invalid");
 }
-
-namespace {
 
 constexpr std::size_t message_bytes_max = std::size_t{5} * 1024, annotation_bytes_max = std::size_t{10} * 1024;
 
@@ -214,8 +207,6 @@ private:
   const policy& rules_;
 };
 
-} // namespace
-
 webhooks::verdict validate(const evaluation& asked) {
   judgement all(asked);
   if (!asked.parameters) {
@@ -230,6 +221,12 @@ webhooks::verdict validate(const evaluation& asked) {
     all.run(scope);
   }
   return std::move(all.said);
+}
+
+} // namespace
+
+webhooks::verdict evaluate(const evaluation& asked) {
+  return asked.bound.rules->compiled.mutations.empty() ? validate(asked) : mutate(asked);
 }
 
 } // namespace troupe::policies::admission_policy

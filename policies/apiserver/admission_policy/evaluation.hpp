@@ -18,11 +18,5 @@ struct evaluation {
 
 /// By the kind of the policy.
 [[nodiscard]] webhooks::verdict evaluate(const evaluation& asked);
-[[nodiscard]] webhooks::verdict validate(const evaluation& asked); ///< validating.cpp
-[[nodiscard]] webhooks::verdict mutate(const evaluation& asked);   ///< mutating.cpp
-
-/// The scope of one run of a policy. Views the request, the policy and the two documents.
-[[nodiscard]] webhooks::request_scope scope_of(const evaluation& asked, const json::value& request,
-                                               const json::value& home, const json::value& parameter);
 
 } // namespace troupe::policies::admission_policy

@@ -3,6 +3,7 @@
 #include "policies/api/cli/manifests.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/registry/kind.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -14,13 +15,13 @@ namespace {
 constexpr std::string_view manifest_plugins[] = {"MutatingAdmissionPolicy", "MutatingAdmissionWebhook",
                                                  "ValidatingAdmissionPolicy", "ValidatingAdmissionWebhook"};
 
-std::string static_restriction_error(const api::object& object) {
-  if (!object.name().ends_with(".static.k8s.io")) return "the name must end with .static.k8s.io";
+error_or<> check_static_restrictions(const api::object& object) {
+  if (!object.name().ends_with(".static.k8s.io")) return failure("the name must end with .static.k8s.io");
   if (object.spec().contains("paramKind") || object.spec().contains("paramRef"))
-    return "a static manifest cannot have spec.paramKind or spec.paramRef";
+    return failure("a static manifest cannot have spec.paramKind or spec.paramRef");
   for (const auto& hook : api::list_at(object.body(), {"webhooks"}))
     if (api::object_at(hook, {"clientConfig", "service"}))
-      return "a static manifest needs clientConfig.url instead of clientConfig.service";
+      return failure("a static manifest needs clientConfig.url instead of clientConfig.service");
   return {};
 }
 
@@ -37,7 +38,7 @@ error_or<api::object_ptr> decode_static_manifest(const api::json::value& documen
   const auto errors = validation::validate_create(rules.valid, validation::scope::cluster, decoded->body);
   if (!errors.empty()) return tl::unexpected(errors.front().field + ": " + errors.front().message());
   auto object = api::object::make(std::move(decoded->body));
-  if (auto error = static_restriction_error(*object); !error.empty()) return tl::unexpected(std::move(error));
+  if (auto valid = check_static_restrictions(*object); !valid) return failure(valid.error());
   return object;
 }
 

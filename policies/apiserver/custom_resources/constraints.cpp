@@ -53,6 +53,12 @@ std::string_view name_of(const cel_rule& rule) {
   return message.empty() ? text::trim(api::string_at(*rule.source, {"rule"})) : message;
 }
 
+/// The path as errors show it: that of the whole object is "<nil>".
+std::string shown_path(const field_path& at) {
+  auto text = at.text();
+  return text.empty() ? "<nil>" : text;
+}
+
 std::string place_of_failure(const cel_rule& rule, const field_path& at, const structural& of) {
   auto below = parse_member_path(api::string_at(*rule.source, {"fieldPath"}));
   if (!below || below->names.empty()) return shown_path(at);
@@ -394,11 +400,6 @@ private:
 };
 
 } // namespace
-
-std::string shown_path(const field_path& at) {
-  auto text = at.text();
-  return text.empty() ? "<nil>" : text;
-}
 
 void check_constraints(api::field_errors& out, const field_path& at, const json::value& value,
                        const json::value* before, const structural& of) {

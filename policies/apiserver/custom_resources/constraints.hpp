@@ -10,9 +10,6 @@ namespace troupe::policies::custom_resources {
 void check_constraints(api::field_errors& out, const validation::field_path& at, const json::value& value,
                        const json::value* before, const structural& of);
 
-/// The path as errors show it: that of the whole object is "<nil>".
-[[nodiscard]] std::string shown_path(const validation::field_path& at);
-
 /// Adds an error for each CEL rule that the value fails. `before` is the old value, or null. If `out` already has
 /// errors about the type or size of values, this only reports that the rules were not run.
 void check_rules(api::field_errors& out, const validation::field_path& at, const json::value& value,

@@ -36,7 +36,7 @@ void check_names(report& out, const field_path& at, const json::object& names, b
   if (auto kind = api::string_at(names, {"kind"}); !kind.empty() && kind == api::string_at(names, {"listKind"}))
     out.invalid(at / "listKind", kind, "kind and listKind may not be the same");
   for (auto member : {"shortNames", "categories"})
-    for (const auto& [name_at, name] : validation::strings_in(at, names, member))
+    for (const auto& [name_at, name] : validation::strings_in(at / member, api::array_at(names, {member})))
       invalid_joined(out, name_at, name, validation::is_dns_1035_label(name));
 }
 
@@ -70,7 +70,7 @@ void check_columns(report& out, const field_path& at, const json::array* columns
       if (said.empty() && required) out.required(one_at / member, demand);
       if (!said.empty() && std::ranges::find(all, said) == all.end()) out.invalid(one_at / member, said, demand);
     };
-    validation::check_required(out, one_at, column, "name");
+    validation::check_required(out, validation::string_field(one_at / "name", column.if_contains("name")));
     one_of("type", {"boolean", "date", "integer", "number", "string"}, true);
     one_of("format", {"byte", "date", "date-time", "double", "float", "int32", "int64", "password"}, false);
     if (auto path = api::string_at(column, {"jsonPath"}); path.empty())

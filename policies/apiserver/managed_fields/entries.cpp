@@ -16,6 +16,15 @@ std::string_view text_in(const json::value& entry, std::string_view name) { retu
 
 bool is_update(const json::value& entry) { return text_in(entry, "operation") == "Update"; }
 
+/// The entry of a manager; `fields` is the text of its set.
+json::object make_entry(const std::string& identifier, std::string_view version, std::string_view time,
+                        std::string_view fields) {
+  auto who = json::parse(identifier);
+  return compose_entry(
+      {text_in(who, "manager"), text_in(who, "operation") == "Apply", version, text_in(who, "subresource"), time},
+      fields);
+}
+
 } // namespace
 
 std::string identifier(std::string_view manager, bool applies, std::string_view version, std::string_view subresource) {
@@ -76,14 +85,6 @@ json::object compose_entry(const entry_head& head, std::string_view fields) {
   out.emplace("fieldsV1", fields);
   if (!head.subresource.empty()) out.emplace("subresource", head.subresource);
   return out;
-}
-
-json::object make_entry(const std::string& identifier, std::string_view version, std::string_view time,
-                        std::string_view fields) {
-  auto who = json::parse(identifier);
-  return compose_entry(
-      {text_in(who, "manager"), text_in(who, "operation") == "Apply", version, text_in(who, "subresource"), time},
-      fields);
 }
 
 void sort_entries(json::array& entries) {

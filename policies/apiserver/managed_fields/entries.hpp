@@ -24,9 +24,6 @@ struct register_of_owners {
 [[nodiscard]] std::optional<register_of_owners> read_entries(const json::array& entries);
 [[nodiscard]] json::array write_entries(const register_of_owners& all);
 
-/// The entry of a manager; `fields` is the text of its set.
-[[nodiscard]] json::object make_entry(const std::string& identifier, std::string_view version, std::string_view time,
-                                      std::string_view fields);
 /// Appliers first, then by time and name.
 void sort_entries(json::array& entries);
 

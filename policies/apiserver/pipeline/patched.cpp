@@ -11,6 +11,7 @@
 #include "policies/api/schema/restore.hpp"
 #include "policies/api/schema/yaml_reader.hpp"
 #include "policies/apiserver/managed_fields/configuration.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -163,8 +164,8 @@ api::result<patched> apply_patch(std::string_view content_type, std::string_view
     return api::failure(invalid_patch(shown_on_failure(media_type, before, document->value, type), why));
   };
   if (!conformed) {
-    auto why = strategic ? schema::restore_error(*result, type) : std::string();
-    return refuse(why.empty() ? conformed.error().message() : why);
+    const auto restorable = strategic ? schema::check_restorable(*result, type) : error_or<>();
+    return refuse(restorable ? conformed.error().message() : restorable.error().message());
   }
   auto strict = std::move(conformed->strict_errors);
   if (strategic) std::sort(strict.begin(), strict.end());
@@ -185,16 +186,16 @@ std::string wrong_type(const json::value& found, std::string_view into) {
   return fmt::format("json: cannot unmarshal {} into Go {}", patch::go_kind(found), into);
 }
 
-/// Why the list of operations does not become one, where its fields are looked at; empty if it does.
-std::string operations_error(const json::value& operations) {
+/// Checks the types in a JSON patch, as Go does when it decodes one for field validation.
+error_or<> check_operation_types(const json::value& operations) {
   auto* list = operations.if_array();
-  if (!list) return wrong_type(operations, "value of type []handlers.jsonPatchOp");
+  if (!list) return failure(wrong_type(operations, "value of type []handlers.jsonPatchOp"));
   for (auto& operation : *list) {
     auto* members = operation.if_object();
-    if (!members && !operation.is_null()) return wrong_type(operation, "value of type handlers.jsonPatchOp");
+    if (!members && !operation.is_null()) return failure(wrong_type(operation, "value of type handlers.jsonPatchOp"));
     for (auto name : {"op", "path", "from"})
       if (auto* value = members ? members->if_contains(name) : nullptr; value && !value->is_string())
-        return wrong_type(*value, fmt::format("struct field jsonPatchOp.{} of type string", name));
+        return failure(wrong_type(*value, fmt::format("struct field jsonPatchOp.{} of type string", name)));
   }
   return {};
 }
@@ -234,7 +235,8 @@ api::result<patch_document> read_patch(std::string_view media_type, std::string_
   if (merges && nothing) return api::failure(api::bad_request("Invalid JSON Patch"));
   if (media_type == json_patch_type) {
     if (nothing) out.value.emplace_array();
-    if (auto why = looks ? operations_error(out.value) : std::string(); !why.empty()) return refuse(why);
+    if (auto valid = looks ? check_operation_types(out.value) : error_or<>(); !valid)
+      return refuse(valid.error().message());
   } else {
     if (nothing) out.value.emplace_object();
     if (!out.value.is_object()) return refuse(wrong_type(out.value, "value of type map[string]interface {}"));

@@ -44,7 +44,7 @@ std::vector<newer_feature> added_features(std::string_view kind, const api::json
   return out;
 }
 
-std::string skew_obstacle(const std::vector<cluster::node_record>& hosts) {
+error_or<> check_control_plane_upgraded(const std::vector<cluster::node_record>& hosts) {
   using cluster::component;
   std::vector<std::string_view> names;
   for (const auto& host : hosts)
@@ -52,8 +52,8 @@ std::string skew_obstacle(const std::vector<cluster::node_record>& hosts) {
         (host.has(component::apiserver) || host.has(component::controller_manager) || host.has(component::scheduler)))
       names.push_back(host.name);
   if (names.empty()) return {};
-  return fmt::format("Troupe {} still runs on {}; finish the upgrade first", api::first_release,
-                     fmt::join(names, ", "));
+  return failure(
+      fmt::format("Troupe {} still runs on {}; finish the upgrade first", api::first_release, fmt::join(names, ", ")));
 }
 
 } // namespace troupe::policies::pipeline

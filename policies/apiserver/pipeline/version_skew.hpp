@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/error.hpp"
 
 /// Finds the values that the API servers, controllers and schedulers of Troupe 0.1.0 would misread.
 namespace troupe::policies::pipeline {
@@ -16,7 +17,7 @@ struct newer_feature {
 [[nodiscard]] std::vector<newer_feature> added_features(std::string_view kind, const api::json::object& body,
                                                         const api::json::object* old);
 
-/// Returns why the control plane does not support these features, or an empty string. Offline hosts count too.
-[[nodiscard]] std::string skew_obstacle(const std::vector<cluster::node_record>& hosts);
+/// Fails if the control plane does not support these features yet. Offline hosts count too.
+[[nodiscard]] error_or<> check_control_plane_upgraded(const std::vector<cluster::node_record>& hosts);
 
 } // namespace troupe::policies::pipeline

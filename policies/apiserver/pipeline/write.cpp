@@ -6,6 +6,7 @@
 #include "policies/apiserver/managed_fields/track.hpp"
 #include "policies/apiserver/strategy/deletion.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -294,7 +295,7 @@ std::chrono::nanoseconds retry_timeout(std::string_view option) {
 std::chrono::microseconds conflict_backoff(int conflicts, int immediate, std::uint64_t random) {
   if (conflicts <= immediate) return {};
   // The limit is low, because new writers do not wait, and later writes of the object queue behind this one.
-  const std::uint64_t range = 1000ULL << std::min(conflicts - immediate, 5);
+  const auto range = queueing::backoff_delay<std::uint64_t>(1000, 32'000, conflicts - immediate);
   return std::chrono::microseconds(1 + random % range);
 }
 

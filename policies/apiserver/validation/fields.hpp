@@ -79,10 +79,6 @@ inline list_items<std::string_view, true> strings_in(const field_path& at, const
 inline auto objects_in(const field_path& at, const json::object& in, std::string_view name) {
   return objects_in(at / name, api::array_at(in, {name}));
 }
-inline auto strings_in(const field_path& at, const json::object& in, std::string_view name) {
-  return strings_in(at / name, api::array_at(in, {name}));
-}
 void objects_in(const field_path&&, const json::object&, std::string_view) = delete;
-void strings_in(const field_path&&, const json::object&, std::string_view) = delete;
 
 } // namespace troupe::policies::validation

@@ -143,7 +143,7 @@ void check_metadata(report& out, const json::object& metadata, name_rule rule, s
   } else if (!ns.empty()) {
     out.forbidden(metadata_at / "namespace", "not allowed on this type");
   }
-  check_not_negative(out, metadata_at, metadata, "generation");
+  check_not_negative(out, int_field(metadata_at / "generation", metadata.if_contains("generation")));
   check_collections(out, metadata);
   auto* finalizers = api::array_at(metadata, {"finalizers"});
   check_finalizers(out, finalizers);

@@ -190,10 +190,6 @@ bool same_at(const json::object& a, const json::object& b, api::path where) noex
   return same_value(api::find(a, where), api::find(b, where));
 }
 
-void check_not_negative(report& out, const field_path& at, const json::object& in, std::string_view name) {
-  if (auto number = api::int_at(in, {name}); number < 0) out.invalid(at / name, number, not_negative);
-}
-
 void check_immutable(report& out, const field_path& at, const json::value* now, const json::value* before,
                      std::string_view type) {
   const auto *a = now ? now->if_object() : nullptr, *b = before ? before->if_object() : nullptr;
@@ -213,11 +209,6 @@ void check_optional_one_of(report& out, const field_path& at, const json::object
   if (!absent(in, name)) check_supported(out, at / name, api::string_at(in, {name}), supported);
 }
 
-void check_required(report& out, const field_path& at, const json::object& in, std::string_view name,
-                    std::string_view detail) {
-  if (api::string_at(in, {name}).empty()) out.required(at / name, detail);
-}
-
 void check_supported(report& out, const field_path& at, std::string_view value,
                      std::initializer_list<std::string_view> supported) {
   if (std::find(supported.begin(), supported.end(), value) == supported.end()) out.not_supported(at, value, supported);
@@ -227,16 +218,6 @@ void check_required_name(report& out, const field_path& at, std::string_view nam
                          std::string_view detail) {
   if (name.empty()) return out.required(at, detail);
   out.invalid(at, name, rule(name));
-}
-
-void check_name_unless_empty(report& out, const field_path& at, const json::object& in, std::string_view name,
-                             name_rule rule) {
-  if (const auto value = api::string_at(in, {name}); !value.empty()) out.invalid(at / name, value, rule(value));
-}
-
-void check_name_if_present(report& out, const field_path& at, const json::object& in, std::string_view name,
-                           name_rule rule) {
-  if (const auto value = api::string_at(in, {name}); !absent(in, name)) out.invalid(at / name, value, rule(value));
 }
 
 bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max) {

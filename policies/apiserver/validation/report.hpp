@@ -83,8 +83,6 @@ inline constexpr std::string_view immutable = "field is immutable";
 
 // Rules that many kinds share.
 
-/// Complains about a number below 0; missing members are fine.
-void check_not_negative(report& out, const field_path& at, const json::object& in, std::string_view name);
 /// Complains "field is immutable" where the members differ; the new value is shown, as `type` if it is a struct.
 void check_immutable(report& out, const field_path& at, const json::value* now, const json::value* before,
                      std::string_view type = {});
@@ -94,9 +92,6 @@ void check_one_of(report& out, const field_path& at, std::string_view value,
 /// As `check_one_of`, but a missing value is fine.
 void check_optional_one_of(report& out, const field_path& at, const json::object& in, std::string_view name,
                            std::initializer_list<std::string_view> supported);
-/// Required if empty.
-void check_required(report& out, const field_path& at, const json::object& in, std::string_view name,
-                    std::string_view detail = {});
 /// Unlike `check_one_of`, this reports an empty value as unsupported.
 void check_supported(report& out, const field_path& at, std::string_view value,
                      std::initializer_list<std::string_view> supported);
@@ -105,18 +100,13 @@ using name_rule = messages (*)(std::string_view);
 /// An empty name is a "required" error with `detail`.
 void check_required_name(report& out, const field_path& at, std::string_view name, name_rule rule,
                          std::string_view detail = {});
-/// These two validate the field `name` of `in`, whose path is `at`.
-void check_name_unless_empty(report& out, const field_path& at, const json::object& in, std::string_view name,
-                             name_rule rule);
-void check_name_if_present(report& out, const field_path& at, const json::object& in, std::string_view name,
-                           name_rule rule);
 
 /// Returns false, and reports an error, if the list has too many items.
 bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max);
 /// `expirationSeconds` of a ServiceAccount token.
 void check_token_lifetime(report& out, const field_path& at, std::int64_t seconds);
 
-// The same rules for field views.
+// Rules for field views.
 void check_not_negative(report& out, const int_field& field);
 void check_immutable(report& out, const any_field& field, const any_field& old, std::string_view type = {});
 void check_required(report& out, const string_field& field, std::string_view detail = {});

@@ -40,7 +40,7 @@ api::field_errors validate_scale(const json::object& scale) {
   api::field_errors errors;
   report out(errors);
   check_metadata(out, metadata_of(scale), is_path_segment, scope::namespaced);
-  check_not_negative(out, spec_at, spec_of(scale), "replicas");
+  check_not_negative(out, int_field(spec_at / "replicas", spec_of(scale).if_contains("replicas")));
   return errors;
 }
 

@@ -43,8 +43,8 @@ void check_webhook_path(report& out, const field_path& at, std::string_view path
 } // namespace
 
 void check_service_reference(report& out, const field_path& at, const json::object& service) {
-  check_required(out, at, service, "name");
-  check_required(out, at, service, "namespace");
+  check_required(out, string_field(at / "name", service.if_contains("name")));
+  check_required(out, string_field(at / "namespace", service.if_contains("namespace")));
   const auto port = api::int_at(service, {"port"});
   for (auto& wrong : is_port_number(port))
     out.invalid(at / "port", port, "port is not valid: " + wrong);

@@ -103,7 +103,7 @@ void about_node_term(texts& out, const field_path& at, const json::object& term,
     auto key = api::string_at(e, {"key"});
     if (auto advice = label_advice(key); !advice.empty()) say(out, one / "key", fmt::format("{} is {}", key, advice));
     if (values == term_values::taken) continue;
-    for (const auto& [value_at, value] : strings_in(one, e, "values"))
+    for (const auto& [value_at, value] : strings_in(one / "values", api::array_at(e, {"values"})))
       for (auto& wrong : validation::is_label_value(value))
         say(out, value_at, fmt::format("{} is invalid, {}", value, wrong));
   }

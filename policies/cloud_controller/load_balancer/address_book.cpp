@@ -176,7 +176,7 @@ std::vector<const address_book::claim*> address_book::rivals_of(std::string_view
   return out;
 }
 
-std::string address_book::reserved_port(const claim& wanted, const api::json::array& nodes) const {
+error_or<> address_book::check_reserved_ports(const claim& wanted, const api::json::array& nodes) const {
   auto cluster_ports = member_ports_;
   for (auto& node : nodes)
     cluster_ports.insert(api::int_at(node, {"kubeletPort"}));
@@ -185,15 +185,16 @@ std::string address_book::reserved_port(const claim& wanted, const api::json::ar
     const std::string_view user = tcp && cluster_ports.contains(number) ? "is in use by the cluster itself"
                                                                         : services::fixed_port_use(tcp, number);
     if (!user.empty())
-      return fmt::format("port {}/{} of the nodes {}; choose another, or start the cluster with --load-balancer-pool",
-                         number, protocol, user);
+      return failure(
+          fmt::format("port {}/{} of the nodes {}; choose another, or start the cluster with --load-balancer-pool",
+                      number, protocol, user));
   }
   return {};
 }
 
 /// A Service that had the port before the first Ingress keeps it. Otherwise anyone who may create an Ingress could take
 /// the ports from another ingress controller.
-std::string address_book::ingress_port(corev1::service service, const api::json::array& nodes) const {
+error_or<> address_book::check_ingress_ports(corev1::service service, const api::json::array& nodes) const {
   std::set<std::int64_t> in_use;
   for (auto& node : nodes)
     if (auto* ports = api::array_at(node, {"ingressPorts"}))
@@ -209,9 +210,9 @@ std::string address_book::ingress_port(corev1::service service, const api::json:
     if (gateway != gateway_ports_.end() &&
         ((gateway->second == "HTTP" && number != 443) || (gateway->second == "HTTPS" && number != 80)))
       continue;
-    return fmt::format("port {}/TCP of the nodes serves Ingresses; choose another, or start the cluster with "
-                       "--load-balancer-pool",
-                       number);
+    return failure(fmt::format("port {}/TCP of the nodes serves Ingresses; choose another, or start the cluster with "
+                               "--load-balancer-pool",
+                               number));
   }
   return {};
 }
@@ -219,8 +220,8 @@ std::string address_book::ingress_port(corev1::service service, const api::json:
 error_or<address_book::claim> address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   wanted.on_nodes = true;
-  if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
-  if (auto why = ingress_port(service, nodes); !why.empty()) return tl::unexpected(why);
+  if (auto usable = check_reserved_ports(wanted, nodes); !usable) return failure(usable.error());
+  if (auto usable = check_ingress_ports(service, nodes); !usable) return failure(usable.error());
   const auto asked = service.spec().load_balancer_ip();
   for (bool with_endpoints : {true, false}) {
     if (!wanted.addresses.empty()) break;
@@ -317,7 +318,7 @@ error_or<address_book::claim> address_book::from_pool(corev1::service service, c
 api::json::object address_book::refuse(corev1::service service, const api::json::array& nodes, const std::string& why) {
   api::json::object out{{"error", why}, {"final", true}};
   auto* own = held_by(service.uid());
-  if (own && ((own->on_nodes && !reserved_port(*own, nodes).empty()) ||
+  if (own && ((own->on_nodes && !check_reserved_ports(*own, nodes)) ||
               std::ranges::any_of(rivals_of(service.uid()), [own](auto* rival) { return clash(*own, *rival); }))) {
     out["ingress"] = api::json::array();
     release(service.uid());

@@ -69,10 +69,10 @@ private:
   [[nodiscard]] const claim* held_by(std::string_view uid) const;
   /// The claims that this Service has to give way to.
   [[nodiscard]] std::vector<const claim*> rivals_of(std::string_view uid) const;
-  /// Why it cannot have these ports of the nodes; empty if it can.
-  [[nodiscard]] std::string reserved_port(const claim& wanted, const api::json::array& nodes) const;
-  /// Why it cannot have a port on which the nodes serve Ingresses; empty if it needs none or may have it.
-  [[nodiscard]] std::string ingress_port(corev1::service service, const api::json::array& nodes) const;
+  /// Fails if the nodes reserve one of the ports.
+  [[nodiscard]] error_or<> check_reserved_ports(const claim& wanted, const api::json::array& nodes) const;
+  /// Fails if the Service needs a port on which the nodes serve Ingresses, and may not have it.
+  [[nodiscard]] error_or<> check_ingress_ports(corev1::service service, const api::json::array& nodes) const;
   [[nodiscard]] error_or<claim> from_nodes(corev1::service service, const api::json::array& nodes) const;
   [[nodiscard]] error_or<claim> from_pool(corev1::service service, const address_pool& pool,
                                           const api::json::array& nodes) const;

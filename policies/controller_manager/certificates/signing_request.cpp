@@ -8,6 +8,7 @@
 #include "policies/framework/stock_node.hpp"
 #include "policies/text/address.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -46,32 +47,37 @@ bool is_of_cluster(const certificate_wish& wish) {
          std::ranges::any_of(wish.dns_names, [](auto& name) { return name.ends_with(".troupe.internal"); });
 }
 
-std::string client_objection(const usage_set& usages) {
+error_or<> check_client_usages(const usage_set& usages) {
   for (auto& usage : usages)
     if (usage != "digital signature" && usage != "key encipherment" && usage != "client auth")
-      return "invalid usage for client certificate: " + usage;
-  return usages.contains("client auth") ? "" : "missing required usage for client certificate: client auth";
+      return failure("invalid usage for client certificate: " + usage);
+  return usages.contains("client auth") ? error_or<>()
+                                        : failure("missing required usage for client certificate: client auth");
 }
 
-std::string kubelet_objection(bool serving, const certificate_wish& wish, const usage_set& usages) {
+error_or<> check_kubelet_request(bool serving, const certificate_wish& wish, const usage_set& usages) {
   std::string_view purpose = serving ? "server auth" : "client auth";
-  if (wish.organizations != std::vector<std::string>{"system:nodes"}) return "subject organization is not system:nodes";
-  if (serving && wish.dns_names.empty() && wish.ip_addresses.empty()) return "DNS or IP subjectAltName is required";
-  if (!serving && !wish.dns_names.empty()) return "DNS subjectAltNames are not allowed";
-  if (wish.email_addresses > 0) return "Email subjectAltNames are not allowed";
-  if (!serving && !wish.ip_addresses.empty()) return "IP subjectAltNames are not allowed";
-  if (wish.uris > 0) return "URI subjectAltNames are not allowed";
-  if (!wish.common_name.starts_with("system:node:")) return "subject common name does not begin with system:node:";
+  if (wish.organizations != std::vector<std::string>{"system:nodes"})
+    return failure("subject organization is not system:nodes");
+  if (serving && wish.dns_names.empty() && wish.ip_addresses.empty())
+    return failure("DNS or IP subjectAltName is required");
+  if (!serving && !wish.dns_names.empty()) return failure("DNS subjectAltNames are not allowed");
+  if (wish.email_addresses > 0) return failure("Email subjectAltNames are not allowed");
+  if (!serving && !wish.ip_addresses.empty()) return failure("IP subjectAltNames are not allowed");
+  if (wish.uris > 0) return failure("URI subjectAltNames are not allowed");
+  if (!wish.common_name.starts_with("system:node:"))
+    return failure("subject common name does not begin with system:node:");
   if (serves_only(usages, purpose)) return {};
-  return serving ? "usages did not match [digital signature key encipherment server auth]"
-                 : "usages did not match [client auth digital signature key encipherment]";
+  return failure(serving ? "usages did not match [digital signature key encipherment server auth]"
+                         : "usages did not match [client auth digital signature key encipherment]");
 }
 
 /// Why the signer does not give that, in the words of Kubernetes; empty if it does.
-std::string objection(std::string_view signer, const certificate_wish& wish, const usage_set& usages) {
-  if (is_of_cluster(wish)) return "certificates for the cluster's own node names are issued only when a node joins";
-  if (signer == apiserver_client) return client_objection(usages);
-  return signer == any_use ? std::string() : kubelet_objection(signer == kubelet_serving_signer, wish, usages);
+error_or<> check_signer_rules(std::string_view signer, const certificate_wish& wish, const usage_set& usages) {
+  if (is_of_cluster(wish))
+    return failure("certificates for the cluster's own node names are issued only when a node joins");
+  if (signer == apiserver_client) return check_client_usages(usages);
+  return signer == any_use ? error_or<>() : check_kubelet_request(signer == kubelet_serving_signer, wish, usages);
 }
 
 /// Kubernetes' names of usages in those of X.509; what is for authorities is not given.
@@ -126,7 +132,8 @@ step signed_request(const api::object& request, const certificate_maker& maker, 
   auto wish = maker.read(pem);
   if (!wish) return failed_request(request, "unable to parse csr: " + wish.error().message(), now);
   auto usages = usages_of(request);
-  if (auto why = objection(spec.signer_name(), *wish, usages); !why.empty()) return failed_request(request, why, now);
+  if (auto valid = check_signer_rules(spec.signer_name(), *wish, usages); !valid)
+    return failed_request(request, valid.error().message(), now);
   auto certificate = maker.sign(pem, use_of(usages), lifetime_of(request));
   if (!certificate) return failed_request(request, certificate.error().message(), now);
   json::object status(request.status(), json::storage_ptr());
@@ -152,10 +159,6 @@ api::time_point end_of_request(request_view request, const certificate_maker& ma
 }
 
 } // namespace
-
-std::string signer_objection(const api::object& request, const certificate_wish& wish) {
-  return objection(request_view(request).spec().signer_name(), wish, usages_of(request));
-}
 
 plan plan_signing_request(const api::object_table& requests, const certificate_maker& maker, const api::object_key& key,
                           api::time_point now) {
@@ -226,19 +229,20 @@ bool reports_address(corev1::node node, const std::string& address) {
 }
 
 /// A Node reports its own addresses, so they must also be no other Node's and no API server's.
-std::string serving_objection(const node_approval_view& view, const api::object& node, const certificate_wish& wish) {
+error_or<> check_serving_names(const node_approval_view& view, const api::object& node, const certificate_wish& wish) {
   for (const auto& name : wish.dns_names)
     if (name != node.name() || names_api_server(view, name))
-      return fmt::format("the DNS name {} is not the name of this Node alone", name);
+      return failure(fmt::format("the DNS name {} is not the name of this Node alone", name));
   for (const auto& address : wish.ip_addresses) {
-    if (!reports_address(node, address)) return fmt::format("{} is not an address of the Node", address);
-    if (names_api_server(view, address)) return fmt::format("{} is an address of an API server or Service", address);
+    if (!reports_address(node, address)) return failure(fmt::format("{} is not an address of the Node", address));
+    if (names_api_server(view, address))
+      return failure(fmt::format("{} is an address of an API server or Service", address));
     const auto pods = text::parse_cidr(services::item_for(text::family_of(address), view.reserved.cluster_cidr));
     if (const auto ip = text::parse_ip(address); ip && pods && pods->contains(*ip))
-      return fmt::format("{} is an address for pods", address);
+      return failure(fmt::format("{} is an address for pods", address));
     for (const auto& other : view.nodes)
       if (other.get() != &node && (reports_address(*other, address) || other->name() == address))
-        return fmt::format("{} is also an address of the Node {}", address, other->name());
+        return failure(fmt::format("{} is also an address of the Node {}", address, other->name()));
   }
   return {};
 }
@@ -254,7 +258,7 @@ plan plan_node_approval(const node_approval_view& view, const api::object_key& k
   if (!serving && csr.spec().signer_name() != kubelet_client_signer) return out;
   if (condition(request->status(), "Approved") || condition(request->status(), "Denied")) return out;
   const auto wish = view.maker.read(text::decode_base64(csr.spec().request()).value_or(""));
-  if (!wish || !signer_objection(*request, *wish).empty()) return out;
+  if (!wish || !check_signer_rules(request_view(*request).spec().signer_name(), *wish, usages_of(*request))) return out;
 
   const auto name = wish->common_name.substr(std::string_view("system:node:").size());
   const auto node = view.nodes.find({"", name});
@@ -263,10 +267,10 @@ plan plan_node_approval(const node_approval_view& view, const api::object_key& k
   if (serving) {
     // A change of the Node plans this request again.
     if (!own || !node || taken) return out;
-    if (const auto objection = serving_objection(view, *node, *wish); !objection.empty()) {
+    if (const auto valid = check_serving_names(view, *node, *wish); !valid) {
       out.events.push_back({request, true, "NotAutoApproved",
                             fmt::format("{}; to approve the request anyway, run 'kubectl certificate approve {}'",
-                                        objection, key.name)});
+                                        valid.error().message(), key.name)});
       return out;
     }
   } else if (taken || names_api_server(view, name)) {

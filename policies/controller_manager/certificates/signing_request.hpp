@@ -35,9 +35,6 @@ struct certificate_maker {
   std::function<std::optional<api::time_point>(const std::string& certificate)> end_of;
 };
 
-/// Returns why the request's signer would not issue this certificate, or an empty string.
-[[nodiscard]] std::string signer_objection(const api::object& request, const certificate_wish& wish);
-
 /// Signs an approved CertificateSigningRequest if it is for one of Kubernetes' own signers and asks for nothing that
 /// the signer does not give, and says Failed otherwise. Requests go an hour after they were decided, a day after they
 /// were made if nobody decides, and when their certificate has ended.

@@ -32,6 +32,14 @@ json::object new_revision(const claimant& who, corev1::pod_template_spec pod_tem
   return body;
 }
 
+/// A strategic merge patch that brings the pod template back; `kubectl rollout undo` sends it as it is.
+json::value revision_data(const json::object& pod_template) {
+  json::object replaced(pod_template, json::storage_ptr());
+  replaced["$patch"] = "replace";
+  // kubectl compares revisions byte by byte with the output of Go's encoder, which sorts the keys.
+  return api::sorted_by_key(json::object{{"spec", json::object{{"template", std::move(replaced)}}}});
+}
+
 } // namespace
 
 revision_list revisions_of(const claimant& who, const api::label_selector& selector,
@@ -60,13 +68,6 @@ const json::value& data_of_revision(const api::object& revision) {
   static const json::value none;
   auto* found = appsv1::controller_revision(revision).data();
   return found ? *found : none;
-}
-
-json::value revision_data(const json::object& pod_template) {
-  json::object replaced(pod_template, json::storage_ptr());
-  replaced["$patch"] = "replace";
-  // kubectl compares revisions byte by byte with the output of Go's encoder, which sorts the keys.
-  return api::sorted_by_key(json::object{{"spec", json::object{{"template", std::move(replaced)}}}});
 }
 
 revision_draft draft_revision(const claimant& who, const json::object& pod_template, std::string_view hash_label,

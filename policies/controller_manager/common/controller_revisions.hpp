@@ -31,9 +31,6 @@ struct revision_list {
 /// Null where there are none.
 [[nodiscard]] const json::value& data_of_revision(const api::object& revision);
 
-/// A strategic merge patch that brings the pod template back; `kubectl rollout undo` sends it as it is.
-[[nodiscard]] json::value revision_data(const json::object& pod_template);
-
 /// The revision of a template that has none yet.
 struct revision_draft {
   json::object body;           ///< its name ends with the hash

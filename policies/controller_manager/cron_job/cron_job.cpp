@@ -36,6 +36,12 @@ std::string time_on_clock(sys_seconds t, absl::TimeZone zone) {
                      distance.minutes().count());
 }
 
+/// A start has one name, so that no crash makes it two Jobs.
+std::string scheduled_job_name(const api::object& cron_job, std::chrono::sys_seconds start) {
+  return fmt::format("{}-{}", cron_job.name(),
+                     std::chrono::floor<std::chrono::minutes>(start).time_since_epoch().count());
+}
+
 json::object scheduled_job(const api::object& cron_job, sys_seconds start, absl::TimeZone zone) {
   const auto job_template = batchv1::cron_job(cron_job).spec().job_template();
   json::object body;
@@ -274,11 +280,6 @@ private:
 };
 
 } // namespace
-
-std::string scheduled_job_name(const api::object& cron_job, std::chrono::sys_seconds start) {
-  return fmt::format("{}-{}", cron_job.name(),
-                     std::chrono::floor<std::chrono::minutes>(start).time_since_epoch().count());
-}
 
 cron_job_history history_of(const api::object_ptr& cron_job, const std::vector<api::object_ptr>& jobs) {
   return history_reader(cron_job, jobs).run();

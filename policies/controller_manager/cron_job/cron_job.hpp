@@ -40,7 +40,4 @@ struct cron_job_history {
 };
 [[nodiscard]] cron_job_history history_of(const api::object_ptr& cron_job, const std::vector<api::object_ptr>& jobs);
 
-/// A start has one name, so that no crash makes it two Jobs.
-[[nodiscard]] std::string scheduled_job_name(const api::object& cron_job, std::chrono::sys_seconds start);
-
 } // namespace troupe::policies::controllers

@@ -8,6 +8,7 @@
 #include "policies/controller_manager/daemon_set/daemon_set_index.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 #include "policies/framework/controller/condition.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <iterator>
@@ -234,7 +235,7 @@ api::duration daemon_backoff::left(const std::string& place, api::time_point now
 void daemon_backoff::note(const std::string& place, api::time_point now) {
   std::erase_if(entries_, [&](auto& e) { return now - e.second.last > 2 * longest_pause; });
   auto [at, fresh] = entries_.try_emplace(place, entry{first_pause, now});
-  if (!fresh) at->second = {std::min(2 * at->second.delay, longest_pause), now};
+  if (!fresh) at->second = {queueing::backoff_delay(at->second.delay, longest_pause, 1), now};
 }
 
 plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, daemon_backoff& backoff,

@@ -3,6 +3,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/job/job_pod.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {
@@ -97,9 +98,7 @@ void note_failures(job_failures& known, const job_census& census) {
 
 api::duration job_backoff(std::int64_t failures, api::time_point last_end, api::time_point now) {
   if (failures <= 0) return {};
-  auto delay = first_delay;
-  for (std::int64_t i = 1; i < failures && delay < longest_delay; ++i) delay *= 2;
-  return std::max(last_end + std::min(delay, longest_delay) - now, api::duration{});
+  return std::max(last_end + queueing::backoff_delay(first_delay, longest_delay, failures - 1) - now, api::duration{});
 }
 
 api::duration job_backoff(const job_failures& known, api::time_point now) {

@@ -103,6 +103,32 @@ std::optional<job_outcome> job_outcome_of(const job_census& census, api::time_po
 
 namespace {
 
+/// Writes a condition as Job conditions are: with a time of probe, dated anew with each change, and not written at all
+/// while it only would say False. True if something changed.
+bool set_job_condition(json::object& status, std::string_view type, bool holds, std::string_view reason,
+                       std::string_view message, api::time_point now) {
+  const batchv1::job_status_editor editor(status);
+  json::array all = editor.view().conditions().document();
+  const std::string_view value = holds ? "True" : "False";
+  auto found = std::ranges::find(all, type, [](batchv1::job_condition each) { return each.type(); });
+  if (found == all.end()) {
+    if (!holds) return false;
+    found = all.insert(all.end(), nullptr);
+  } else if (const batchv1::job_condition old = *found;
+             old.status() == value && old.reason() == reason && old.message() == message) {
+    return false;
+  }
+  batchv1::job_condition_editor(found->emplace_object())
+      .set_type(type)
+      .set_status(value)
+      .set_last_probe_time(now)
+      .set_last_transition_time(now)
+      .set_reason(reason)
+      .set_message(message);
+  editor.set_conditions(all);
+  return true;
+}
+
 class job_recorder {
 public:
   job_recorder(const job_census& census, const job_progress& progress, api::time_point now)
@@ -234,30 +260,6 @@ private:
 };
 
 } // namespace
-
-bool set_job_condition(json::object& status, std::string_view type, bool holds, std::string_view reason,
-                       std::string_view message, api::time_point now) {
-  const batchv1::job_status_editor editor(status);
-  json::array all = editor.view().conditions().document();
-  const std::string_view value = holds ? "True" : "False";
-  auto found = std::ranges::find(all, type, [](batchv1::job_condition each) { return each.type(); });
-  if (found == all.end()) {
-    if (!holds) return false;
-    found = all.insert(all.end(), nullptr);
-  } else if (const batchv1::job_condition old = *found;
-             old.status() == value && old.reason() == reason && old.message() == message) {
-    return false;
-  }
-  batchv1::job_condition_editor(found->emplace_object())
-      .set_type(type)
-      .set_status(value)
-      .set_last_probe_time(now)
-      .set_last_transition_time(now)
-      .set_reason(reason)
-      .set_message(message);
-  editor.set_conditions(all);
-  return true;
-}
 
 job_record record_job(const job_census& census, const job_progress& progress, api::time_point now) {
   return job_recorder(census, progress, now).run();

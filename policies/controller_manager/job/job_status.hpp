@@ -22,11 +22,6 @@ struct job_outcome {
 /// When the Job fails by time alone.
 [[nodiscard]] std::optional<api::time_point> job_deadline(const job_census& census, api::time_point start);
 
-/// Writes a condition as Job conditions are: with a time of probe, dated anew with each change, and not written at all
-/// while it only would say False. True if something changed.
-bool set_job_condition(json::object& status, std::string_view type, bool holds, std::string_view reason,
-                       std::string_view message, api::time_point now);
-
 /// What a turn leaves behind, as far as it is known before its steps run.
 struct job_progress {
   std::int64_t active = 0;

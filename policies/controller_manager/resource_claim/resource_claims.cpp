@@ -58,7 +58,7 @@ void name_claim_in_status(json::object& pod, std::string_view entry, std::string
 
 void reserve_for_bound_pod(batch& out, const api::object& pod, const dra::pod_claim& entry, const api::object& claim) {
   if (corev1::pod(pod).spec().node_name().empty() || !dra::allocation_of(claim) || claim.deleting() ||
-      dra::is_reserved_for(claim, pod.uid()) || !dra::foreign_claim(pod, entry, claim).empty())
+      dra::is_reserved_for(claim, pod.uid()) || !dra::check_claim_owner(pod, entry, claim))
     return;
   auto body = editable(claim);
   resourcev1::resource_claim_editor(body).status().add_to_reserved_for(dra::user_reference(pod));

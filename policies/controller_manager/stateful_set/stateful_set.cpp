@@ -23,6 +23,14 @@ const api::group_resource stateful_sets_type{"apps", "statefulsets"};
 
 void append(batch& to, batch from) { std::ranges::move(from, std::back_inserter(to)); }
 
+/// Phase and Ready condition both say that the pod works.
+bool runs_and_is_ready(const api::object& pod) noexcept {
+  return corev1::pod(pod).status().phase() == "Running" && api::is_pod_ready(pod);
+}
+
+/// The revision that the pod was made from; empty if it does not say.
+std::string_view revision_of_pod(const api::object& pod) noexcept { return label_of(pod, revision_hash_label); }
+
 /// One turn of work on one StatefulSet.
 class stateful_turn {
 public:
@@ -376,12 +384,6 @@ batch remove_old_revisions(const api::object& set, const std::vector<api::object
   for (std::int64_t i = 0; i < excess; ++i) out.push_back(remove(revisions_type, *old[static_cast<std::size_t>(i)]));
   return out;
 }
-
-bool runs_and_is_ready(const api::object& pod) noexcept {
-  return corev1::pod(pod).status().phase() == "Running" && api::is_pod_ready(pod);
-}
-
-std::string_view revision_of_pod(const api::object& pod) noexcept { return label_of(pod, revision_hash_label); }
 
 json::object stateful_status(const api::object& set, const revision_choice& revisions,
                              const std::vector<api::object_ptr>& pods, api::time_point now) {

@@ -18,6 +18,11 @@ void set_stateful_labels(json::object& pod, const std::string& name, std::int64_
   edit_metadata(pod).set_in_labels(pod_name_label, name).set_in_labels(pod_index_label, std::to_string(ordinal));
 }
 
+/// Name of a pod's claim that is made from the template of this name.
+std::string stateful_claim_name(const api::object& set, std::string_view claim_template, std::int64_t ordinal) {
+  return fmt::format("{}-{}-{}", claim_template, set.name(), ordinal);
+}
+
 /// The claims take the place of volumes that the template calls the same.
 void set_stateful_volumes(const api::object& set, json::object& pod, std::int64_t ordinal) {
   const auto claims = appsv1::stateful_set(set).spec().volume_claim_templates();
@@ -48,10 +53,6 @@ std::optional<stateful_identity> stateful_identity_of(std::string_view pod_name)
 
 std::string stateful_pod_name(const api::object& set, std::int64_t ordinal) {
   return fmt::format("{}-{}", set.name(), ordinal);
-}
-
-std::string stateful_claim_name(const api::object& set, std::string_view claim_template, std::int64_t ordinal) {
-  return fmt::format("{}-{}-{}", claim_template, set.name(), ordinal);
 }
 
 ordinal_range ordinals_of(appsv1::stateful_set set) noexcept {

@@ -26,9 +26,6 @@ struct stateful_identity {
 /// Empty if no StatefulSet gives such names: "web-07" is not the name of the eighth pod.
 [[nodiscard]] std::optional<stateful_identity> stateful_identity_of(std::string_view pod_name) noexcept;
 [[nodiscard]] std::string stateful_pod_name(const api::object& set, std::int64_t ordinal);
-/// Name of a pod's claim that is made from the template of this name.
-[[nodiscard]] std::string stateful_claim_name(const api::object& set, std::string_view claim_template,
-                                              std::int64_t ordinal);
 
 /// The ordinals that a StatefulSet shall have, from `first` on. Sizes go up to 2³¹: nobody may walk through all.
 struct ordinal_range {

@@ -17,6 +17,15 @@ using claim_view = corev1::persistent_volume_claim;
 
 corev1::object_reference claim_ref_of(corev1::persistent_volume volume) { return volume.spec().claim_ref(); }
 
+/// Takes the signs of growing from a claim's status when the volume has the size.
+void settle_growth(json::object& status, const api::object& volume) {
+  auto wanted = corev1::persistent_volume_claim_status(status).allocated_resources().find("storage");
+  if (!wanted || *wanted > volumes::capacity_of(volume)) return;
+  remove_condition(status, "Resizing");
+  remove_condition(status, "FileSystemResizePending");
+  corev1::persistent_volume_claim_status_editor(status).clear_allocated_resource_statuses();
+}
+
 /// Brings the status to the phase; a volume gives the claim its size and access modes.
 void say_phase(plan& out, const api::object& claim, std::string_view phase, const api::object* volume,
                std::optional<event> told = {}) {
@@ -192,14 +201,6 @@ void grow(plan& out, const storage_view& view, const api::object_ptr& claim, con
   corev1::persistent_volume_editor(body).spec().set_in_capacity("storage", wanted);
   out.then(update(volumes::volumes_type, std::move(body)));
   out.reason = "expands it to " + wanted.text();
-}
-
-void settle_growth(json::object& status, const api::object& volume) {
-  auto wanted = corev1::persistent_volume_claim_status(status).allocated_resources().find("storage");
-  if (!wanted || *wanted > volumes::capacity_of(volume)) return;
-  remove_condition(status, "Resizing");
-  remove_condition(status, "FileSystemResizePending");
-  corev1::persistent_volume_claim_status_editor(status).clear_allocated_resource_statuses();
 }
 
 } // namespace troupe::policies::controllers

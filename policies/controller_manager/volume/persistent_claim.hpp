@@ -21,7 +21,4 @@ struct storage_view {
 void grow(plan& out, const storage_view& view, const api::object_ptr& claim, const api::object_ptr& volume,
           api::time_point now);
 
-/// Takes the signs of growing from a claim's status when the volume has the size.
-void settle_growth(json::object& status, const api::object& volume);
-
 } // namespace troupe::policies::controllers

@@ -257,7 +257,7 @@ void provision(plan& out, const storage_view& view, const api::object_ptr& claim
   };
   if (!view.local_storage) return refuse("the cluster runs with --disable local-storage; use another StorageClass");
   if (auto why = unfit_for_directory(*claim); !why.empty()) return refuse(why);
-  if (const auto error = volumes::class_error(*type); !error.empty()) return refuse(error);
+  if (const auto valid = volumes::check_class_parameters(*type); !valid) return refuse(valid.error().message());
   std::string chosen(volumes::annotation(*claim, volumes::selected_node));
   if (chosen.empty()) return refuse("no node was specified; the class needs volumeBindingMode WaitForFirstConsumer");
   auto node = view.nodes.find({"", chosen});

@@ -106,10 +106,8 @@ public:
   [[nodiscard]] bool depends_on(const api::group_resource& type, const api::object& object) const;
 
 private:
-  // listeners.cpp
   [[nodiscard]] resolved_gateway read_gateway(const cluster_view& view, const api::object_ptr& object);
   void read_certificates(const cluster_view& view, const api::object& gateway, resolved_listener& to);
-  // resolver.cpp
   void read_rules(const cluster_view& view, resolved_route& route);
   [[nodiscard]] objection judge_backend(const cluster_view& view, const resolved_route& route, const json::value& ref);
   [[nodiscard]] static bool is_granted(const cluster_view& view, std::string_view from_kind, std::string_view from_ns,

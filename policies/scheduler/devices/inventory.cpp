@@ -223,12 +223,12 @@ void inventory::withdraw(const api::object_key& claim) {
   if (const auto found = assumed_.extract(claim)) count_devices(taken_, found.mapped(), -1);
 }
 
-std::string inventory::binding_failure(const api::object& claim) const {
+error_or<> inventory::check_device_binding(const api::object& claim) const {
   if (const auto failed = failed_binding_condition(claim); !failed.empty())
-    return fmt::format("a device of resourceclaim \"{}\" failed to bind: {}", claim.name(), failed);
+    return failure(fmt::format("a device of resourceclaim \"{}\" failed to bind: {}", claim.name(), failed));
   const auto pending = pending_binding_condition(claim);
   if (pending.empty() || !timed_out_.contains(claim.key())) return {};
-  return fmt::format("device binding timeout: resourceclaim \"{}\" still waits for {}", claim.name(), pending);
+  return failure(fmt::format("device binding timeout: resourceclaim \"{}\" still waits for {}", claim.name(), pending));
 }
 
 const device_usage& inventory::usage_of(const device& d) const {

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <set>
 
@@ -70,8 +71,8 @@ public:
 
   /// Records that the claim's binding conditions took too long. The mark is removed with the allocation.
   void mark_timed_out(const api::object_key& claim) { timed_out_.insert(claim); }
-  /// Why the claim's devices will not become ready, or an empty string.
-  [[nodiscard]] std::string binding_failure(const api::object& claim) const;
+  /// Fails if the claim's devices will not become ready.
+  [[nodiscard]] error_or<> check_device_binding(const api::object& claim) const;
 
   /// These three include assumed allocations.
   [[nodiscard]] bool is_taken(const device& d) const { return taken_.contains(d.id); }

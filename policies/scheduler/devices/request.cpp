@@ -1,6 +1,7 @@
 #include "policies/scheduler/devices/request.hpp"
 #include "policies/api/devices/taints.hpp"
 #include "policies/api/editors/resource_v1.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -10,18 +11,17 @@ namespace troupe::policies::dra {
 
 namespace {
 
-/// Empty, or what is wrong with it.
-std::string read_alternative(alternative& out, const api::object_table& classes) {
+error_or<> read_alternative(alternative& out, const api::object_table& classes) {
   const auto spec = out.spec;
   out.device_class = classes.find({"", std::string(spec.device_class_name())});
-  if (!out.device_class) return fmt::format("device class {} does not exist", spec.device_class_name());
+  if (!out.device_class) return failure(fmt::format("device class {} does not exist", spec.device_class_name()));
   out.all = spec.allocation_mode() == "All";
   out.admin = spec.admin_access().value_or(false);
   out.count = static_cast<std::size_t>(std::max<std::int64_t>(spec.count(), 1));
   for (const auto selectors : {resourcev1::device_class(*out.device_class).spec().selectors(), spec.selectors()})
     for (const auto each : selectors) {
       auto compiled = selector::compile(each.cel().expression());
-      if (!compiled) return "CEL compile error: " + compiled.error().message();
+      if (!compiled) return failure("CEL compile error", compiled.error());
       out.selectors.push_back(std::move(*compiled));
     }
   return {};
@@ -100,8 +100,8 @@ error_or<wanted_devices> read_requests(const api::object_ptr& claim, const api::
     for (const auto each : request.first_available())
       ways.push_back({name, fmt::format("{}/{}", name, each.name()), each.document()});
     for (auto& each : ways)
-      if (auto why = read_alternative(each, classes); !why.empty())
-        return failure(fmt::format("claim {}, request {}: {}", claim->name(), each.name, why));
+      if (auto read = read_alternative(each, classes); !read)
+        return failure(fmt::format("claim {}, request {}", claim->name(), each.name), read.error());
   }
   return out;
 }

@@ -2,6 +2,7 @@
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/node_features.hpp"
 #include "policies/scheduler/devices/allocator.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -45,26 +46,27 @@ bool is_available_on(const devices_view& view, const api::object& claim, const n
   return !selector || selects_node(view, selector, node);
 }
 
-/// Empty, or why no node can do.
-std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::pod_claim& entry,
-                             const dra::inventory& all) {
-  if (entry.claim.empty()) return fmt::format("pod \"{}\": ResourceClaim not created yet", pod.key.text());
+/// Fails if the claim rules out every node.
+error_or<> add_device_claim(devices_view& out, const pod_info& pod, const dra::pod_claim& entry,
+                            const dra::inventory& all) {
+  if (entry.claim.empty()) return failure(fmt::format("pod \"{}\": ResourceClaim not created yet", pod.key.text()));
   auto claim = all.claims().find({pod.key.ns, std::string(entry.claim)});
-  if (!claim) return fmt::format("could not find ResourceClaim \"{}/{}\"", pod.key.ns, entry.claim);
-  if (claim->deleting()) return fmt::format("resourceclaim \"{}\" is being deleted", entry.claim);
-  if (auto why = dra::foreign_claim(*pod.object, entry, *claim); !why.empty()) return why;
+  if (!claim) return failure(fmt::format("could not find ResourceClaim \"{}/{}\"", pod.key.ns, entry.claim));
+  if (claim->deleting()) return failure(fmt::format("resourceclaim \"{}\" is being deleted", entry.claim));
+  if (auto checked = dra::check_claim_owner(*pod.object, entry, *claim); !checked) return checked;
   if (dra::allocation_of(*claim)) {
     out.allocated.push_back(claim);
     if (all.is_contested(*claim))
-      return fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim);
-    if (auto why = all.binding_failure(*claim); !why.empty()) return why;
+      return failure(
+          fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim));
+    if (auto checked = all.check_device_binding(*claim); !checked) return checked;
     bool full = dra::users_of(*claim).size() >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
-    return full ? "resourceclaim in use" : "";
+    return full ? failure("resourceclaim in use") : error_or<>();
   }
   if (all.is_assumed(claim->key()))
-    return fmt::format("resource claim {} is in the process of being allocated", claim->key().text());
+    return failure(fmt::format("resource claim {} is in the process of being allocated", claim->key().text()));
   auto wanted = dra::read_requests(claim, all.classes());
-  if (!wanted) return wanted.error().message();
+  if (!wanted) return failure(wanted.error());
   out.open.push_back(std::move(*wanted));
   return {};
 }
@@ -87,7 +89,7 @@ devices_view view_devices(const pod_info& pod, const cluster& all) {
   if (out.existing_extended) entries.push_back({{}, {}, out.existing_extended->name(), true});
   for (const auto& entry : entries)
     if (out.refused.empty() && seen.insert(entry.claim).second)
-      out.refused = add_device_claim(out, pod, entry, all.devices);
+      if (auto added = add_device_claim(out, pod, entry, all.devices); !added) out.refused = added.error().message();
   return out;
 }
 
@@ -189,13 +191,13 @@ std::optional<device_plan> choose_devices(const pod_info& pod, const cluster& al
   return out;
 }
 
-std::string devices_missing(const pod_info& pod, const cluster& all, const node_info& node) {
+error_or<> check_devices_reserved(const pod_info& pod, const cluster& all, const node_info& node) {
   auto view = view_devices(pod, all);
-  if (!view.refused.empty()) return view.refused;
+  if (!view.refused.empty()) return failure(view.refused);
   bool kept = claims_on(view, all, node).open.empty() && std::ranges::all_of(view.allocated, [&](auto& claim) {
                 return dra::is_reserved_for(*claim, pod.uid) && is_available_on(view, *claim, node);
               });
-  return kept ? "" : "a claim got deallocated elsewhere in the meantime";
+  return kept ? error_or<>() : failure("a claim got deallocated elsewhere in the meantime");
 }
 
 std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const cluster& all, const diagnosis& why) {
@@ -204,7 +206,7 @@ std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const clu
   auto view = view_devices(pod, all);
   for (auto& claim : view.allocated) {
     const bool reserved = dra::is_reserved_for(*claim, pod.uid);
-    const bool failed = !all.devices.binding_failure(*claim).empty();
+    const bool failed = !all.devices.check_device_binding(*claim);
     // All pods that wait for a failed device release the claim, and the last one deallocates it.
     if (dra::users_of(*claim).size() > (reserved ? 1U : 0U) && !(failed && reserved)) continue;
     bool hinders = std::ranges::any_of(why.rejected, [&](auto& each) {

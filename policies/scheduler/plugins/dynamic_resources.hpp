@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/scheduler/algorithm.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::scheduling {
 
@@ -27,8 +28,8 @@ struct device_plan {
 [[nodiscard]] api::object_ptr extended_claim_of(const pod_info& pod, const dra::inventory& all);
 /// For a node that the plugin has let pass; nothing if it would not any more.
 [[nodiscard]] std::optional<device_plan> choose_devices(const pod_info& pod, const cluster& all, const node_info& node);
-/// Why the claims, as they are observed, do not let the pod be bound to the node; empty if they do.
-[[nodiscard]] std::string devices_missing(const pod_info& pod, const cluster& all, const node_info& node);
+/// Checks that the observed claims let the pod be bound to the node.
+[[nodiscard]] error_or<> check_devices_reserved(const pod_info& pod, const cluster& all, const node_info& node);
 /// The claims that an unschedulable pod should release, because it may fit after they are allocated again.
 [[nodiscard]] std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const cluster& all,
                                                                 const diagnosis& why);

@@ -1,6 +1,7 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/stored_json.hpp"
+#include "tests/support/message_or_empty.hpp"
 #include <bit>
 #include <cmath>
 #include <gtest/gtest.h>
@@ -34,7 +35,7 @@ TEST(stored_json, each_invalid_byte_becomes_a_replacement_character) {
 }
 
 TEST(stored_json, numbers_that_json_lacks_are_rejected_when_written_and_repaired_when_read) {
-  EXPECT_NE(storage_error({{"a", json::array{1, std::nan("")}}}, nullptr), "");
+  EXPECT_NE(message_or_empty(check_storable({{"a", json::array{1, std::nan("")}}}, nullptr)), "");
   const json::object expected{{"\"NaN", nullptr}, {"b", -1.7976931348623157e308}};
   EXPECT_EQ(parse_stored(R"({"\"NaN":NaN,"b":-Infinity})"), expected);
   EXPECT_TRUE(parse_stored("{\"a\":\"\xff").is_null());
@@ -42,11 +43,11 @@ TEST(stored_json, numbers_that_json_lacks_are_rejected_when_written_and_repaired
 
 TEST(stored_json, only_an_object_that_was_too_deep_can_stay_so) {
   const auto deep = nested_document(129);
-  EXPECT_EQ(storage_error(nested_document(128), nullptr), "");
+  EXPECT_EQ(message_or_empty(check_storable(nested_document(128), nullptr)), "");
   EXPECT_NO_THROW(json::parse(stored_text(nested_document(128)), {}, {.max_depth = 128}));
-  EXPECT_EQ(storage_error(deep, nullptr), "it has 129 levels of nesting, and the limit is 128");
-  EXPECT_EQ(storage_error(deep, &deep), "");
-  EXPECT_NE(storage_error(nested_document(130), &deep), "");
+  EXPECT_EQ(message_or_empty(check_storable(deep, nullptr)), "it has 129 levels of nesting, and the limit is 128");
+  EXPECT_EQ(message_or_empty(check_storable(deep, &deep)), "");
+  EXPECT_NE(message_or_empty(check_storable(nested_document(130), &deep)), "");
 }
 
 TEST(stored_json, a_repaired_name_leads_to_its_key_and_to_no_other) {

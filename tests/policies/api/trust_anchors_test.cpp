@@ -1,6 +1,7 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/strings.hpp"
 #include "tests/policies/api/sample_certificates.hpp"
+#include "tests/support/message_or_empty.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::trust {
@@ -18,12 +19,12 @@ TEST(trust_anchors, parsing_skips_comments_and_malformed_blocks) {
 
 TEST(trust_anchors, an_anchor_is_one_ca_certificate_without_headers) {
   const auto ca = parse_pem(first_ca).at(0);
-  EXPECT_EQ(anchor_error(ca), "");
-  EXPECT_EQ(anchor_error({"PRIVATE KEY", false, ca.der}), "has bad block type: PRIVATE KEY");
-  EXPECT_EQ(anchor_error({ca.type, false, ca.der + "x"}), "does not parse as X.509");
-  EXPECT_EQ(anchor_error(parse_pem(leaf_certificate).at(0)), "does not have the CA bit set");
+  EXPECT_EQ(message_or_empty(check_anchor(ca)), "");
+  EXPECT_EQ(message_or_empty(check_anchor({"PRIVATE KEY", false, ca.der})), "has bad block type: PRIVATE KEY");
+  EXPECT_EQ(message_or_empty(check_anchor({ca.type, false, ca.der + "x"})), "does not parse as X.509");
+  EXPECT_EQ(message_or_empty(check_anchor(parse_pem(leaf_certificate).at(0))), "does not have the CA bit set");
   const auto with_header = std::string(first_ca).insert(first_ca.find('\n'), "\nName: value\n");
-  EXPECT_EQ(anchor_error(parse_pem(with_header).at(0)), "has PEM block headers");
+  EXPECT_EQ(message_or_empty(check_anchor(parse_pem(with_header).at(0))), "has PEM block headers");
 }
 
 } // namespace

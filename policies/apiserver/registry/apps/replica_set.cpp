@@ -1,3 +1,4 @@
+#include "policies/apiserver/fields/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -16,8 +17,9 @@ void set_replica_set(json::object& body) {
 
 void check_replica_set(report& out, const json::object& body) {
   auto& spec = spec_of(body);
-  for (auto name : {"replicas", "minReadySeconds"})
-    check_not_negative(out, spec_at, spec, name);
+  const auto fields = appsv1::replica_set_field(body).spec();
+  check_not_negative(out, fields.replicas());
+  check_not_negative(out, fields.min_ready_seconds());
   // Kubernetes calls it a deployment here too.
   check_controller_selector(out, spec, "deployment");
   check_controlled_template(out, spec_at, spec);

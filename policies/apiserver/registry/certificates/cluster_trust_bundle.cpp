@@ -21,7 +21,7 @@ void check_anchors(report& out, const string_field& at) {
   const auto earlier_errors = out.size();
   std::map<std::string_view, std::vector<std::size_t>> positions;
   for (std::size_t i = 0; i < blocks.size(); ++i) {
-    if (const auto error = trust::anchor_error(blocks[i]); !error.empty()) reject(fmt::format("entry {} {}", i, error));
+    if (const auto valid = trust::check_anchor(blocks[i]); !valid) reject(fmt::format("entry {} {}", i, valid.error()));
     positions[blocks[i].der].push_back(i);
   }
   if (out.size() > earlier_errors) return;

@@ -45,7 +45,7 @@ void check_new_pod_request(report& out, const json::object& body) {
   const auto at = spec.stub_pkcs10_request();
   if (stub.empty()) return out.required(at);
   if (stub.size() > stub_bytes_max) return out.too_long(at, stub_bytes_max);
-  if (const auto error = trust::stub_request_error(stub); !error.empty()) out.invalid_shown(at, "", error);
+  if (const auto valid = trust::check_pkcs10_stub(stub); !valid) out.invalid_shown(at, "", valid.error().message());
 }
 
 void check_pod_request_update(report& out, const json::object& body, const json::object& old) {

@@ -23,7 +23,7 @@ void check_replica_counts(report& out, const json::object& body, std::initialize
                           std::initializer_list<std::string_view> bounded, std::string_view ready_name) {
   const auto status = appsv1::deployment_field(body).status();
   for (auto name : counters)
-    check_not_negative(out, status_at, status.document(), name);
+    check_not_negative(out, int_field(status_at / name, status.document().if_contains(name)));
   for (auto name : bounded)
     if (auto count = api::int_at(status.document(), {name}); count > *status.replicas())
       out.invalid(status_at / name, count, "cannot be greater than status.replicas");

@@ -58,7 +58,7 @@ void check_attribute_name(report& out, const field_path& at, std::string_view na
 void check_device_taint(report& out, const field_path& at, const json::object& taint) {
   auto key = api::string_at(taint, {"key"});
   out.invalid(at / "key", key, is_qualified_name(key));
-  check_name_unless_empty(out, at, taint, "value", is_label_value);
+  check_name_unless_empty(out, string_field(at / "value", taint.if_contains("value")), is_label_value);
   check_one_of(out, at / "effect", api::string_at(taint, {"effect"}), {"NoExecute", "NoSchedule", "None"});
 }
 

@@ -13,7 +13,8 @@ void check_migration(report& out, const json::object& body) {
   const auto target = migration_view(body).spec().resource();
   const auto at = spec_at / "resource";
   check_required_name(out, at / "resource", target.resource(), is_dns_1035_label, "resource is required to be set");
-  check_name_unless_empty(out, at, target.document(), "group", is_dns_subdomain);
+  check_name_unless_empty(out, validation::string_field(at / "group", target.document().if_contains("group")),
+                          is_dns_subdomain);
 }
 
 void check_migration_update(report& out, const json::object& body, const json::object& old) {

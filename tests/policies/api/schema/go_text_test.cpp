@@ -1,4 +1,5 @@
 #include "policies/api/schema/go_text.hpp"
+#include "tests/support/message_or_empty.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {
@@ -32,10 +33,10 @@ TEST(go_text, explains_bad_times) {
       {"2026-11-22T16:02:28Zx", R"(parsing time "2026-11-22T16:02:28Zx": extra text: "x")"},
   };
   for (auto& c : cases)
-    EXPECT_EQ(go_time_error(c.text, false), c.want) << c.text;
-  EXPECT_EQ(go_time_error("2026-11-22T16:02:28.123456Z", true), "");
+    EXPECT_EQ(message_or_empty(check_go_time(c.text, false)), c.want) << c.text;
+  EXPECT_EQ(message_or_empty(check_go_time("2026-11-22T16:02:28.123456Z", true)), "");
   EXPECT_EQ(
-      go_time_error("2026-11-22T16:02:28Z", true),
+      message_or_empty(check_go_time("2026-11-22T16:02:28Z", true)),
       R"(parsing time "2026-11-22T16:02:28Z" as "2006-01-02T15:04:05.000000Z07:00": cannot parse "Z" as ".000000")");
 }
 

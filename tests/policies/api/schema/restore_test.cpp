@@ -1,12 +1,13 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/schema/restore.hpp"
+#include "tests/support/message_or_empty.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {
 namespace {
 
 std::string error_of(std::string_view document) {
-  return restore_error(json::parse(document), *registry::builtin().type({"", "v1", "Pod"}));
+  return message_or_empty(check_restorable(json::parse(document), *registry::builtin().type({"", "v1", "Pod"})));
 }
 
 TEST(restore, has_words_of_its_own_for_what_does_not_fit) {
@@ -37,10 +38,11 @@ TEST(restore, has_words_of_its_own_for_what_does_not_fit) {
 
 TEST(restore, reads_bytes) {
   auto& secret = *registry::builtin().type({"", "v1", "Secret"});
-  EXPECT_EQ(restore_error(json::parse(R"({"data":{"a":"Zm9v"}})"), secret), "");
-  EXPECT_EQ(restore_error(json::parse(R"({"data":{"a":"x-1"}})"), secret),
+  EXPECT_EQ(message_or_empty(check_restorable(json::parse(R"({"data":{"a":"Zm9v"}})"), secret)), "");
+  EXPECT_EQ(message_or_empty(check_restorable(json::parse(R"({"data":{"a":"x-1"}})"), secret)),
             "error decoding from json: illegal base64 data at input byte 1");
-  EXPECT_EQ(restore_error(json::parse(R"({"data":{"a":5}})"), secret), "cannot restore slice from int64");
+  EXPECT_EQ(message_or_empty(check_restorable(json::parse(R"({"data":{"a":5}})"), secret)),
+            "cannot restore slice from int64");
 }
 
 } // namespace

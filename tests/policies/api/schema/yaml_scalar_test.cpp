@@ -7,8 +7,8 @@ namespace {
 std::string resolve(std::string_view text, std::string_view tag = "?") {
   document_tree tree;
   auto* out = tree.add();
-  auto error = resolve_yaml_scalar(std::string(text), tag, tree, *out);
-  return error.empty() ? json::serialize(to_json(*out)) : "!" + error;
+  const auto resolved = resolve_yaml_scalar(std::string(text), tag, tree, *out);
+  return resolved ? json::serialize(to_json(*out)) : "!" + resolved.error().message();
 }
 
 TEST(yaml_scalar, follows_yaml_1_1_as_go_yaml_does) {
@@ -60,7 +60,7 @@ TEST(yaml_scalar, quoted_and_tagged_text_stays_text) {
   EXPECT_EQ(resolve("12", "tag:yaml.org,2002:str"), "\"12\"");
   EXPECT_EQ(resolve("aGk=", "tag:yaml.org,2002:binary"), "\"hi\"");
   EXPECT_EQ(resolve("12", "tag:yaml.org,2002:int"), "12");
-  EXPECT_TRUE(resolve("x", "tag:yaml.org,2002:int").starts_with("!yaml: cannot decode"));
+  EXPECT_TRUE(resolve("x", "tag:yaml.org,2002:int").starts_with("!cannot decode"));
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "tests/policies/apiserver/admission/world.hpp"
+#include "tests/support/message_or_empty.hpp"
 
 namespace troupe::policies::admission {
 
@@ -20,15 +21,15 @@ TEST(optional_plugins, deny_service_external_ips_denies_only_new_addresses) {
 
 TEST(optional_plugins, only_implemented_plugins_can_be_enabled) {
   for (auto* name : {"DenyServiceExternalIPs", "NodeRestriction", "CertificateApproval", "ResourceQuota"})
-    EXPECT_EQ(plugin_name_error(name), "") << name;
+    EXPECT_EQ(message_or_empty(check_enabled_plugin(name)), "") << name;
   for (auto* name : {"AlwaysPullImages", "Node", "and"})
-    EXPECT_NE(plugin_name_error(name), "") << name;
+    EXPECT_NE(message_or_empty(check_enabled_plugin(name)), "") << name;
 }
 
 TEST(optional_plugins, only_separate_steps_of_the_chain_can_be_disabled) {
-  EXPECT_EQ(disabled_plugin_error("ServiceAccount"), "");
+  EXPECT_EQ(message_or_empty(check_disabled_plugin("ServiceAccount")), "");
   for (auto* name : {"ResourceQuota", "DefaultStorageClass", "Service"})
-    EXPECT_NE(disabled_plugin_error(name), "") << name;
+    EXPECT_NE(message_or_empty(check_disabled_plugin(name)), "") << name;
 }
 
 } // namespace troupe::policies::admission

@@ -1,4 +1,5 @@
 #include "policies/apiserver/pipeline/version_skew.hpp"
+#include "tests/support/message_or_empty.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::pipeline {
@@ -28,14 +29,15 @@ TEST(version_skew, workers_and_removed_hosts_are_no_obstacle) {
   cluster::node_record host;
   host.name = "old";
   host.version = "0.1.0";
-  EXPECT_EQ(skew_obstacle({host}), "");
+  EXPECT_EQ(message_or_empty(check_control_plane_upgraded({host})), "");
   host.place({cluster::component::scheduler});
-  EXPECT_EQ(skew_obstacle({host}), "Troupe 0.1.0 still runs on old; finish the upgrade first");
+  EXPECT_EQ(message_or_empty(check_control_plane_upgraded({host})),
+            "Troupe 0.1.0 still runs on old; finish the upgrade first");
   host.removed = true;
-  EXPECT_EQ(skew_obstacle({host}), "");
+  EXPECT_EQ(message_or_empty(check_control_plane_upgraded({host})), "");
   host.removed = false;
   host.version = "0.2.0";
-  EXPECT_EQ(skew_obstacle({host}), "");
+  EXPECT_EQ(message_or_empty(check_control_plane_upgraded({host})), "");
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include "tests/policies/scheduler/town.hpp"
+#include "tests/support/message_or_empty.hpp"
 
 namespace troupe::policies::scheduling {
 namespace {
@@ -48,7 +49,7 @@ TEST_F(dynamic_resources_test, an_allocation_that_keeps_its_only_pod_from_all_no
     {"key":"metadata.name","operator":"In","values":["b1"]}]}]}},"reservedFor":)";
   add_claim(allocated + R"([{"uid":"uid-p"}]})");
   EXPECT_EQ(place(user), "b1");
-  EXPECT_EQ(devices_missing(*user, all, *all.find("b1")), "");
+  EXPECT_EQ(message_or_empty(check_devices_reserved(*user, all, *all.find("b1"))), "");
   all.erase_node("b1");
   auto why = how.place(*user, all, chance).error();
   EXPECT_EQ(why.text(), "0/2 nodes are available: 2 resourceclaim not available on the node.");

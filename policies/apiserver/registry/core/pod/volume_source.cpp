@@ -267,7 +267,7 @@ void check_remote_source(report& out, const field_path& at, std::string_view typ
     if (known.type == type && known.check)
       known.check(out, at, source, owner);
     else if (known.type == type)
-      check_required(out, at, source, known.required);
+      check_required(out, string_field(at / known.required, source.if_contains(known.required)));
 }
 
 } // namespace troupe::policies::validation

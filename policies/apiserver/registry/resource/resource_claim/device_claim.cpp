@@ -25,6 +25,21 @@ void check_device_toleration(report& out, const resourcev1::device_toleration_fi
   if (!toleration.effect().empty()) check_one_of(out, toleration.effect(), {"NoExecute", "NoSchedule", "None"});
 }
 
+void check_device_selectors(report& out, const list_field<resourcev1::device_selector_field>& selectors) {
+  if (!fits(out, selectors, entries_max)) return;
+  for (const auto& selector : selectors) {
+    const auto expression = selector.cel().expression();
+    if (!selector.cel().is_set())
+      out.required(selector.cel());
+    else if ((*expression).size() > expression_bytes_max)
+      out.too_long(expression, expression_bytes_max);
+    else if (auto compiled = dra::selector::compile(*expression); !compiled)
+      out.invalid_if_new(expression, *expression, {compiled.error().message()});
+    else if (compiled->too_complex())
+      out.forbidden(expression, "too complex, exceeds cost limit");
+  }
+}
+
 /// What `exactly` and each entry of `firstAvailable` have in common.
 void check_wanted_devices(report& out, const resourcev1::exact_device_request_field& request) {
   check_required_name(out, request.device_class_name(), is_dns_subdomain);
@@ -70,6 +85,13 @@ void check_constraint(report& out, const resourcev1::device_constraint_field& co
                R"(exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set)");
 }
 
+/// Parameters for the driver of a device.
+void check_device_config(report& out, const resourcev1::opaque_device_configuration_field& opaque) {
+  if (!opaque) return out.required(opaque);
+  check_driver_name(out, opaque.driver(), *opaque.driver());
+  check_driver_data(out, opaque.parameters(), opaque.parameters().raw());
+}
+
 void check_claim(report& out, const resourcev1::device_claim_field& devices) {
   const device_request_names known(devices);
   if (const auto requests = devices.requests(); fits(out, requests, device_requests_max)) {
@@ -110,27 +132,6 @@ void device_request_names::check(report& out, const list_field<string_field>& na
     check(out, name);
     if (!seen.insert(*name).second) out.duplicate(name);
   }
-}
-
-void check_device_selectors(report& out, const list_field<resourcev1::device_selector_field>& selectors) {
-  if (!fits(out, selectors, entries_max)) return;
-  for (const auto& selector : selectors) {
-    const auto expression = selector.cel().expression();
-    if (!selector.cel().is_set())
-      out.required(selector.cel());
-    else if ((*expression).size() > expression_bytes_max)
-      out.too_long(expression, expression_bytes_max);
-    else if (auto compiled = dra::selector::compile(*expression); !compiled)
-      out.invalid_if_new(expression, *expression, {compiled.error().message()});
-    else if (compiled->too_complex())
-      out.forbidden(expression, "too complex, exceeds cost limit");
-  }
-}
-
-void check_device_config(report& out, const resourcev1::opaque_device_configuration_field& opaque) {
-  if (!opaque) return out.required(opaque);
-  check_driver_name(out, opaque.driver(), *opaque.driver());
-  check_driver_data(out, opaque.parameters(), opaque.parameters().raw());
 }
 
 void check_device_class(report& out, const json::object& body) {

@@ -20,10 +20,6 @@ private:
   std::set<std::string, std::less<>> known_;
 };
 
-void check_device_selectors(report& out, const list_field<resourcev1::device_selector_field>& selectors);
-/// Parameters for the driver of a device.
-void check_device_config(report& out, const resourcev1::opaque_device_configuration_field& opaque);
-
 void check_device_class(report& out, const json::object& body);
 void check_resource_claim(report& out, const json::object& body);
 void check_resource_claim_update(report& out, const json::object& body, const json::object& old);
