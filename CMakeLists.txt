@@ -23,7 +23,7 @@ include(Generated)
 
 # The "hot" libraries have the code that stands out in profiles of `troupe bench api` and `troupe bench hollow`.
 
-troupe_library(text SOURCES policies/text LINKS troupe_abseil isal ZLIB::ZLIB)
+troupe_library(text SOURCES policies/text LINKS troupe_abseil isal OpenSSL::Crypto ZLIB::ZLIB)
 
 set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserver/routing
   policies/scheduler)

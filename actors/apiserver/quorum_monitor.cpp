@@ -12,8 +12,8 @@ namespace {
 
 struct quorum_monitor_state {
   static inline const char* name = "quorum_monitor";
-  store::store_actor member;
   store::quorum_probe quorum;
+  store::store_actor member;
 };
 
 void check_quorum(stateful<quorum_monitor_state, task_actor::base>* self) {

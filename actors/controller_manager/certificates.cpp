@@ -11,7 +11,7 @@ controllers::certificate_maker certificates_of(certificates::credential authorit
   controllers::certificate_maker out;
   out.read = [](const std::string& request) -> error_or<controllers::certificate_wish> {
     auto facts = certificates::inspect_signing_request(request);
-    if (!facts) return tl::make_unexpected(facts.error().message);
+    if (!facts) return tl::make_unexpected(facts.error().message());
     return controllers::certificate_wish{std::move(facts->common_name), std::move(facts->organizations),
                                          std::move(facts->dns_names),   std::move(facts->ip_addresses),
                                          facts->email_addresses,        facts->uris};
@@ -22,7 +22,7 @@ controllers::certificate_maker certificates_of(certificates::credential authorit
     certificates::validity when{env->now(), std::chrono::duration_cast<std::chrono::seconds>(lifetime)};
     auto made =
         certificates::sign_request(authority, request, {use.usages, use.extended}, when, certificates::system_random());
-    if (!made) return tl::make_unexpected(made.error().message);
+    if (!made) return tl::make_unexpected(made.error().message());
     return std::move(*made);
   };
   out.end_of = [](const std::string& certificate) -> std::optional<api::time_point> {

@@ -10,19 +10,19 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-std::string registry_auth_error(const std::string& content) {
+error_or<> validate_registry_auth(const std::string& content) {
   const bool is_empty = policies::oci::parse_logins(content, policies::oci::login_file::config_json).empty();
-  return is_empty ? "the value must be a Docker config.json with credentials under \"auths\"" : "";
+  return settings::require(!is_empty, "the value must be a Docker config.json with credentials under \"auths\"");
 }
 
-constexpr settings::file_format registry_auth_format{registry_auth_error};
+constexpr settings::file_format registry_auth_format{validate_registry_auth};
 
 void declare_pod_settings(settings::table& table) {
   auto& options = table.edit<kubelet_options>();
   auto& config = table.edit<kubelet_config>();
-  const auto set_swap = [&config](const std::string& mode) {
+  const auto set_swap = [&config](const std::string& mode) -> error_or<> {
     config.facts.limited_swap = mode == "LimitedSwap";
-    return std::string();
+    return {};
   };
   const auto get_swap = [&config] { return config.facts.limited_swap ? "LimitedSwap" : "NoSwap"; };
   table.section(settings::help_group::pods, settings::scope::host);
@@ -86,13 +86,13 @@ policies::node::reserved_resources kubelet_options::reserved() const {
 
 void declare_settings(settings::table& table, bool (*is_restricted_label)(std::string_view)) {
   constexpr int pod_addresses = 253; // A node's /24 without the network, gateway and broadcast addresses.
-  const auto labels_error = [is_restricted_label](const std::string& list) -> std::string {
+  const auto validate_labels = [is_restricted_label](const std::string& list) -> error_or<> {
     const auto labels = policies::node::parse_node_labels(list);
-    if (!labels) return labels.error().message();
+    if (!labels) return failure(labels.error());
     for (const auto& [key, value] : *labels)
       if (is_restricted_label(key))
-        return fmt::format("a node may not set {0} on itself; run 'kubectl label node NAME {0}={1}' instead", key,
-                           value);
+        return failure(
+            fmt::format("a node may not set {0} on itself; run 'kubectl label node NAME {0}={1}' instead", key, value));
     return {};
   };
   auto& options = table.edit<kubelet_options>();
@@ -101,11 +101,11 @@ void declare_settings(settings::table& table, bool (*is_restricted_label)(std::s
   table
       .add("node-external-ip", "IP", &options.external_ip,
            "Public IP address of the node, which the Node reports as ExternalIP and WireGuard peers connect to")
-      .check(settings::unicast_address_error)
+      .check(settings::validate_unicast_address)
       .persist(settings::persistence::saved, "externalIP")
       .save_empty();
   table.add("node-label", "KEY=VALUE", &options.labels, "Label to add to the node")
-      .check(labels_error)
+      .check(validate_labels)
       .persist(settings::persistence::saved, "labels");
   table
       .add("node-taint", "TAINT", &options.taints,

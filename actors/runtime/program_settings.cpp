@@ -9,7 +9,7 @@ void declare_program_settings(settings::table& table) {
       .add("prefer-programs", "SOURCE", &table.edit<program_options>().preferred,
            "Where a release looks first for runc, nft, HAProxy and its other programs: bundled (the default) or host")
       .check([](const std::string& source) {
-        return source == "bundled" || source == "host" ? "" : source + " is neither bundled nor host";
+        return settings::require(source == "bundled" || source == "host", source + " is neither bundled nor host");
       })
       .persist(settings::persistence::saved, "preferPrograms");
 }

@@ -79,23 +79,23 @@ error_or<std::string> pack_hosts_directory(const std::string& root) try {
   return failure(fmt::format("{}: {}", error.path1().string(), error.code().message()));
 }
 
-std::string hosts_directory_error(const std::string& content) {
+error_or<> validate_hosts_directory(const std::string& content) {
   const auto files = settings::directory_files(content);
-  if (!files) return files.error().message();
+  if (!files) return failure(files.error());
   for (const auto& [path, toml] : *files) {
     if (!path.ends_with("/hosts.toml")) continue;
     const auto named = files_named_in(toml, path.substr(0, path.find('/')));
     if (!named) return failure(named.error());
     for (const auto& file : *named)
       if (!files->contains(std::filesystem::path(file).lexically_normal()))
-        return fmt::format("{} names {}, which is not part of the value", path, file);
+        return failure(fmt::format("{} names {}, which is not part of the value", path, file));
   }
   return {};
 }
 
 } // namespace
 
-const settings::file_format hosts_directory_format{hosts_directory_error, pack_hosts_directory, true};
+const settings::file_format hosts_directory_format{validate_hosts_directory, pack_hosts_directory, true};
 
 void runtime_options::select(std::string_view runtime) {
   endpoint = runtime.starts_with("unix://") ? runtime : "";
@@ -110,13 +110,14 @@ std::string runtime_options::selected() const {
 
 void declare_settings(settings::table& table) {
   auto& options = table.edit<runtime_options>();
-  const auto set_runtime = [&options](const std::string& input) {
+  const auto set_runtime = [&options](const std::string& input) -> error_or<> {
     const bool is_socket = input.starts_with("unix:///");
     const auto word = text::lower(input);
     if (!is_socket && word != "embedded" && word != "hollow")
-      return input + " is not embedded, hollow, or a CRI socket such as unix:///run/containerd/containerd.sock";
+      return failure(input +
+                     " is not embedded, hollow, or a CRI socket such as unix:///run/containerd/containerd.sock");
     options.select(is_socket ? input : word);
-    return std::string();
+    return {};
   };
   table.section(settings::help_group::general, settings::scope::host);
   table.add("runtime", "RUNTIME", settings::parsed_field{set_runtime, [&options] { return options.selected(); }},
@@ -124,7 +125,7 @@ void declare_settings(settings::table& table) {
 
   const auto all_absolute = [](const std::string& list) {
     const auto is_absolute = [](std::string_view path) { return path.starts_with('/'); };
-    return std::ranges::all_of(text::split(list, ':'), is_absolute) ? "" : "use absolute paths";
+    return settings::require(std::ranges::all_of(text::split(list, ':'), is_absolute), "use absolute paths");
   };
   auto& embedded = table.edit<embedded_config>();
   table.section(settings::help_group::pods, settings::scope::host);
@@ -132,7 +133,7 @@ void declare_settings(settings::table& table) {
       .add("cni-conf-dir", "DIR", &embedded.cni_conf_dir,
            "Directory in which the embedded runtime publishes its network, or finds one with --disable network")
       .normalize(settings::make_absolute)
-      .check([](const std::string& path) { return path.empty() ? "the path must not be empty" : ""; })
+      .check([](const std::string& path) { return settings::require(!path.empty(), "the path must not be empty"); })
       .note_given(embedded.publishes_network);
   table
       .add("cni-bin-dir", "DIRS", &embedded.cni_bin_dir,

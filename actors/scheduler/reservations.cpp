@@ -270,9 +270,10 @@ void device_reservations::check() {
       shown.push_back(each);
   for (auto& each : shown) {
     auto* node = all_.find(each->node);
-    auto why = node ? scheduling::devices_missing(*each->pod, all_, *node) : "the node no longer exists";
-    if (!why.empty()) {
-      fail(*each, why);
+    const auto reserved =
+        node ? scheduling::check_devices_reserved(*each->pod, all_, *node) : failure("the node no longer exists");
+    if (!reserved) {
+      fail(*each, reserved.error().message());
       continue;
     }
     if (waits_for_binding(each)) continue;

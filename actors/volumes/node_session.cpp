@@ -1,6 +1,6 @@
 #include "actors/volumes/node_session.hpp"
 #include "actors/framework/node/volume_agent.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/volumes/volume_backup.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -33,7 +33,7 @@ std::optional<std::string> access_repository(object_store& store, std::string_vi
     store.remove(name);
   } else if (access->verb == action::write) {
     // No write can change an existing file.
-    if (access->sha256.empty() ? store.read(name, 0, 0).has_value() : net::certificates::sha256(body) != access->sha256)
+    if (access->sha256.empty() ? store.read(name, 0, 0).has_value() : text::sha256_hex(body) != access->sha256)
       throw denied();
     store.write(name, body);
   }

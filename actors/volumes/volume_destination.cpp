@@ -1,7 +1,7 @@
 #include "actors/volumes/volume_destination.hpp"
 #include "actors/volumes/volume_repository.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/volumes/volume_backup.hpp"
 #include <fmt/format.h>
 
@@ -55,9 +55,7 @@ api::json::object volume_destination::saved_claim(const backup_entry& backup) co
   return saved;
 }
 
-std::string volume_destination::key_hash() const {
-  return key.empty() ? "" : net::certificates::sha256(key).substr(0, 16);
-}
+std::string volume_destination::key_hash() const { return key.empty() ? "" : text::sha256_hex(key).substr(0, 16); }
 
 void volume_destination::require_key() const {
   if (key.empty())

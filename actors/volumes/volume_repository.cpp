@@ -1,6 +1,6 @@
 #include "actors/volumes/volume_repository.hpp"
 #include "actors/framework/base/memory.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/volumes/volume_backup.hpp"
 #include <algorithm>
@@ -38,7 +38,7 @@ std::optional<repository_check> newest_check(const volume_destination& destinati
 
 bool matches_its_name(object_store& repository, const std::string& name) try {
   const auto content = repository.read(name, 0, 0);
-  return content && name.ends_with(net::certificates::sha256(*content));
+  return content && name.ends_with(text::sha256_hex(*content));
 } catch (const unreadable_backup&) {
   return false;
 }
@@ -97,7 +97,7 @@ api::json::object volume_repository::job() const {
   destination_.require_key();
   auto volume = volume_;
   volume["repository"] = repository_folder(owner_);
-  volume["password"] = net::certificates::sha256(fmt::format("{}:{}", owner_.source, destination_.key));
+  volume["password"] = text::sha256_hex(fmt::format("{}:{}", owner_.source, destination_.key));
   volume["locked"] = !files_in(files_, "locks/").empty();
   // restic then treats corrupt files as lost, and uploads their data again. They stay for a manual recovery.
   auto& hidden = volume["hidden"].emplace_object();

@@ -32,7 +32,7 @@ using text::ip_family;
 //
 // Before all that, packets to a frontend in the set guarded_* are dropped unless allowed_* has their sender.
 //
-// Each family has its own table. IPv6 remembers clients in another way (client_maps.hpp).
+// Each family has its own table. IPv6 remembers clients in another way (affinity.hpp).
 
 struct table_config {
   std::string table;                      ///< `table_name(instance)`

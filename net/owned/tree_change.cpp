@@ -84,7 +84,7 @@ tree_digest tree_digest_of(std::string_view bytes) {
 }
 
 void require_call(bool success, std::string_view operation, std::string_view path) {
-  if (!success) throw std::runtime_error(system_failure(operation, path).value());
+  if (!success) throw std::runtime_error(system_failure(operation, path).value().message());
 }
 
 struct stat tree_entry::status() const {

@@ -90,7 +90,7 @@ bool walker::ascend(const visitor& visit) {
     return false;
   }
   if (status.st_dev != levels_.back().device || status.st_ino != levels_.back().inode) {
-    result_ = tl::unexpected(describe(name) + " was moved while it was being read");
+    result_ = failure(describe(name) + " was moved while it was being read");
     return false;
   }
   const file finished(std::exchange(current_, std::move(parent)), name);

@@ -110,7 +110,7 @@ std::vector<item> scan(std::string_view text) {
 }
 
 tl::unexpected<troupe::error> found(const item& what, std::string_view expected) {
-  return tl::unexpected(fmt::format("found '{}', expected: {}", what.text, expected));
+  return troupe::failure(fmt::format("found '{}', expected: {}", what.text, expected));
 }
 
 /// Recursive descent over the tokens with the rules and texts of apimachinery's `labels.Parser`.
@@ -156,14 +156,14 @@ private:
         fmt::format("<nil>: Invalid value: {}: {}", quote_string(key.text), fmt::join(errors, "; ")));
     requirement out{key.text, negated ? op::does_not_exist : op::exists, {}};
     if (!negated && peek().kind != token::end && peek().kind != token::comma)
-      if (auto error = operator_and_values(out)) return tl::unexpected(*error);
+      if (auto read = operator_and_values(out); !read) return tl::unexpected(read.error());
     std::ranges::sort(out.values);
     out.values.erase(std::unique(out.values.begin(), out.values.end()), out.values.end());
     if (auto error = complaints(out); !error.empty()) return tl::unexpected(error);
     return out;
   }
 
-  std::optional<std::string> operator_and_values(requirement& out) {
+  error_or<> operator_and_values(requirement& out) {
     auto& sign = take();
     switch (sign.kind) {
       case token::in: out.operation = op::in; return value_set(out);
@@ -172,34 +172,34 @@ private:
       case token::not_equals: out.operation = op::not_equals; break;
       case token::greater: out.operation = op::greater_than; break;
       case token::less: out.operation = op::less_than; break;
-      default: return found(sign, "in, notin, =, ==, !=, gt, lt").value();
+      default: return found(sign, "in, notin, =, ==, !=, gt, lt");
     }
     if (peek().kind == token::end || peek().kind == token::comma) {
       out.values = {""};
-      return std::nullopt;
+      return {};
     }
     auto& value = take();
-    if (!word(value)) return found(value, "identifier").value();
+    if (!word(value)) return found(value, "identifier");
     out.values = {value.text};
-    return std::nullopt;
+    return {};
   }
 
-  std::optional<std::string> value_set(requirement& out) {
+  error_or<> value_set(requirement& out) {
     auto& open = take();
-    if (open.kind != token::open) return fmt::format("found '{}' expected: '('", open.text);
+    if (open.kind != token::open) return troupe::failure(fmt::format("found '{}' expected: '('", open.text));
     if (peek().kind == token::closed) {
       take();
       out.values.emplace_back(); // "()" holds the empty value.
-      return std::nullopt;
+      return {};
     }
-    if (!word(peek()) && peek().kind != token::comma) return found(peek(), "',', ')' or identifier").value();
+    if (!word(peek()) && peek().kind != token::comma) return found(peek(), "',', ')' or identifier");
     // "(a,)" and "(,a)" and "(a,,b)" hold the empty value.
     for (;;) {
       auto& value = take();
       if (word(value)) {
         out.values.push_back(value.text);
         if (peek().kind == token::comma) continue;
-        if (peek().kind != token::closed) return found(peek(), "',' or ')'").value();
+        if (peek().kind != token::closed) return found(peek(), "',' or ')'");
       } else if (value.kind == token::comma) {
         if (out.values.empty()) out.values.emplace_back();
         if (peek().kind == token::comma) take();
@@ -207,10 +207,10 @@ private:
         out.values.emplace_back();
         if (peek().kind != token::closed) continue;
       } else {
-        return found(value, "',', or identifier").value();
+        return found(value, "',', or identifier");
       }
       take();
-      return std::nullopt;
+      return {};
     }
   }
 

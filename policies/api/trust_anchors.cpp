@@ -1,5 +1,6 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <memory>
@@ -11,9 +12,7 @@ namespace troupe::policies::trust {
 
 api::json::object serving_bundle(std::string_view pem) {
   using api::json::object;
-  std::string hash(EVP_MAX_MD_SIZE, '\0');
-  EVP_Digest(pem.data(), pem.size(), reinterpret_cast<unsigned char*>(hash.data()), nullptr, EVP_sha256(), nullptr);
-  const auto name = "kubernetes.io:kube-apiserver-serving:" + troupe::text::to_hex(hash.substr(0, 12));
+  const auto name = "kubernetes.io:kube-apiserver-serving:" + troupe::text::sha256_hex(pem).substr(0, 24);
   return {{"apiVersion", "certificates.k8s.io/v1beta1"},
           {"kind", "ClusterTrustBundle"},
           {"metadata", object{{"name", name}}},

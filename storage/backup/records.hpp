@@ -16,7 +16,7 @@ inline constexpr std::size_t block_bytes = 512;
 
 struct header {
   std::int64_t taken_seconds = 0; ///< since 1970, by the clock of whoever asked for it
-  /// What the maker wants to find beside the keys: of a cluster its identity (policies/cluster/interface/join_identity.hpp), of a
+  /// What the maker wants to find beside the keys: of a cluster its identity (join_identity.hpp), of a
   /// store alone nothing.
   std::string about;
   bool operator==(const header&) const = default;

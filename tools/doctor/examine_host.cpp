@@ -175,7 +175,7 @@ rules::disk_facts measure_disk(const std::string& data_dir) {
   for (const auto end = clock::now() + std::chrono::seconds(2); out.syncs.size() < writes_max && clock::now() < end;) {
     const auto start = clock::now();
     if (!file || !kubectl::write_all(file.number(), block) || ::fdatasync(file.number()) != 0) {
-      out.error = files::failure("write").value();
+      out.error = files::failure("write").value().message();
       out.syncs.clear();
       break;
     }
@@ -200,7 +200,7 @@ std::vector<rules::certificate_period> read_certificates(const cluster_config& n
       out.push_back({name, std::chrono::floor<api::duration>(facts->not_before),
                      std::chrono::floor<api::duration>(facts->not_after)});
     else
-      out.push_back({.name = name, .error = pem ? facts.error().message : pem.error().message()});
+      out.push_back({.name = name, .error = pem ? facts.error().message() : pem.error().message()});
   }
   return out;
 }
@@ -210,8 +210,9 @@ rules::finding examine_node(const cluster_config& node, bool is_member, bool is_
   if (is_member)
     return {"node", verdict::failed, fmt::format("Node {} is not running", node.node_name),
             "Start it with 'systemctl start troupe', or with the command that you used before."};
-  if (const auto error = policies::joining::node_name_error(node.node_name); !error.empty())
-    return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.", error};
+  if (const auto valid = policies::joining::validate_node_name(node.node_name); !valid)
+    return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.",
+            valid.error().message()};
   return {"node", verdict::passed,
           fmt::format("{} has no node yet; its name will be {}", node.data_dir, node.node_name)};
 }

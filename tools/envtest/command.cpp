@@ -154,7 +154,10 @@ CLI::App* declare_api_server(CLI::App& parent, api_server_settings& settings) {
                    "Comma-separated admission plugins to disable")
       ->type_name("NAMES")
       ->delimiter(',')
-      ->check([](const std::string& name) { return policies::admission::disabled_plugin_error(name); });
+      ->check([](const std::string& name) {
+        const auto valid = policies::admission::check_disabled_plugin(name);
+        return valid ? std::string() : valid.error().message();
+      });
   declare_log_level(*command, settings.start.log_level);
   using actors::settings::help_group;
   actors::settings::table table(config);

@@ -255,7 +255,7 @@ std::vector<std::string> import_archives(const std::string& data_dir) {
   }
   if (api::json::value(record) != previous)
     if (const auto saved = net::certificates::save_private(record_file, api::json::serialize(record)); !saved)
-      errors.push_back("imported images are not protected from garbage collection: " + saved.error().message);
+      errors.push_back("imported images are not protected from garbage collection: " + saved.error().message());
   return errors;
 }
 

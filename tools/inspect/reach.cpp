@@ -23,9 +23,9 @@ error_or<> show_certificate_of(const std::string& data_dir, endpoint& to) {
   auto folder = fs::path(data_dir) / "pki";
   std::error_code error;
   auto own = net::certificates::load_credential(folder, fs::exists(folder / "admin.key", error) ? "admin" : "node");
-  if (!own) return failure(fmt::format("no certificate in {}: {}", folder.string(), own.error().message));
+  if (!own) return failure(fmt::format("no certificate in {}: {}", folder.string(), own.error().message()));
   auto authority = net::certificates::load(folder / "ca.crt");
-  if (!authority) return failure(authority.error().message);
+  if (!authority) return failure(authority.error().message());
   to.certificate_pem = own->certificate_pem;
   to.key_pem = own->key.private_pem();
   to.ca_pem = *authority;

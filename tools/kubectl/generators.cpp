@@ -1,5 +1,5 @@
-#include "net/certificates/digest.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/text/digest.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 // `create KIND`: objects made of flags. Empty members are there as kubectl prints them for a dry run.
@@ -61,7 +61,7 @@ void append_hash(const session& s, json::value& made) {
   content["data"] = object["data"] ? object["data"].value() : json::value(json::object());
   if (object["binaryData"]) content["binaryData"] = object["binaryData"].value();
   if (object["kind"] == "Secret") content["type"] = object["type"].text();
-  auto hash = net::certificates::sha256(go_json(content)).substr(0, 10);
+  auto hash = text::sha256_hex(go_json(content)).substr(0, 10);
   for (auto& digit : hash) // Without vowels and the digits that resemble them, a hash cannot spell a word.
     if (const auto at = std::string_view("013ae").find(digit); at != std::string_view::npos) digit = "ghkmt"[at];
   place(made, "metadata.name") = name + "-" + hash;

@@ -1,8 +1,8 @@
 #include "tools/troupe/dashboard_proxy.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/http/target.hpp"
 #include "net/websocket/handshake.hpp"
 #include "net/websocket/session.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/client/relay.hpp"
 #include "tools/dashboard/site.hpp"
@@ -98,13 +98,12 @@ bool dashboard_proxy::opens_session(const net::http::request& r) const {
   const auto query = net::http::parse_query(r.query);
   const std::string key(net::http::first(query, "key"));
   if (r.path != "/" || key.empty()) return false;
-  if (net::certificates::equal_secrets(key, keys_.session)) return true;
-  return net::certificates::equal_secrets(key, keys_.launch) && r.peer && is_same_user(*r.peer) &&
-         !is_launched_.exchange(true);
+  if (text::equal_secrets(key, keys_.session)) return true;
+  return text::equal_secrets(key, keys_.launch) && r.peer && is_same_user(*r.peer) && !is_launched_.exchange(true);
 }
 
 bool dashboard_proxy::is_ours(const net::http::request& r) const {
-  using net::certificates::equal_secrets;
+  using text::equal_secrets;
   if (equal_secrets(r.fields.find("authorization"), "Bearer " + keys_.session)) return true;
   const auto wanted = cookie_of(r, keys_.session);
   return std::ranges::any_of(text::split(r.fields.find("cookie"), ';'),

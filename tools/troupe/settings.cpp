@@ -44,6 +44,15 @@ const std::map<help_group, std::string_view>& group_headings() {
   return headings;
 }
 
+/// CLI11 takes an empty string as success.
+CLI::Validator cli_validator(actors::settings::normalizer function) {
+  const auto message_of = [function = std::move(function)](std::string& value) {
+    const auto valid = function(value);
+    return valid ? std::string() : valid.error().message();
+  };
+  return {message_of, ""};
+}
+
 /// Creates the option for each type of field.
 struct option_builder {
   template <class T> CLI::Option* operator()(T* to) const { return checked(group.add(flag, value_name, *to, help)); }
@@ -52,23 +61,25 @@ struct option_builder {
     return checked(group.add(flag, value_name, *to, help))->delimiter(',');
   }
   CLI::Option* operator()(actors::settings::joined_list* to) const {
-    const auto set = [to](const std::string& list) {
+    const auto set = [to](const std::string& list) -> error_or<> {
       *to = list;
-      return std::string();
+      return {};
     };
     return (*this)(actors::settings::parsed_field{.set = set, .get = nullptr, .repeats = true});
   }
   CLI::Option* operator()(const actors::settings::parsed_field& to) const {
     const auto set = [name = flag, validate = validation, assign = to.set](const std::string& value) {
-      auto error = validate ? validate(value) : "";
-      if (error.empty()) error = assign(value);
-      if (!error.empty()) throw CLI::ValidationError(name, error);
+      auto valid = validate ? validate(value) : error_or<>();
+      if (valid) valid = assign(value);
+      if (!valid) throw CLI::ValidationError(name, valid.error().message());
     };
     if (!to.repeats) return group.add_function<std::string>(flag, value_name, set, help);
     const auto set_all = [set](const std::vector<std::string>& items) { set(text::join(items, ",")); };
     return group.add_function<std::vector<std::string>>(flag, value_name, set_all, help);
   }
-  CLI::Option* checked(CLI::Option* option) const { return validation ? option->check(validation) : option; }
+  CLI::Option* checked(CLI::Option* option) const {
+    return validation ? option->check(cli_validator(validation)) : option;
+  }
 
   flag_group group;
   std::string flag, value_name, help;
@@ -86,7 +97,7 @@ void declare_flag(CLI::App& app, const actors::settings::setting& row) {
                                row.validation};
   auto* option = std::visit(builder, row.target);
   if (!std::holds_alternative<bool*>(row.target)) option->default_str(row.default_text);
-  if (row.normalization) option->transform(CLI::Validator(row.normalization, ""));
+  if (row.normalization) option->transform(cli_validator(row.normalization));
   if (row.limits)
     option->check(range_validator(row.limits->first, row.limits->second, !std::holds_alternative<double*>(row.target)));
   // CLI11 wraps a negative number around, and NaN passes its range checks.
@@ -108,7 +119,7 @@ actors::settings::parsed_field components_field(std::optional<policies::cluster:
   const auto set = [&to, allowed](const std::string& list) {
     const auto parsed = policies::cluster::parse_components(list, allowed);
     if (parsed) to = *parsed;
-    return parsed ? std::string() : parsed.error().message();
+    return actors::settings::without_value(parsed);
   };
   return {.set = set, .get = [&to] { return to ? policies::cluster::to_text(*to) : ""; }, .repeats = true};
 }

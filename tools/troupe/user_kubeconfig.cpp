@@ -63,8 +63,7 @@ std::string approve_and_wait(api_client& cluster, const std::string& path, json:
       return *pem;
     for (const auto& condition : api::list_at(current, {"status", "conditions"}))
       if (api::string_at(condition, {"type"}) == "Failed")
-        throw command_error(
-            fmt::format("the signer rejected the request: {}", api::string_at(condition, {"message"})));
+        throw command_error(fmt::format("the signer rejected the request: {}", api::string_at(condition, {"message"})));
     std::this_thread::sleep_for(poll_interval);
   }
   throw command_error("the certificate was not signed in time; see 'kubectl get csr'");

@@ -1,9 +1,9 @@
 #include "actors/cluster/process/installation.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/api/time.hpp"
 #include "policies/cluster/upgrade.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/text_file.hpp"
@@ -226,7 +226,7 @@ std::string build_label(const rules::build& b) {
 std::string read_release(const upgrade_settings& s, rules::request& wanted) {
   if (s.file.empty()) throw command_error("give the new binary or tarball, or --rollback");
   auto bytes = unwrap(read_bytes(s.file, std::size_t{2} << 30));
-  wanted.sha256 = net::certificates::sha256(bytes);
+  wanted.sha256 = text::sha256_hex(bytes);
   if (!s.sha256.empty() && text::lower(s.sha256) != wanted.sha256)
     throw command_error(fmt::format("the SHA-256 of {} is {}, which differs from --sha256", s.file, wanted.sha256));
   wanted.tarball = bytes.starts_with("\037\213");

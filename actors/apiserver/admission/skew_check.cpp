@@ -17,8 +17,7 @@ task<error_or<>> skew_check::check_versions() {
     if (!host) co_return failure(fmt::format("the version in {} is unreadable", entry->key), host.error());
     hosts.push_back(std::move(*host));
   }
-  auto obstacle = policies::pipeline::skew_obstacle(hosts);
-  if (!obstacle.empty()) co_return failure(obstacle);
+  if (auto upgraded = policies::pipeline::check_control_plane_upgraded(hosts); !upgraded) co_return upgraded;
   upgraded_until_ = env_.steady_now() + std::chrono::seconds(2);
   co_return error_or<>();
 }

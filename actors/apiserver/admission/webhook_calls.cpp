@@ -3,13 +3,13 @@
 #include "actors/apiserver/watch_cache/complete_sender.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
 #include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
 #include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
 #include "policies/framework/settings_objects.hpp"
+#include "policies/text/digest.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -368,7 +368,7 @@ api::json::object access_checks::review(const api::json::object& spec) {
       authorization::authorize(authorization::asked_by(spec, authorization::subject_of(spec)), authorizer_.rules());
   auto status = authorization::review_status(verdict);
   if (verdict.outcome == authorization::decision::allow || !authorizer_.has_webhook() || pending()) return status;
-  const auto known = statuses_.find(net::certificates::sha256(api::json::serialize(spec)));
+  const auto known = statuses_.find(text::sha256_hex(api::json::serialize(spec)));
   if (known != statuses_.end()) return known->second;
   if (statuses_.size() < webhook_checks_max)
     pending_ = spec;
@@ -387,7 +387,7 @@ task<> access_checks::resolve() {
   const auto verdict = co_await authorizer_.ask_webhook(wanted, subject);
   auto status = authorization::review_status(verdict);
   if (verdict.outcome == authorization::decision::no_opinion) status["evaluationError"] = verdict.reason;
-  statuses_[net::certificates::sha256(api::json::serialize(pending_))] = std::move(status);
+  statuses_[text::sha256_hex(api::json::serialize(pending_))] = std::move(status);
   pending_.clear();
 }
 

@@ -3,7 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/schema/protobuf.hpp"
-#include <fmt/format.h>
+#include "policies/framework/metrics/exposition.hpp"
 
 namespace troupe::actors::audit {
 
@@ -64,11 +64,11 @@ std::vector<policies::audit::event> journal::take() {
 }
 
 std::string journal::metrics() const {
-  return fmt::format("# HELP apiserver_audit_event_total Audit events generated.\n"
-                     "# TYPE apiserver_audit_event_total counter\napiserver_audit_event_total {}\n"
-                     "# HELP apiserver_audit_error_total Audit events that are not in the log.\n"
-                     "# TYPE apiserver_audit_error_total counter\napiserver_audit_error_total{{plugin=\"log\"}} {}\n",
-                     noted_.load(), lost_.load());
+  policies::metrics::exposition out;
+  out.scalar("apiserver_audit_event_total", "counter", "Audit events generated.", static_cast<double>(noted_.load()));
+  out.family("apiserver_audit_error_total", "counter", "Audit events that are not in the log.");
+  out.add({{"plugin", "log"}}, static_cast<double>(lost_.load()));
+  return std::move(out).text();
 }
 
 trail::trail(journal_ptr to, policies::audit::event first, policies::audit::stages omitted)

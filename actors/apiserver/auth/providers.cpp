@@ -1,8 +1,8 @@
 #include "actors/apiserver/auth/providers.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/apiserver/authentication/issuer.hpp"
 #include "policies/apiserver/authentication/reviews.hpp"
+#include "policies/text/digest.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::apiserver {
@@ -102,7 +102,7 @@ task<policies::authorization::verdict> provider_client::authorize(const policies
 
 task<outbound::answer> provider_client::review(const authentication::review_webhook& webhook, std::string body) {
   if (answers_.size() >= answers_max) std::erase_if(answers_, [](auto& each) { return each.second.waiting.empty(); });
-  auto& entry = answers_[net::certificates::sha256(body)];
+  auto& entry = answers_[text::sha256_hex(body)];
   if (entry.until > env_.now()) co_return entry.answer;
   if (entry.waiting.empty() && open_ >= questions_max)
     co_return outbound::answer{0, "too many webhook requests are in progress"};

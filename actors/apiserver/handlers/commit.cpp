@@ -168,8 +168,8 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
   commitment c{op, intent, env_.steady_now() + move_timeout};
   if (op->type->custom && intent.body && !op->type->storage_version) co_await convert_to_storage_version(*op, intent);
   if (intent.body) {
-    const auto error = api::storage_error(*intent.body, intent.before ? &intent.before->body() : nullptr);
-    if (!error.empty()) throw status_error{api::bad_request("the object cannot be stored: " + error)};
+    const auto storable = api::check_storable(*intent.body, intent.before ? &intent.before->body() : nullptr);
+    if (!storable) throw status_error{api::bad_request("the object cannot be stored: " + storable.error().message())};
   }
   const auto term = query(*op->what, policies::election::term_option);
   std::int64_t revision = 0;

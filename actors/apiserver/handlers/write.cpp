@@ -19,7 +19,8 @@ bool knows_zone(std::string_view name) {
 std::string pair_complaint(std::string_view certificate, std::string_view key) {
   namespace certificates = net::certificates;
   auto bytes = [](std::string_view text) { return text::decode_base64_strict(text).value_or(""); };
-  return certificates::pair_complaint(bytes(certificate), bytes(key));
+  const auto usable = certificates::check_key_pair(bytes(certificate), bytes(key));
+  return usable ? std::string() : usable.error().message();
 }
 
 } // namespace

@@ -20,9 +20,9 @@ constexpr auto kubelet_client_life = std::chrono::hours(24 * 365), kubelet_clien
 
 error_or<stock_nodes_state::tls_contexts> issue_kubelet_client(const stock_nodes_config& config) {
   const auto key = net::certificates::key::make_ec();
-  if (!key) return tl::make_unexpected(key.error().message);
+  if (!key) return tl::make_unexpected(key.error().message());
   const auto request = net::certificates::make_signing_request(*key, kubelet_client_user);
-  if (!request) return tl::make_unexpected(request.error().message);
+  if (!request) return tl::make_unexpected(request.error().message());
   const auto certificate = config.sign(*request, kubelet_client_life);
   if (!certificate) return tl::make_unexpected(certificate.error());
   const auto context = [&](bool verify) {

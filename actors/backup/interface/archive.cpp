@@ -1,10 +1,9 @@
 #include "actors/backup/interface/archive.hpp"
 #include "actors/backup/whole_file.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
-#include "storage/backup/digest.hpp"
 #include "storage/files/replace.hpp"
 #include <cstring>
 #include <filesystem>
@@ -58,7 +57,7 @@ struct fingerprint {
 
 /// Verifies a backup, and returns the size and hash of the whole file.
 error_or<fingerprint> verified_fingerprint(const storage::backup::reader::source& source) {
-  storage::backup::digest digest;
+  text::sha256_hasher digest;
   std::uint64_t bytes = 0;
   const auto verified = storage::backup::verify([&](char* to, std::size_t max) {
     return source(to, max).map([&](std::size_t count) {
@@ -96,7 +95,7 @@ public:
       return count;
     };
     const auto open = [&] { return net::curl::body_stream{content.size(), source}; };
-    const auto sent = bucket_.put(name, open, net::certificates::sha256(content));
+    const auto sent = bucket_.put(name, open, text::sha256_hex(content));
     if (!sent && bucket_.was_full()) throw destination_full(sent.error().message());
     unwrap(sent);
   }

@@ -23,11 +23,11 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-std::string normalize_domain(std::string& domain) {
+error_or<> normalize_domain(std::string& domain) {
   domain = text::lower(domain);
   if (domain.ends_with('.')) domain.pop_back();
   if (policies::validation::is_dns_subdomain(domain).empty()) return {};
-  return fmt::format("\"{}\" is not a DNS name such as cluster.local", domain);
+  return failure(fmt::format("\"{}\" is not a DNS name such as cluster.local", domain));
 }
 
 /// Replaces the value with the result of `parse`, so that equal values have equal text.
@@ -35,7 +35,7 @@ settings::normalizer normalized_by(error_or<std::string> (*parse)(std::string_vi
   return [parse](std::string& value) {
     const auto parsed = parse(value);
     if (parsed) value = *parsed;
-    return parsed ? std::string() : parsed.error().message();
+    return settings::without_value(parsed);
   };
 }
 
@@ -55,14 +55,14 @@ error_or<std::string> parse_node_ips(std::string_view list) {
 
 void declare_identity(settings::table& table) {
   auto& config = table.config();
-  const auto to_lowercase = [](std::string& name) {
+  const auto to_lowercase = [](std::string& name) -> error_or<> {
     name = text::lower(name);
-    return std::string();
+    return {};
   };
-  const auto set_addresses = [&config](const std::string& list) {
+  const auto set_addresses = [&config](const std::string& list) -> error_or<> {
     config.node_ip = policies::services::primary_item(list);
     config.secondary_node_ip = list.substr(std::min(config.node_ip.size() + 1, list.size()));
-    return std::string();
+    return {};
   };
   table.section(settings::help_group::general, settings::scope::host);
   table
@@ -101,16 +101,11 @@ void declare_identity(settings::table& table) {
       .persist(settings::persistence::fixed);
 }
 
-std::string s3_credentials_error(const std::string& content) {
-  const auto parsed = policies::cluster::parse_s3_credentials(content);
-  return parsed ? "" : parsed.error().message();
-}
+constexpr settings::file_format s3_credentials_format{settings::validate_with<policies::cluster::parse_s3_credentials>};
 
-constexpr settings::file_format s3_credentials_format{s3_credentials_error};
-
-std::string s3_url_error(const std::string& url) {
-  const auto parsed = policies::cluster::parse_s3_url(url);
-  return parsed || url.empty() ? "" : parsed.error().message();
+error_or<> validate_s3_url(const std::string& url) {
+  if (url.empty()) return {};
+  return settings::without_value(policies::cluster::parse_s3_url(url));
 }
 
 void declare_backups(settings::table& table) {
@@ -118,14 +113,14 @@ void declare_backups(settings::table& table) {
   auto& options = table.edit<backup_options>();
   table.constrain([&options] {
     const bool is_complete = options.s3_url.empty() == options.s3_credentials_file.empty();
-    return is_complete ? "" : "backup-s3-url and backup-s3-credentials-file must be set together";
+    return settings::require(is_complete, "backup-s3-url and backup-s3-credentials-file must be set together");
   });
   // Unlike other durations, this one can be given in days.
   auto interval = settings::duration_field(schedule.interval, true);
   interval.set = [&schedule](const std::string& input) {
     const auto parsed = policies::joining::parse_ttl(input);
     if (parsed) schedule.interval = std::chrono::seconds(*parsed);
-    return parsed ? "" : input + " is not a duration such as 6h or 1d";
+    return settings::require(parsed.has_value(), input + " is not a duration such as 6h or 1d");
   };
   table.section(settings::help_group::backups, settings::scope::cluster, {component::apiserver});
   table.add("backup-interval", "DURATION", interval, "Time between backups; 0 disables them");
@@ -136,7 +131,7 @@ void declare_backups(settings::table& table) {
   table.add("backup-dir", "DIR", &options.directory, "Directory for backups (default: <data-dir>/scheduled-backups)")
       .normalize(settings::make_absolute);
   table.add("backup-s3-url", "URL", &options.s3_url, "S3 bucket to copy backups to, as https://HOST/BUCKET/FOLDER")
-      .check(s3_url_error);
+      .check(validate_s3_url);
   table.add("backup-s3-credentials-file", "FILE", &options.s3_credentials_file, "AWS credentials file for the bucket")
       .normalize(settings::make_absolute)
       .file(s3_credentials_format)

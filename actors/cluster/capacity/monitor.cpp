@@ -22,12 +22,12 @@ namespace capacity = policies::capacity;
 namespace {
 
 settings::parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
-  const auto set = [&bytes, least_mebibytes](const std::string& input) {
+  const auto set = [&bytes, least_mebibytes](const std::string& input) -> error_or<> {
     const auto parsed = api::quantity::parse(input.empty() ? "0" : input);
     if (!parsed || (!parsed->zero() && parsed->value() < least_mebibytes << 20))
-      return fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes);
+      return failure(fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes));
     bytes = static_cast<std::uint64_t>(parsed->value());
-    return std::string();
+    return {};
   };
   const auto get = [&bytes] {
     const auto size = api::quantity::from_units(static_cast<std::int64_t>(bytes), api::quantity::format::binary_si);

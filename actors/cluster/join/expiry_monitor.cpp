@@ -23,7 +23,7 @@ struct expiry_monitor_state {
   void update(const std::string& certificate, const std::string& pem) {
     const auto facts = net::certificates::inspect(pem);
     if (!facts)
-      return spdlog::error("certificates: unreadable name={} error=\"{}\"", certificate, facts.error().message);
+      return spdlog::error("certificates: unreadable name={} error=\"{}\"", certificate, facts.error().message());
     const auto expiration = std::chrono::floor<std::chrono::seconds>(facts->not_after);
     expirations[certificate] = expiration;
     auto& gauge = gauges[certificate];

@@ -2,13 +2,13 @@
 #include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/settings/records.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/join/serving_address.hpp"
 #include "policies/cluster/member_health.hpp"
+#include "policies/text/digest.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -29,7 +29,7 @@ const registry::entry<joining::token_record>* token_of(const registry& all, cons
   auto found = all.tokens.find(r.token_id);
   if (found == all.tokens.end()) return nullptr;
   auto& token = found->second.value;
-  return certificates::equal_secrets(certificates::sha256(token.salt + r.secret), token.hash) ? &found->second
+  return text::equal_secrets(text::sha256_hex(token.salt + r.secret), token.hash) ? &found->second
                                                                                               : nullptr;
 }
 
@@ -44,7 +44,7 @@ void note_key(store::mvcc::txn_request& txn, const registry& all, std::uint64_t 
 
 certificates::key requested_key(const std::string& signing_request) {
   auto holder = certificates::verify_signing_request(signing_request);
-  if (!holder) reject(api::bad_request("invalid certificate signing request: " + holder.error().message));
+  if (!holder) reject(api::bad_request("invalid certificate signing request: " + holder.error().message()));
   return std::move(*holder);
 }
 
@@ -83,7 +83,7 @@ task<std::string> sign(const registrar_context& context, const node_record& node
   csr.ip_addresses = joining::serving_addresses(node, request.address, all.records(), reserved);
   auto pem = certificates::issue_for(context.config.authority, holder, csr,
                                      {context.env->now(), context.config.certificate_life}, context.random);
-  if (!pem) reject(api::internal_error(pem.error().message));
+  if (!pem) reject(api::internal_error(pem.error().message()));
   co_return std::move(*pem);
 }
 
@@ -167,8 +167,8 @@ task<answer> join_service::join(const question& request) {
       // An unreadable record may hold the name or the pod CIDR that the new node would get.
       if (!all.unreadable.empty()) reject(api::internal_error(all.unreadable));
       if (!all.node(config.node_id)) reject(api::service_unavailable("the cluster is starting"));
-      if (auto conflict = joining::join_network_conflict(candidate, config.settings); !conflict.empty())
-        reject(api::bad_request(std::move(conflict)));
+      if (auto valid = joining::validate_join_network(candidate, config.settings); !valid)
+        reject(api::bad_request(valid.error().message()));
       if (context_.api_server && !has_node_objects) {
         // A new member must not take the name or the pod CIDR of a stock kubelet.
         node_objects = co_await list_node_objects(context_);
@@ -177,7 +177,7 @@ task<answer> join_service::join(const question& request) {
       }
 
       const auto holder = requested_key(candidate.signing_request);
-      const auto key = certificates::sha256(holder.public_der());
+      const auto key = text::sha256_hex(holder.public_der());
       const auto* known = all.joined.contains(key) ? all.node(all.joined.at(key).value) : nullptr;
       auto node = or_reject(joining::admit(candidate, &token->value,
                                            {all.records(), all.last_id.value, config.settings.cluster_cidr,
@@ -260,7 +260,7 @@ task<answer> join_service::renew(const question& request) const {
     if (!wanted.signing_request.empty()) {
       const auto holder = requested_key(wanted.signing_request);
       reply.certificate = co_await sign(context_, node, all, holder, request);
-      note_key(txn, all, node.id, certificates::sha256(holder.public_der()));
+      note_key(txn, all, node.id, text::sha256_hex(holder.public_der()));
       spdlog::info("registrar: certificate_renewed id={} name={}", node.id, node.name);
     }
     if (node == found->value && txn.success.empty()) co_return encoded_response(reply);
@@ -276,7 +276,7 @@ task<answer> join_service::catch_up(const question& request) {
   const auto holder = requested_key(or_bad_request(joining::decode_renew_request(request.body)).signing_request);
   registry_session session(context_);
   const auto all = co_await session.read();
-  const auto known = all.joined.find(certificates::sha256(holder.public_der()));
+  const auto known = all.joined.find(text::sha256_hex(holder.public_der()));
   const auto* found = known == all.joined.end() ? nullptr : all.node(known->second.value);
   if (!found && !all.unreadable.empty()) reject(api::internal_error(all.unreadable));
   if (!found) {

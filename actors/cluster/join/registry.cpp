@@ -1,9 +1,9 @@
 #include "actors/cluster/join/registry.hpp"
-#include "net/certificates/digest.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -126,7 +126,7 @@ joining::token_record new_token(const std::string& id, const std::string& secret
   joining::token_record out;
   out.id = id;
   out.salt = random_secret(random);
-  out.hash = certificates::sha256(out.salt + secret);
+  out.hash = text::sha256_hex(out.salt + secret);
   return out;
 }
 

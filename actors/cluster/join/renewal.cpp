@@ -23,14 +23,14 @@ struct attempt_state {
 
 error_or<certificates::credential> attempt(const renewal_config& config) {
   auto holder = certificates::key::make_ec();
-  if (!holder) return failure(holder.error().message);
+  if (!holder) return failure(holder.error().message());
   auto request = certificates::make_signing_request(*holder, config.common_name);
-  if (!request) return failure(request.error().message);
+  if (!request) return failure(request.error().message());
   const auto lock = config.lock ? config.lock() : nullptr;
   auto got = config.ask(*request);
   if (!got) return tl::make_unexpected(got.error());
   certificates::credential fresh{std::move(got->certificate_pem), *holder};
-  if (auto facts = certificates::inspect(fresh.certificate_pem); !facts) return failure(facts.error().message);
+  if (auto facts = certificates::inspect(fresh.certificate_pem); !facts) return failure(facts.error().message());
   // The code is dropped, because only the cluster may report a removal.
   if (auto kept = config.keep(fresh); !kept) return failure(kept.error().message());
   return fresh;
@@ -54,7 +54,7 @@ void renewal_state::schedule() {
   if (!env->clock_problem().empty()) return wait(std::chrono::seconds(10));
   auto facts = certificates::inspect(config.current.certificate_pem);
   if (!facts) {
-    spdlog::error("renewal: certificate_unreadable error=\"{}\"", facts.error().message);
+    spdlog::error("renewal: certificate_unreadable error=\"{}\"", facts.error().message());
     return renew();
   }
   auto ahead = renewal_time(*facts) - env->now();

@@ -37,7 +37,7 @@ auto credential_saver(const cluster_config& config, const std::string& name, nod
   const auto directory = fs::path(config.data_dir) / "pki";
   return [directory, name, &disk](const certificates::credential& fresh) -> error_or<> {
     if (auto ok = certificates::replace(fresh, directory, name, disk); !ok)
-      return tl::make_unexpected(ok.error().message);
+      return tl::make_unexpected(ok.error().message());
     return {};
   };
 }
@@ -102,9 +102,9 @@ std::vector<joining::address> api_servers(const cluster_config& c, bool own, nod
 error_or<trust> trust_of(const cluster_config& c, node_disk& disk) {
   auto folder = fs::path(c.data_dir) / "pki";
   auto authority = disk.load(folder / "ca.crt");
-  if (!authority) return tl::make_unexpected(authority.error().message);
+  if (!authority) return tl::make_unexpected(authority.error().message());
   auto own = certificates::load_credential(folder, "node", disk);
-  if (!own) return tl::make_unexpected(own.error().message);
+  if (!own) return tl::make_unexpected(own.error().message());
   return trust{std::move(*authority), std::move(*own)};
 }
 
@@ -150,7 +150,7 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     const bool adopts_ca = request.wants_keys && !c.control_plane;
     const auto valid = certificates::verify(reply.certificate, adopts_ca ? reply.authority : credentials.authority_pem,
                                             certificates::purpose::client, context.host.now());
-    if (!valid) throw command_error("the new certificate is not usable: " + valid.error().message);
+    if (!valid) throw command_error("the new certificate is not usable: " + valid.error().message());
     co_return reply;
   }
   throw command_error(error);
@@ -165,7 +165,7 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
   if (!facts && (c.founder || c.components().has(component::apiserver)) && !noted_removal(c.data_dir, disk))
     co_return found;
   if (!credentials) throw command_error(credentials.error());
-  if (!facts) throw command_error("the node's certificate: " + facts.error().message);
+  if (!facts) throw command_error("the node's certificate: " + facts.error().message());
   if (must_join_again(c, context.host))
     throw command_error(fmt::format("the node's certificate expired at {}; {}",
                                     api::format_time(std::chrono::time_point_cast<api::duration>(facts->not_after)),
@@ -287,10 +287,10 @@ join::renewal_config local_renewal(const cluster_config& config, const pki& keys
   join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
   out.ask = [authority = keys.authority, wanted, &host](const std::string& text) -> error_or<renewed> {
     auto holder = certificates::verify_signing_request(text);
-    if (!holder) return failure(holder.error().message);
+    if (!holder) return failure(holder.error().message());
     auto made =
         certificates::issue_for(authority, *holder, wanted, {host.now(), leaf_life}, certificates::system_random());
-    if (!made) return failure(made.error().message);
+    if (!made) return failure(made.error().message());
     return renewed{std::move(*made)};
   };
   out.keep = credential_saver(config, is_admin ? "admin" : "apiserver", host.disk());

@@ -50,7 +50,7 @@ std::string cause_in(const std::string& message) {
 error_or<json::object> read_json(const fs::path& file, node_disk& disk) {
   const auto content = disk.load(file);
   if (!content)
-    return failure(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message)));
+    return failure(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message())));
   boost::system::error_code error;
   auto value = json::parse(*content, error);
   if (error || !value.is_object()) return failure(fmt::format("{} is damaged", file.string()));
@@ -224,7 +224,7 @@ error_or<> save_instance(const cluster_config& c, node_host& host) {
     // A control-plane node must be able to start on a full disk.
     host.stores().release_reserve(c.data_dir);
     if (const auto saved = disk.save_public(file, content); !saved)
-      return failure(fmt::format("cannot write {}{}", file.string(), cause_in(saved.error().message)));
+      return failure(fmt::format("cannot write {}{}", file.string(), cause_in(saved.error().message())));
   }
   // The entry is only a hint for other clusters on this machine, and /run may be read-only.
   if (const auto entry = instance_registry / (c.instance + ".json");
@@ -273,8 +273,8 @@ error_or<cluster_config> prepare_node(cluster_config c, node_host& host) {
   if (c.node_name.empty()) c.node_name = text::trim(host.disk().load(fs::path(c.data_dir) / reset_marker).value_or(""));
   if (c.node_name.empty()) c.node_name = host.name();
   if (host.disk().exists(fs::path(c.data_dir) / "cluster.json")) return c; // The node already has its name.
-  if (auto error = policies::joining::node_name_error(c.node_name); !error.empty())
-    return tl::make_unexpected(std::move(error));
+  if (auto valid = policies::joining::validate_node_name(c.node_name); !valid)
+    return failure(valid.error());
   return c;
 }
 

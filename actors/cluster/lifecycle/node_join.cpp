@@ -68,7 +68,7 @@ certificates::key own_key(const fs::path& file, node_host& host) {
     throw command_error(fmt::format("{}\nThe cluster recognizes this node by that key. Restore the file, or delete it "
                                     "to join as a new node; if the node has joined before, first run 'troupe node "
                                     "remove NAME' on a control-plane node.",
-                                    text ? file.string() + " is damaged" : "cannot " + text.error().message));
+                                    text ? file.string() + " is damaged" : "cannot " + text.error().message()));
   }
   auto created = unwrap(certificates::key::make_ec());
   unwrap(host.disk().save_private(file, created.private_pem()));
@@ -120,7 +120,7 @@ task<error_or<joining::join_reply>> try_join(node_context context, const joining
   if (const auto valid =
           certificates::verify(reply->certificate, reply->authority, certificates::purpose::client, host.now());
       !valid)
-    throw command_error(fmt::format("{}the issued certificate is invalid: {}{}", prefix, valid.error().message,
+    throw command_error(fmt::format("{}the issued certificate is invalid: {}{}", prefix, valid.error().message(),
                                     skew_hint(info->clock, host)));
   co_return reply;
 }
@@ -205,8 +205,8 @@ task<cluster_config> join_cluster(node_context context, cluster_config c, join_o
   unwrap(save_instance(c, host));
   unwrap(choose_node_addresses(c, flags, host));
   // A control-plane node of an older release ignores the expected settings.
-  if (auto conflict = joining::network_conflict(r.expected, reply.settings); !conflict.empty())
-    throw command_error(conflict);
+  if (auto valid = joining::validate_network_flags(r.expected, reply.settings); !valid)
+    throw command_error(valid.error().message());
   co_return c;
 }
 

@@ -126,8 +126,8 @@ error_or<> adopt_network(cluster_config& config, const policies::joining::cluste
     config.cluster_cidr = next->cluster_cidr;
     config.service_cidr = next->service_cidr;
   }
-  if (auto conflict = joining::network_conflict(requested, settings_of(config)); !conflict.empty())
-    return tl::unexpected(std::move(conflict));
+  if (auto valid = joining::validate_network_flags(requested, settings_of(config)); !valid)
+    return failure(valid.error());
   return choose_node_addresses(config, flags, host).map([&] { warn_of_missing_family(config, host); });
 }
 

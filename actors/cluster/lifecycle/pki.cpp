@@ -24,8 +24,8 @@ using std::chrono::hours;
 
 constexpr auto renew_before = hours(24 * 30);
 
-template <class T> T loaded(certificates::result<T> result, std::string_view name) {
-  if (!result) throw command_error(fmt::format("read {}: {}", name, result.error().message));
+template <class T> T loaded(error_or<T> result, std::string_view name) {
+  if (!result) throw command_error(fmt::format("read {}: {}", name, result.error()));
   return std::move(*result);
 }
 
@@ -88,7 +88,7 @@ certificates::credential open_leaf(const fs::path& directory, const std::string&
   if ((!existing || !certificates::inspect(existing->certificate_pem)) &&
       disk.exists(directory.parent_path() / "kubeconfig"))
     spdlog::warn("troupe: certificate_reissued name={} why=\"{}\"", stem,
-                 existing ? "the certificate is damaged" : existing.error().message);
+                 existing ? "the certificate is damaged" : existing.error().message());
   auto issued = unwrap(certificates::issue(authority, wanted, {now, leaf_life}, certificates::system_random()));
   unwrap(certificates::replace(issued, directory, stem, disk));
   return issued;
@@ -179,8 +179,8 @@ certificates::credential pki::with_chain(certificates::credential leaf) const {
   return leaf;
 }
 
-certificates::result<void> save_key_version(const std::string& data_dir, const policies::cluster::key_version& version,
-                                            node_disk& disk) {
+error_or<> save_key_version(const std::string& data_dir, const policies::cluster::key_version& version,
+                            node_disk& disk) {
   return disk.save_public(fs::path(data_dir) / "pki/version", fmt::format("{} {}\n", version.number, version.step));
 }
 
@@ -196,7 +196,7 @@ error_or<front_proxy> front_proxy_of(const pki& keys, certificates::time_point n
   auto client = authority.and_then([&](const certificates::credential& signer) {
     return certificates::issue(signer, {.common_name = "front-proxy-client", .client = true}, when, random);
   });
-  if (!client) return tl::make_unexpected(client.error().message);
+  if (!client) return tl::make_unexpected(client.error().message());
   // During a rotation, other API servers sign with the other key.
   if (const auto other = certificates::key::from_pem(keys.ring.other_authority_key).and_then(derived_from))
     authority->certificate_pem += other->certificate_pem;

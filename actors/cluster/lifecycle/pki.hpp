@@ -35,8 +35,8 @@ struct pki {
 [[nodiscard]] error_or<pki> open_pki(const cluster_config& config, node_host& host);
 
 /// Records on a host without an API server which version of the cluster's keys its certificates come from.
-[[nodiscard]] net::certificates::result<void>
-save_key_version(const std::string& data_dir, const policies::cluster::key_version& version, node_disk& disk);
+[[nodiscard]] error_or<> save_key_version(const std::string& data_dir, const policies::cluster::key_version& version,
+                                          node_disk& disk);
 
 /// The credential with which API servers authenticate to extension API servers.
 struct front_proxy {

@@ -1,5 +1,4 @@
 #include "actors/cluster/lifecycle/pki_check.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/cluster/file_repair.hpp"
@@ -8,6 +7,7 @@
 #include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -23,7 +23,7 @@ std::optional<std::string> working_key_hash(const std::string& pem) {
   if (!key || !key->is_private()) return std::nullopt;
   const auto request = certificates::make_signing_request(*key, "check");
   if (!request || !certificates::verify_signing_request(*request)) return std::nullopt;
-  return certificates::sha256(key->public_der());
+  return text::sha256_hex(key->public_der());
 }
 
 bool is_key_of(const std::string& key_pem, const std::string& certificate_pem) {
@@ -66,7 +66,7 @@ void save_recovery_copies(const saved_files& files) {
   for (const std::string name : pki_files) {
     const auto content = files.content(name);
     if (content.empty()) continue;
-    digests[name] = certificates::sha256(content);
+    digests[name] = text::sha256_hex(content);
     if (name.starts_with("pki/node.") || name == "pki/version") copies[name] = content;
   }
   const api::json::object record{{"node", saved_identity(files)},
@@ -120,13 +120,13 @@ bool pki_check::are_files_newer() const {
 bool pki_check::has_digest(const std::string& name) const { return !api::string_at(record_, {"sha256", name}).empty(); }
 
 bool pki_check::matches_digest(const std::string& name) const {
-  return api::string_at(record_, {"sha256", name}) == certificates::sha256(files_.content(name));
+  return api::string_at(record_, {"sha256", name}) == text::sha256_hex(files_.content(name));
 }
 
 std::string pki_check::copy_of(const std::string& name) const {
   const auto copy = name == "pki/ca.crt" ? files_.content(recovery_file::authority)
                                          : std::string(api::string_at(record_, {"copies", name}));
-  return api::string_at(record_, {"sha256", name}) == certificates::sha256(copy) ? copy : std::string();
+  return api::string_at(record_, {"sha256", name}) == text::sha256_hex(copy) ? copy : std::string();
 }
 
 bool pki_check::is_authority_intact() const {
@@ -142,7 +142,7 @@ bool pki_check::is_usable(const std::string& stem) const {
   const auto certificate = files_.content("pki/" + stem + ".crt");
   const auto use = stem == "apiserver" ? certificates::purpose::server : certificates::purpose::client;
   const auto trusted = certificates::verify(certificate, files_.content("pki/ca.crt"), use, now_);
-  return (trusted || trusted.error().code == certificates::errc::expired) &&
+  return (trusted || trusted.error().code() == error_code::expired) &&
          is_key_of(files_.content("pki/" + stem + ".key"), certificate);
 }
 

@@ -19,7 +19,7 @@ std::string saved_files::content(const std::string& name) const { return disk.lo
 file_damage saved_files::damage(const std::string& name) const {
   if (!disk.exists(directory / name)) return {name, "is missing"};
   const auto loaded = disk.load(directory / name);
-  if (!loaded) return {name, fmt::format("is unreadable ({})", loaded.error().message)};
+  if (!loaded) return {name, fmt::format("is unreadable ({})", loaded.error().message())};
   return {name, loaded->empty() ? "is empty" : "is damaged or outdated"};
 }
 
@@ -136,7 +136,7 @@ guarded_disk::outcome guarded_disk::remember(const path& file, std::optional<std
 
 bool guarded_disk::exists(const path& file) { return remembered(file) || disk_->exists(file); }
 
-net::certificates::result<std::string> guarded_disk::load(const path& file) {
+error_or<std::string> guarded_disk::load(const path& file) {
   if (auto content = remembered(file)) return std::move(*content);
   return disk_->load(file);
 }

@@ -55,7 +55,7 @@ struct saved_files {
 /// change that does not pass through this disk is damage. It is thread-safe if the underlying disk is.
 class guarded_disk final : public net::certificates::disk {
 public:
-  using outcome = net::certificates::result<void>;
+  using outcome = error_or<>;
   explicit guarded_disk(net::certificates::disk& underlying) : disk_(&underlying) {}
 
   /// Loads the files, and guards them until the result is destroyed or `release` is called. Throws a `command_error`.
@@ -67,11 +67,9 @@ public:
   [[nodiscard]] std::uint64_t revision();
 
   bool exists(const path& file) override;
-  net::certificates::result<std::string> load(const path& file) override;
+  error_or<std::string> load(const path& file) override;
   std::optional<std::int64_t> stamp(const path& file) override { return disk_->stamp(file); }
-  net::certificates::result<std::vector<std::string>> list(const path& directory) override {
-    return disk_->list(directory);
-  }
+  error_or<std::vector<std::string>> list(const path& directory) override { return disk_->list(directory); }
   outcome save_private(const path& file, std::string_view content) override;
   outcome save_public(const path& file, std::string_view content) override;
   outcome remove(const path& file) override;

@@ -31,8 +31,8 @@ error_or<> update_options(cluster_config& saved, const cluster_config& given) {
   if (policies::joining::adds_family(*expected, requested))
     expected = policies::joining::with_second_family(*expected, requested);
   if (!expected) return tl::make_unexpected(expected.error());
-  if (auto conflict = policies::joining::network_conflict(requested, *expected); !conflict.empty())
-    return tl::make_unexpected(std::move(conflict));
+  if (auto valid = policies::joining::validate_network_flags(requested, *expected); !valid)
+    return failure(valid.error());
   const auto registered = saved.options.get<kubelet::kubelet_options>().taints.value_or("");
   const auto& taints = given.options.get<kubelet::kubelet_options>().taints;
   if (taints && parse_node_taints(*taints) != parse_node_taints(registered))

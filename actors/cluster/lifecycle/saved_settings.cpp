@@ -48,7 +48,7 @@ void load_settings(host_settings& state, const cluster_config& config, node_disk
   }
   const auto content = disk.load(file);
   if (!content)
-    state.damage = content.error().message;
+    state.damage = content.error().message();
   else if (auto copy = stored_settings::decode_local_copy(*content, config.cluster_id, config.settings_serial))
     state.copy = std::move(*copy);
   else
@@ -82,11 +82,12 @@ void apply_usable_settings(cluster_config& config, host_settings& state, stored_
   for (;;) {
     auto changed = config;
     const auto usable = next.usable(state.overrides);
-    auto error = apply_settings(changed, stored_settings::without(usable.values, state.overrides));
-    if (error.empty()) {
+    const auto applied = apply_settings(changed, stored_settings::without(usable.values, state.overrides));
+    if (applied) {
       config = std::move(changed);
       return state.set_current(usable);
     }
+    const auto& error = applied.error().message();
     if (!next.note_failure(state.overrides, error)) throw command_error(error);
   }
 }
@@ -210,7 +211,7 @@ bool revert_settings(const cluster_config& config, node_host& host, const std::s
   const bool restarts = next.note_failure(state->overrides, cause);
   if (next == state->copy) return false;
   const auto saved = host.disk().save_private(settings_file(config), encode(next));
-  if (!saved) spdlog::error("troupe: settings_not_reverted why=\"{}\"", saved.error().message);
+  if (!saved) spdlog::error("troupe: settings_not_reverted why=\"{}\"", saved.error().message());
   if (saved && restarts) spdlog::warn("troupe: settings_reverted why=\"{}\"", cause);
   return saved && restarts;
 }
@@ -357,8 +358,8 @@ bool settings_follower::apply(running_node& node, const stored_settings::sync_re
   if (state_->failure.digest == stored_settings::digest_of(used)) return wanted_turn;
   const bool had_failed = !std::exchange(state_->failure, {}).digest.empty();
   auto changed = node.config;
-  if (auto error = apply_settings(changed, used); !error.empty()) {
-    state_->failure = {stored_settings::digest_of(used), std::move(error)};
+  if (const auto applied = apply_settings(changed, used); !applied) {
+    state_->failure = {stored_settings::digest_of(used), applied.error().message()};
     failed_at_ = node.context.steady_now();
     return true;
   }

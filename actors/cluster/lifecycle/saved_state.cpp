@@ -174,7 +174,7 @@ void note_removal(const std::string& data_dir, node_host& host) {
   if (noted_removal(data_dir, host.disk())) return;
   const json::object document{{"noted", api::format_time(std::chrono::time_point_cast<api::duration>(host.now()))}};
   if (const auto saved = host.disk().save_public(file_in(data_dir), json::serialize(document) + "\n"); !saved)
-    spdlog::warn("troupe: removal_not_noted why=\"{}\"", saved.error().message);
+    spdlog::warn("troupe: removal_not_noted why=\"{}\"", saved.error().message());
 }
 
 std::optional<std::string> noted_removal(const std::string& data_dir, node_disk& disk) {
@@ -186,7 +186,7 @@ std::optional<std::string> noted_removal(const std::string& data_dir, node_disk&
 
 void forget_removal(const std::string& data_dir, node_disk& disk) {
   if (const auto removed = disk.remove(file_in(data_dir)); !removed)
-    spdlog::warn("troupe: removal_not_cleared why=\"{}\"", removed.error().message);
+    spdlog::warn("troupe: removal_not_cleared why=\"{}\"", removed.error().message());
 }
 
 void leave_cluster(const cluster_config& config, node_host& host) {

@@ -39,7 +39,7 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
 error_or<node_list> load_nodes(const std::string& file, net::certificates::disk& disk) {
   if (!disk.exists(file)) return node_list{};
   const auto text = disk.load(file);
-  if (!text) return failure(fmt::format("{}: cannot {}", file, text.error().message));
+  if (!text) return failure(fmt::format("{}: cannot {}", file, text.error().message()));
   auto out = policies::cluster::decode_nodes(*text);
   if (!out) return failure(file, out.error());
   return out;
@@ -48,7 +48,7 @@ error_or<node_list> load_nodes(const std::string& file, net::certificates::disk&
 error_or<> save_nodes(const std::string& file, const node_list& nodes, net::certificates::disk& disk) {
   const auto document = policies::cluster::with_checksum(api::parse_or_null(policies::cluster::encode(nodes)));
   if (const auto saved = disk.save_private(file, api::json::serialize(document) + "\n"); !saved)
-    return tl::make_unexpected(saved.error().message);
+    return tl::make_unexpected(saved.error().message());
   return {};
 }
 

@@ -227,7 +227,7 @@ error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const st
   if (auto written = edit_kubeconfig_file(path, merge); !written)
     return failure("cannot update --kubeconfig", written.error());
   if (const auto saved = net::certificates::save_private(data_dir + std::string(merged_path_file), path); !saved)
-    fmt::print(stderr, "troupe: warning: a purge will leave the context in {}: {}\n", path, saved.error().message);
+    fmt::print(stderr, "troupe: warning: a purge will leave the context in {}: {}\n", path, saved.error().message());
   return context;
 }
 

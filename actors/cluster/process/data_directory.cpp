@@ -139,7 +139,7 @@ error_or<> reset_data_dir(const cluster_config& config) {
   const fs::path directory = config.data_dir;
   if (auto deleted = delete_data_entries(directory, is_membership_state); !deleted) return deleted;
   if (auto saved = net::certificates::save_public(directory / reset_marker, config.node_name + "\n"); !saved)
-    return tl::make_unexpected(saved.error().message);
+    return tl::make_unexpected(saved.error().message());
   return delete_data_path(directory / "cluster.json");
 }
 

@@ -8,6 +8,7 @@
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
 #include "policies/framework/capacity/pressure.hpp"
+#include "policies/framework/metrics/exposition.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -105,9 +106,9 @@ error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& con
 
 std::string metrics_text(const net::http::server& server) {
   auto m = server.metrics();
-  std::string out;
+  policies::metrics::exposition out;
   auto counter = [&](std::string_view name, std::string_view help, std::string_view type, std::uint64_t value) {
-    out += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n{0} {3}\n", name, help, type, value);
+    out.scalar(name, type, help, static_cast<double>(value));
   };
   counter("troupe_http_connections", "Open connections.", "gauge", m.connections);
   counter("troupe_http_requests_in_flight", "Requests that are in progress.", "gauge", m.requests_in_flight);
@@ -133,11 +134,11 @@ std::string metrics_text(const net::http::server& server) {
        {"troupe_actor_messages_total", "counter", "Messages handled by running actors."},
        {"troupe_actor_busy_nanoseconds_total", "counter", "Time that running actors spent in message handlers."}}};
   for (std::size_t i = 0; i < families.size(); ++i) {
-    out += fmt::format("# HELP {0} {2}\n# TYPE {0} {1}\n", families[i][0], families[i][1], families[i][2]);
+    out.family(families[i][0], families[i][1], families[i][2]);
     for (auto& [name, sums] : by_name)
-      out += fmt::format("{}{{actor=\"{}\"}} {}\n", families[i][0], name, sums[i]);
+      out.add({{"actor", name}}, static_cast<double>(sums[i]));
   }
-  return out;
+  return std::move(out).text();
 }
 
 void record_node_certificate(const net::certificates::credential& node) {
@@ -248,7 +249,7 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
   join::beacon_starter start = [keys, authority_pem, where,
                                 name = config.cluster_id]() -> error_or<join::address_publisher> {
     auto ca = net::certificates::public_key_hash(authority_pem.get());
-    if (!ca) return failure("the cluster's CA: " + ca.error().message);
+    if (!ca) return failure("the cluster's CA: " + ca.error().message());
     auto made = join::answering::start(keys, *ca, name, where);
     if (!made) return tl::make_unexpected(made.error());
     return [s = std::shared_ptr<join::answering>(std::move(*made))](std::vector<std::string> addresses) {

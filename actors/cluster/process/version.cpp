@@ -1,6 +1,7 @@
 #include "actors/cluster/process/version.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/release.hpp"
+#include "policies/framework/metrics/exposition.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::cluster {
@@ -50,12 +51,16 @@ std::string version_document() {
 }
 
 std::string build_info() {
-  return fmt::format("# HELP kubernetes_build_info [ALPHA] A metric with a constant '1' value labeled by major, minor, "
-                     "git version and platform from which Kubernetes was built, and platform on which it is running.\n"
-                     "# TYPE kubernetes_build_info gauge\nkubernetes_build_info{{git_version=\"{}\",major=\"{}\","
-                     "minor=\"{}\",platform=\"{}\"}} 1\n",
-                     TROUPE_KUBERNETES_VERSION "+troupe-" TROUPE_VERSION, TROUPE_KUBERNETES_MAJOR,
-                     TROUPE_KUBERNETES_MINOR, platform);
+  policies::metrics::exposition out;
+  out.family("kubernetes_build_info", "gauge",
+             "[ALPHA] A metric with a constant '1' value labeled by major, minor, git version and platform from which "
+             "Kubernetes was built, and platform on which it is running.");
+  out.add({{"git_version", TROUPE_KUBERNETES_VERSION "+troupe-" TROUPE_VERSION},
+           {"major", TROUPE_KUBERNETES_MAJOR},
+           {"minor", TROUPE_KUBERNETES_MINOR},
+           {"platform", platform}},
+          1);
+  return std::move(out).text();
 }
 
 } // namespace troupe::actors::cluster

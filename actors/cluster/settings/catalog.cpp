@@ -24,14 +24,14 @@ error_or<std::string> parse_setting(const std::string& name, const std::string& 
   const auto table = bind_settings(scratch);
   const auto& row = *stored_row(table, name);
   if (row.format) {
-    if (auto error = value.empty() ? "" : row.format->validate(value); !error.empty())
-      return tl::unexpected(std::move(error));
+    if (value.empty()) return value;
+    if (const auto valid = row.format->validate(value); !valid) return failure(valid.error());
     return value;
   }
   const std::string word(text::trim(value, "\r\n")); // A YAML block or --from-file adds a line break.
   if (row.is_host_path() && !word.empty() && !word.starts_with('/') && (word != "-" || row.value_name == "DIR"))
     return failure("the path must be absolute");
-  if (auto error = settings::assign(row, word); !error.empty()) return tl::unexpected(std::move(error));
+  if (const auto assigned = settings::assign(row, word); !assigned) return failure(assigned.error());
   return row.value();
 }
 
@@ -43,7 +43,7 @@ stored_settings::catalog make_settings_catalog() {
     if (!row.needed_by.empty())
       out.definitions[std::string(row.name)] = {row.needed_by, row.value(), row.format != nullptr, row.is_credential};
   out.parse = parse_setting;
-  out.conflict = [](const stored_settings::value_map& values) {
+  out.check_constraints = [](const stored_settings::value_map& values) {
     process_config scratch;
     return apply_settings(scratch, values);
   };
@@ -91,7 +91,7 @@ stored_settings::value_map settings_files(const stored_settings::value_map& valu
   return out;
 }
 
-std::string apply_settings(process_config& config, const stored_settings::value_map& values) {
+error_or<> apply_settings(process_config& config, const stored_settings::value_map& values) {
   auto& stored = config.options.edit<settings::value_origins>().stored;
   if (values.empty() && stored.empty()) return {};
   const auto table = bind_settings(config);
@@ -100,14 +100,14 @@ std::string apply_settings(process_config& config, const stored_settings::value_
     wanted.emplace(name, settings_catalog().of(name).default_value);
   for (const auto& [name, value] : wanted) {
     const auto* row = stored_row(table, name);
-    if (!row) return fmt::format("this release does not support the setting {}", name);
+    if (!row) return failure(fmt::format("this release does not support the setting {}", name));
     const auto argument =
         row->format && !value.empty() ? fmt::format("{}/{}", settings_directory(config.data_dir), name) : value;
     stored.insert(name);
     if (argument == row->value()) continue;
-    if (const auto error = settings::assign(*row, argument); !error.empty()) return fmt::format("{}: {}", name, error);
+    if (const auto assigned = settings::assign(*row, argument); !assigned) return failure(name, assigned.error());
   }
-  return table.conflict();
+  return table.check_constraints();
 }
 
 } // namespace troupe::actors::cluster

@@ -20,7 +20,7 @@ namespace stored_settings = policies::stored_settings;
 [[nodiscard]] inline std::string settings_directory(const std::string& data_dir) {
   return data_dir + "/stored-settings";
 }
-/// Replaces the stored values of a configuration. Returns why they cannot be used, or an empty string.
-[[nodiscard]] std::string apply_settings(process_config& config, const stored_settings::value_map& values);
+/// Replaces the stored values of a configuration. Fails if they cannot be used.
+[[nodiscard]] error_or<> apply_settings(process_config& config, const stored_settings::value_map& values);
 
 } // namespace troupe::actors::cluster

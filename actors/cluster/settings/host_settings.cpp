@@ -13,8 +13,8 @@ component_set withheld_components(const cluster_config& config) {
 cluster_config with_current_settings(cluster_config config, component_set withheld) {
   const auto* state = config.options.get<host_settings_ptr>().get();
   if (!state) return config;
-  const auto error = apply_settings(config, stored_settings::without(state->current().values, state->overrides));
-  invariant(error.empty(), "settings are checked before they become current");
+  const auto applied = apply_settings(config, stored_settings::without(state->current().values, state->overrides));
+  invariant(applied.has_value(), "settings are checked before they become current");
   if (!withheld.empty()) config.place(config.components() - (withheld - policies::cluster::process_components));
   return config;
 }

@@ -15,10 +15,11 @@ namespace {
 
 constexpr std::int64_t default_rate = 1'000;
 
-template <class T> void read(void (*tell)(const T&, const object_sink&)) {
-  read_objects(typeid(shared<T>), [tell](const void* element, const object_sink& found) {
-    if (auto& x = *static_cast<const shared<T>*>(element)) tell(*x, found);
-  });
+/// Returns null unless the element is a `shared<T>` that has a value.
+template <class T> const T* shared_element(const std::type_info& type, const void* element) {
+  if (type != typeid(shared<T>)) return nullptr;
+  const auto& value = *static_cast<const shared<T>*>(element);
+  return value ? &*value : nullptr;
 }
 
 void one(const object_handle& o, const object_sink& found) {
@@ -29,23 +30,21 @@ void one(const object_handle& before, const object_handle& after, const object_s
   one(after ? after : before, found);
 }
 
-void know_contents() {
-  read<informer::update>([](const informer::update& u, const object_sink& found) {
-    for (auto& c : u.changes)
-      one(c.before, c.after, found);
-  });
-  read<watch_cache::event_batch>([](const watch_cache::event_batch& b, const object_sink& found) {
-    for (auto& e : b.events)
-      if (e) one(e->before, e->after, found);
-  });
-  read<apiserver::call>([](const apiserver::call& c, const object_sink& found) {
-    if (!c.name.empty()) found(c.ns, c.name);
-    else one(c.object, found);
-  });
-  read<apiserver::reply>([](const apiserver::reply& r, const object_sink& found) {
-    if (r.ok()) one(r.object, found);
-    for (auto& item : r.items) one(item, found);
-  });
+void read_traced_objects(const std::type_info& type, const void* element, const object_sink& found) {
+  if (const auto* update = shared_element<informer::update>(type, element)) {
+    for (const auto& change : update->changes)
+      one(change.before, change.after, found);
+  } else if (const auto* batch = shared_element<watch_cache::event_batch>(type, element)) {
+    for (const auto& event : batch->events)
+      if (event) one(event->before, event->after, found);
+  } else if (const auto* call = shared_element<apiserver::call>(type, element)) {
+    if (!call->name.empty()) return found(call->ns, call->name);
+    one(call->object, found);
+  } else if (const auto* reply = shared_element<apiserver::reply>(type, element)) {
+    if (reply->ok()) one(reply->object, found);
+    for (const auto& item : reply->items)
+      one(item, found);
+  }
 }
 
 /// Names of actors of this process by their ids.
@@ -123,7 +122,7 @@ json::object message_tracer::trace(const json::object& question) {
   }
   if (!filter.every_actor) out["receivers"] = filter.actors.size();
   if (t == traces_.end()) {
-    know_contents();
+    set_object_reader(read_traced_objects);
     auto rate = api::int_at(question, {"limit"});
     if (rate <= 0) rate = default_rate;
     rate = std::min<std::int64_t>(rate, trace_rate_max);
@@ -167,7 +166,7 @@ json::object message_tracer::drain_actor(std::uint64_t id, bool end, const std::
     (void)wake(target);
     return out;
   }
-  know_contents();
+  set_object_reader(read_traced_objects);
   auto found = drain(target, config_.drain_lease);
   if (!found) return error_result(fmt::format("actor {} has exited", id));
   if (found->begun) {

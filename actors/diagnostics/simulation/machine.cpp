@@ -9,19 +9,11 @@
 
 namespace troupe::actors::simulation {
 
-namespace {
-
-net::certificates::failure file_error(std::string message) {
-  return net::certificates::failure(net::certificates::error{net::certificates::errc::file, std::move(message)});
-}
-
-} // namespace
-
 bool memory_disk::exists(const path& file) { return files_.contains(file.native()) || !list(file).value().empty(); }
 
-net::certificates::result<std::string> memory_disk::load(const path& file) {
+error_or<std::string> memory_disk::load(const path& file) {
   const auto found = files_.find(file.native());
-  if (found == files_.end()) return file_error("open " + file.string() + ": No such file or directory");
+  if (found == files_.end()) return troupe::failure("open " + file.string() + ": No such file or directory");
   return found->second.content;
 }
 
@@ -30,7 +22,7 @@ std::optional<std::int64_t> memory_disk::stamp(const path& file) {
   return found == files_.end() ? std::nullopt : std::optional(found->second.stamp);
 }
 
-net::certificates::result<std::vector<std::string>> memory_disk::list(const path& directory) {
+error_or<std::vector<std::string>> memory_disk::list(const path& directory) {
   const auto prefix = directory.native() + "/";
   std::set<std::string> names;
   for (auto at = files_.lower_bound(prefix); at != files_.end() && at->first.starts_with(prefix); ++at)
@@ -45,7 +37,7 @@ memory_disk::outcome memory_disk::begin_change(const path& file) {
     return {};
   }
   if (const auto failed = std::exchange(power_failed_, nullptr)) failed();
-  return file_error("write " + file.string() + ": the power has failed");
+  return troupe::failure("write " + file.string() + ": the power has failed");
 }
 
 memory_disk::outcome memory_disk::save_private(const path& file, std::string_view content) {

@@ -16,12 +16,12 @@ enum class file_fault : std::uint8_t { deleted, emptied, truncated, corrupted, o
 /// The small files of a simulated machine. A directory exists while it has a file.
 class memory_disk final : public net::certificates::disk {
 public:
-  using outcome = net::certificates::result<void>;
+  using outcome = error_or<>;
 
   bool exists(const path& file) override;
-  net::certificates::result<std::string> load(const path& file) override;
+  error_or<std::string> load(const path& file) override;
   std::optional<std::int64_t> stamp(const path& file) override;
-  net::certificates::result<std::vector<std::string>> list(const path& directory) override;
+  error_or<std::vector<std::string>> list(const path& directory) override;
   outcome save_private(const path& file, std::string_view content) override;
   outcome save_public(const path& file, std::string_view content) override { return save_private(file, content); }
   outcome remove(const path& file) override;

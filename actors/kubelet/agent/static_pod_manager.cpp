@@ -56,7 +56,7 @@ void static_pod_manager::sync(const api::object_key& key) {
     auto* const found = pods_.find(s.running->uid());
     if (found && !found->pod->deleting()) {
       found->pod = static_pods::deleted(*found->pod, api::format_time(context_.now()));
-      actors::notify(found->actor, changed_atom::value, found->pod);
+      actors::notify(found->actor, pod_updated_atom::value, found->pod);
     }
   }
   if (!s.running && s.wanted && !s.starting) start_task(start(key));

@@ -1,9 +1,9 @@
 #include "actors/kubelet/backup/restic.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/certificates/digest.hpp"
 #include "net/certificates/random.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/encoding.hpp"
 #include <array>
 #include <csignal>
@@ -41,7 +41,7 @@ restic_runner::restic_runner(const backup_job& job, std::size_t repository, cons
   config.limits.body_bytes_max = std::min(repository_file_bytes_max, config.limits.buffered_bytes_max / 8 * 7);
   config.limits.connections_max = 32;
   config.knows = [secret](const net::http::request& head) {
-    return net::certificates::equal_secrets(head.path.substr(0, secret.size()), secret);
+    return text::equal_secrets(head.path.substr(0, secret.size()), secret);
   };
   const auto enqueue = [=, to = channel_, knows = config.knows](net::http::request request,
                                                                 net::http::responder responder) {

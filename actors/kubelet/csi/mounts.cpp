@@ -6,6 +6,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
+#include "policies/text/digest.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -23,7 +24,7 @@ constexpr std::string_view record_name = "/vol_data.json"; // As kubelets call i
 
 /// Where the node keeps one volume: its mount for all pods, and who holds it.
 std::string place_of(const std::string& home, std::string_view driver, std::string_view handle) {
-  return fmt::format("{}/plugins/kubernetes.io/csi/{}/{}", home, driver, volumes::hash_of(handle));
+  return fmt::format("{}/plugins/kubernetes.io/csi/{}/{}", home, driver, text::sha256_hex(handle));
 }
 std::string stage_of(const std::string& place) { return place + "/globalmount"; }
 std::string holders_of(const std::string& place) { return place + "/pods"; }

@@ -75,8 +75,8 @@ registry_access_actor::behavior_type registry_access(stateful<registry_access_st
       [self, record](write_atom, const std::string& text) -> caf::result<void> {
         // This syncs the file. Otherwise a power failure could empty it, which would block all imported images.
         const auto done = net::certificates::save_private(record, text);
-        health::reporter(*self).set(health::image_access_not_saved, record, done ? "" : done.error().message);
-        if (!done) return make_error(errc::runtime_failed, done.error().message);
+        health::reporter(*self).set(health::image_access_not_saved, record, done ? "" : done.error().message());
+        if (!done) return make_error(errc::runtime_failed, done.error().message());
         return caf::unit;
       },
   };

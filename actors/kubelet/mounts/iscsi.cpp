@@ -6,6 +6,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
+#include "policies/text/digest.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::mounts {
@@ -62,7 +63,7 @@ task<> iscsi_sessions::serialize(std::string target, task<> steps) {
 task<std::string> iscsi_sessions::log_in(const kubelet::volume_use& use) {
   const auto disk = volumes::iscsi_disk_of(*use.what.volume);
   const auto record = api::json::serialize(disk.record());
-  const auto place = fmt::format("{}/{}", disks_below(config_.home), volumes::hash_of(record));
+  const auto place = fmt::format("{}/{}", disks_below(config_.home), text::sha256_hex(record));
   try { // The files come first, so that the login is undone after any failure.
     kubelet::write_file(place + "/disk.json", record, 0600);
     kubelet::write_file(fmt::format("{}/pods/{}", place, uid_of(use.directory)), "", 0600);

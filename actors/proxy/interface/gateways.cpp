@@ -51,7 +51,8 @@ std::shared_ptr<policies::gateway::resolver> make_resolver() {
       if (secret.is_partial()) return std::string(); // A Secret with a certificate or a key is complete.
       return text::decode_base64_strict(corev1::secret(secret).data()[name]).value_or("");
     };
-    return net::certificates::pair_complaint(part("tls.crt"), part("tls.key"));
+    const auto usable = net::certificates::check_key_pair(part("tls.crt"), part("tls.key"));
+    return usable ? std::string() : usable.error().message();
   });
 }
 

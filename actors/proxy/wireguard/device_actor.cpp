@@ -81,10 +81,10 @@ error_or<> host_device::load_key() {
     const auto generated = output_of({"wg", "genkey"});
     if (!generated) return tl::unexpected(generated.error());
     const auto saved = net::certificates::save_private(config.key_file, *generated + "\n");
-    if (!saved) return tl::unexpected(saved.error().message);
+    if (!saved) return tl::unexpected(saved.error().message());
   }
   const auto loaded = net::certificates::load(config.key_file);
-  if (!loaded) return tl::unexpected(loaded.error().message);
+  if (!loaded) return tl::unexpected(loaded.error().message());
   const auto derived = output_of({"wg", "pubkey"}, *loaded);
   if (!derived) return failure(fmt::format("{}; delete {} to get a new key", derived.error(), config.key_file));
   private_key = *loaded;

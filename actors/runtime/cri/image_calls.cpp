@@ -12,9 +12,7 @@ using runtime::image_info;
 
 namespace {
 
-tl::unexpected<troupe::error> failed(const net::cri::failure& f) {
-  return tl::unexpected(error_text(f.status, f.message));
-}
+tl::unexpected<troupe::error> failed(const net::cri::failure& f) { return failure(error_text(f.status, f.message)); }
 
 } // namespace
 
@@ -31,7 +29,7 @@ error_or<std::optional<image_info>> pull_image(net::cri::client& client, const r
   r.mutable_image()->set_image(wanted.image);
   auto attempt = [&]() -> error_or<std::optional<image_info>> {
     auto done = client.call(r);
-    if (!done) return failed(done.error().message());
+    if (!done) return failed(done.error());
     return find_image(client, done->image_ref());
   };
   for (std::size_t i = 0; i < wanted.secrets.size(); ++i) {

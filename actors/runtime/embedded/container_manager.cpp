@@ -431,7 +431,7 @@ error_or<container_record> container_manager::start(const container_record& c) {
     started.status.message = why;
     started.status.finished_us = now_us();
     owner_.report(save(started), "save the exit of the container", status.id);
-    return tl::unexpected(std::move(why));
+    return troupe::failure(std::move(why));
   };
   if (!files::exists(bundle + "/config.json")) return failure("container " + status.id + " is not prepared");
   auto program = program_of(where_, status.id);

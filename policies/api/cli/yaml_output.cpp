@@ -83,7 +83,7 @@ private:
   void string(const std::string& text) {
     if (has(text, "\n")) return scalar(text, YAML_LITERAL_SCALAR_STYLE);
     schema::node meaning;
-    const bool plain = !text.empty() && schema::resolve_yaml_scalar(text, "?", scratch_, meaning).empty() &&
+    const bool plain = !text.empty() && schema::resolve_yaml_scalar(text, "?", scratch_, meaning) &&
                        meaning.is == schema::node::shape::string && !is_date_or_sexagesimal(text);
     scalar(text, plain ? YAML_PLAIN_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
   }

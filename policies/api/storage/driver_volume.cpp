@@ -2,11 +2,11 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 namespace troupe::policies::volumes {
 
@@ -16,21 +16,14 @@ std::string_view driver_of(const api::object& volume) noexcept {
   return corev1::persistent_volume_spec(volume.spec()).csi().driver();
 }
 
-std::string hash_of(std::string_view text) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-  unsigned length = 0;
-  EVP_Digest(text.data(), text.size(), sum.data(), &length, EVP_sha256(), nullptr);
-  return text::to_hex({reinterpret_cast<const char*>(sum.data()), length});
-}
-
 std::string attachment_name(std::string_view handle, std::string_view driver, std::string_view node) {
-  return "csi-" + hash_of(fmt::format("{}{}{}", handle, driver, node));
+  return "csi-" + text::sha256_hex(fmt::format("{}{}{}", handle, driver, node));
 }
 
 bool is_attachment_name(std::string_view name) { return name.starts_with("csi-"); }
 
 std::string inline_handle(std::string_view pod_uid, std::string_view volume_name) {
-  return "csi-" + hash_of(fmt::format("{}{}", pod_uid, volume_name));
+  return "csi-" + text::sha256_hex(fmt::format("{}{}", pod_uid, volume_name));
 }
 
 std::string unique_name(std::string_view driver, std::string_view handle) {

@@ -24,8 +24,6 @@ inline const api::group_resource drivers_type{"storage.k8s.io", "csidrivers"},
 [[nodiscard]] bool is_attachment_name(std::string_view name);
 /// The handle of a volume that a pod has in its own spec.
 [[nodiscard]] std::string inline_handle(std::string_view pod_uid, std::string_view volume_name);
-/// SHA-256 in hexadecimal.
-[[nodiscard]] std::string hash_of(std::string_view text);
 /// As in `volumesInUse` and `volumesAttached` of a node's status.
 [[nodiscard]] std::string unique_name(std::string_view driver, std::string_view handle);
 [[nodiscard]] std::string unique_name(const api::object& volume);

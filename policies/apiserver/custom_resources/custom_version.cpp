@@ -11,11 +11,11 @@
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <limits>
-#include <openssl/evp.h>
 
 namespace troupe::policies::custom_resources {
 
@@ -130,9 +130,7 @@ std::string storage_hash(const api::object& definition, const api::group_version
   for (const auto& declared : validation::objects_in(api::array_at(definition.spec(), {"versions"})))
     if (api::bool_at(declared, {"storage"})) stored = api::string_at(declared, {"name"});
   const auto name = fmt::format("{}/{}/{}", kind.group, stored, kind.kind);
-  std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
-  EVP_Digest(name.data(), name.size(), sum.data(), nullptr, EVP_sha256(), nullptr);
-  return text::encode_base64({reinterpret_cast<const char*>(sum.data()), 8});
+  return text::encode_base64(text::sha256(name).substr(0, 8));
 }
 
 schema::descriptor descriptor_of(const api::object_ptr& definition, const json::object& declared) {

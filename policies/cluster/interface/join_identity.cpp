@@ -11,7 +11,7 @@ namespace json = api::json;
 /// Format 2 is written only for clusters with IPv6, which older releases cannot restore.
 constexpr std::int64_t ipv4_format = 1, ipv6_format = 2;
 
-tl::unexpected<error> bad(std::string why) { return tl::make_unexpected(std::move(why)); }
+tl::unexpected<error> bad(std::string why) { return failure(std::move(why)); }
 
 } // namespace
 

@@ -22,8 +22,8 @@ struct catalog {
   std::map<std::string, definition, std::less<>> definitions{};
   /// Validates the value of a known setting, and returns its canonical spelling.
   std::function<error_or<std::string>(const std::string& name, const std::string& value)> parse{};
-  /// Returns why valid values cannot be used together, or an empty string.
-  std::function<std::string(const value_map&)> conflict{};
+  /// Fails if valid values cannot be used together.
+  std::function<error_or<>(const value_map&)> check_constraints{};
 
   /// No component needs an unknown setting.
   [[nodiscard]] const definition& of(std::string_view name) const;

@@ -118,7 +118,7 @@ error_or<> rollout::propose(settings_version next) {
   if (next == state.desired) return {};
   if (bytes_in(next) > value_bytes_max)
     return tl::unexpected(fmt::format("the settings exceed {} KiB", value_bytes_max >> 10));
-  if (auto error = known_->conflict(merged(next)); !error.empty()) return tl::unexpected(std::move(error));
+  if (auto valid = known_->check_constraints(merged(next)); !valid) return valid;
   if (next.requested != state.desired.requested || merged(next) != merged(state.desired)) state.failure.clear();
   state.desired = std::move(next);
   if (state.failure.empty()) begin();

@@ -6,10 +6,10 @@
 #include "policies/apiserver/interface/bootstrap_secret.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <openssl/hmac.h>
 #include <stdexcept>
 
 namespace troupe::policies::controllers {
@@ -66,12 +66,7 @@ std::string oldest_api_server(std::span<const cluster::node_record> members) {
 std::string detached_signature(std::string_view content, const authentication::bootstrap_token& token) {
   const auto header = text::encode_base64url(json::serialize(json::object{{"alg", "HS256"}, {"kid", token.id}}));
   const auto input = header + "." + text::encode_base64url(content);
-  unsigned char mac[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (!HMAC(EVP_sha256(), token.secret.data(), static_cast<int>(token.secret.size()),
-            reinterpret_cast<const unsigned char*>(input.data()), input.size(), mac, &size))
-    throw std::runtime_error("HMAC-SHA256 failed");
-  return header + ".." + text::encode_base64url({reinterpret_cast<const char*>(mac), size});
+  return header + ".." + text::encode_base64url(text::hmac_sha256(token.secret, input));
 }
 
 } // namespace

@@ -153,6 +153,7 @@ std::string rendered(const cells& rows) {
       out += row[i];
       if (i + 1 < row.size()) out.append(widths[i] + gap - width(row[i]), ' ');
     }
+    out.erase(out.find_last_not_of(' ') + 1);
     out += "\n";
   }
   return out;

@@ -98,7 +98,7 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
   const auto servers = running_pods(*to);
   const auto port = find_port(query, to->object, servers.empty() ? corev1::pod() : servers.front());
   if (!port) {
-    server_findings.add(is_service ? codes::service_port_not_found : codes::port_not_found, port.error());
+    server_findings.add(is_service ? codes::service_port_not_found : codes::port_not_found, port.error().message());
     return result;
   }
   const auto source = read_side(query.from_namespace, notes, result),

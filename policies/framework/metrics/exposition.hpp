@@ -20,6 +20,12 @@ public:
   void family(std::string_view name, std::string_view type, std::string_view help);
   /// `at_us`: when the value was true, microseconds since 1970; 0: now.
   void add(const labels& by, double value, std::int64_t at_us = 0) { line({}, by, value, at_us); }
+  /// Writes a family that has one sample without labels.
+  void scalar(std::string_view name, std::string_view type, std::string_view help, double value,
+              std::int64_t at_us = 0) {
+    family(name, type, help);
+    add({}, value, at_us);
+  }
   /// A histogram of the family: how many were at most each bound (the last bound is infinity), and their sum.
   void histogram(const labels& by, const std::vector<double>& bounds, const std::vector<std::uint64_t>& counts,
                  double sum);

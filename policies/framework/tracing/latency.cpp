@@ -1,7 +1,7 @@
 #include "policies/framework/tracing/latency.hpp"
+#include "policies/framework/metrics/exposition.hpp"
 #include <algorithm>
 #include <cmath>
-#include <fmt/format.h>
 
 namespace troupe::policies::inspection {
 
@@ -46,32 +46,27 @@ api::json::object document(const sync_counts& c) {
 }
 
 std::string sync_metrics(const std::vector<std::pair<std::uint32_t, sync_counts>>& by_shard) {
-  std::string out;
+  metrics::exposition out;
   constexpr double us = 1e6, ns = 1e9;
+  std::vector<double> bounds(sync_bounds_us.begin(), sync_bounds_us.end());
+  for (auto& bound : bounds)
+    bound /= us;
   // Dashboards ask for etcd's name.
   for (std::string_view duration : {"etcd_disk_wal_fsync_duration_seconds", "troupe_disk_wal_fsync_duration_seconds"}) {
-    out +=
-        fmt::format("# HELP {0} Time to make a batch of the store's log durable.\n# TYPE {0} histogram\n", duration);
-    for (auto& [shard, c] : by_shard) {
-      std::uint64_t below = 0;
-      for (std::size_t i = 0; i < sync_bounds_us.size(); ++i) {
-        below += c.buckets[i];
-        out += fmt::format("{}_bucket{{shard=\"{}\",le=\"{:g}\"}} {}\n", duration, shard,
-                           static_cast<double>(sync_bounds_us[i]) / us, below);
-      }
-      out += fmt::format("{0}_bucket{{shard=\"{1}\",le=\"+Inf\"}} {2}\n{0}_sum{{shard=\"{1}\"}} {3}\n"
-                         "{0}_count{{shard=\"{1}\"}} {2}\n",
-                         duration, shard, c.syncs, static_cast<double>(c.total_ns) / ns);
-    }
+    out.family(duration, "histogram", "Time to make a batch of the store's log durable.");
+    for (auto& [shard, c] : by_shard)
+      out.histogram({{"shard", std::to_string(shard)}}, bounds, {c.buckets.begin(), c.buckets.end()},
+                    static_cast<double>(c.total_ns) / ns);
   }
   auto counter = [&](std::string_view name, std::string_view help, auto value) {
-    out += fmt::format("# HELP {0} {1}\n# TYPE {0} counter\n", name, help);
-    for (auto& [shard, c] : by_shard) out += fmt::format("{}{{shard=\"{}\"}} {}\n", name, shard, value(c));
+    out.family(name, "counter", help);
+    for (auto& [shard, c] : by_shard)
+      out.add({{"shard", std::to_string(shard)}}, static_cast<double>(value(c)));
   };
   counter("troupe_disk_wal_fsync_entries_total", "Entries of the store's log that syncs have made durable.",
           [](const sync_counts& c) { return c.entries; });
   counter("troupe_disk_wal_write_bytes_total", "Bytes of these entries.", [](const sync_counts& c) { return c.bytes; });
-  return out;
+  return std::move(out).text();
 }
 
 } // namespace troupe::policies::inspection

@@ -1,5 +1,5 @@
 #include "actors/volumes/node_session.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "tests/actors/backup/memory_archive.hpp"
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ struct repository_access_test : testing::Test {
 
   std::shared_ptr<memory_archive> disk = std::make_shared<memory_archive>();
   std::map<std::string, std::string>& files = disk->files;
-  const std::string id = net::certificates::sha256("content");
+  const std::string id = text::sha256_hex("content");
 };
 
 TEST_F(repository_access_test, files_have_the_layout_that_restic_reads_directly) {

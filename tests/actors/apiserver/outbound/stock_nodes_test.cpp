@@ -18,8 +18,7 @@ struct stock_nodes_test : actor_fixture {
     const auto sign = [=, this](const std::string& request, api::duration) {
       ++issued;
       return certificates::sign_request(ca, request, {"digitalSignature", "clientAuth"}, when,
-                                        certificates::system_random())
-          .map_error([](const auto& failure) { return failure.message; });
+                                        certificates::system_random());
     };
     subject = own(any_actor(sys.spawn(stock_nodes, dir, stock_nodes_config{ca.certificate_pem, sign})).handle());
   }

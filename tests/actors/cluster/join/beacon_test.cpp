@@ -1,7 +1,7 @@
 #include "actors/cluster/join/beacon.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
 #include "tests/support/problems.hpp"
 
@@ -53,7 +53,7 @@ TEST_F(beacon_test, makes_the_token_before_it_answers_and_that_token_lets_worker
   ASSERT_EQ(all.tokens.size(), 1U);
   auto& token = all.tokens.begin()->second.value;
   EXPECT_EQ(token.id, "0123456789abcdef");
-  EXPECT_EQ(token.hash, certificates::sha256(token.salt + "derived"));
+  EXPECT_EQ(token.hash, text::sha256_hex(token.salt + "derived"));
   EXPECT_EQ(token.created, clock());
   EXPECT_TRUE(token.worker && !token.control_plane && token.expires == 0 && token.uses_left == -1);
   ASSERT_FALSE(published.empty());

@@ -1,5 +1,5 @@
 #include "actors/cluster/join/registry.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::join {
@@ -37,7 +37,7 @@ TEST(registry, is_read_from_one_range_and_leaves_out_what_it_does_not_know) {
 
 TEST(registry, a_token_lets_in_workers_for_ever_unless_told_otherwise_and_does_not_have_its_secret) {
   auto token = new_token("00ff", "secret", net::certificates::system_random());
-  EXPECT_EQ(token.hash, net::certificates::sha256(token.salt + "secret"));
+  EXPECT_EQ(token.hash, text::sha256_hex(token.salt + "secret"));
   EXPECT_TRUE(token.worker && !token.control_plane && token.expires == 0 && token.uses_left == -1);
   EXPECT_EQ(policies::joining::encode(token).find("secret"), std::string::npos);
   EXPECT_NE(new_token("00ff", "secret", net::certificates::system_random()).salt, token.salt);

@@ -22,8 +22,8 @@ TEST(node_network, older_releases_can_neither_open_nor_join_a_vxlan_cluster) {
   config.network = "vxlan";
   EXPECT_GT(api::int_at(instance_document(config), {"version"}), 5);
   const policies::joining::cluster_settings settings{.cluster_cidr = config.cluster_cidr, .network = "vxlan"};
-  EXPECT_EQ(policies::joining::join_network_conflict({}, settings), "");
-  EXPECT_NE(policies::joining::join_network_conflict({.vxlan = false}, settings), "");
+  EXPECT_TRUE(policies::joining::validate_join_network({}, settings));
+  EXPECT_FALSE(policies::joining::validate_join_network({.vxlan = false}, settings));
 }
 
 } // namespace

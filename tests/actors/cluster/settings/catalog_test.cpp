@@ -42,12 +42,12 @@ TEST(stored_rows, values_are_validated_like_flags) {
     EXPECT_FALSE(settings_catalog().parse(name, value).has_value()) << name;
   }
   EXPECT_EQ(settings_catalog().parse("node-monitor-grace-period", "60s\n").value(), "1m");
-  EXPECT_NE(settings_catalog().conflict({{"oidc-client-id", "troupe"}}), "");
+  EXPECT_FALSE(settings_catalog().check_constraints({{"oidc-client-id", "troupe"}}).has_value());
 }
 
 TEST(stored_rows, a_stored_value_does_not_become_a_flag) {
   cluster_config config;
-  ASSERT_EQ(apply_settings(config, {{"tls-san", "api.example.test"}}), "");
+  ASSERT_TRUE(apply_settings(config, {{"tls-san", "api.example.test"}}).has_value());
   EXPECT_EQ(config.api_listener().tls_sans, "api.example.test");
   EXPECT_TRUE(overriding_flags(config).empty());
   settings::table table(config);

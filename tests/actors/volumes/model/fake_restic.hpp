@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/volumes/node_session.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -85,13 +85,13 @@ private:
   std::string save(const std::string& type, const std::string& content, std::size_t size = 0) {
     auto body = fmt::format("{}|{}", content, ++nonce_);
     body.resize(std::max(size, body.size()), ' ');
-    auto id = net::certificates::sha256(body);
+    auto id = text::sha256_hex(body);
     send("POST", type + "/" + id, body);
     return id;
   }
   std::string load(const std::string& type, const std::string& id) {
     const auto body = send("GET", type + "/" + id);
-    if (net::certificates::sha256(body) != id) throw failure("a file in " + type + " is missing or invalid");
+    if (text::sha256_hex(body) != id) throw failure("a file in " + type + " is missing or invalid");
     return body.substr(0, body.find('|'));
   }
 

@@ -13,10 +13,10 @@ inline const catalog& sample_catalog() {
                                if (value == "invalid") return troupe::failure("not valid");
                                return value;
                              },
-                             [](const value_map& values) {
-                               return values.contains("audit") && values.contains("port") && values.at("port") == "1"
-                                          ? "conflict"
-                                          : "";
+                             [](const value_map& values) -> error_or<> {
+                               if (values.contains("audit") && values.contains("port") && values.at("port") == "1")
+                                 return troupe::failure("conflict");
+                               return {};
                              }};
   return known;
 }
