@@ -8,6 +8,7 @@ import re
 import sys
 
 import actor_rules
+import design_counts
 import problem_catalog
 from source_tree import source_files
 
@@ -120,6 +121,8 @@ held = [
                          for n, line in enumerate(text[f].split("\n"), 1) if len(line) > 120 and '":' not in line]),
     rule("function size", list(long_functions())),
     rule("examples in actor_rules.py", ["failed"] if doctest.testmod(actor_rules).failed else []),
+    rule("examples in design_counts.py", ["failed"] if doctest.testmod(design_counts).failed else []),
+    rule("count that must not rise", list(design_counts.excesses(text))),
     rule("actor_cast", list(actor_rules.excess_casts(actor_sources))),
     rule("split this class by ownership", list(actor_rules.scattered_classes(actor_sources))),
     rule("request from a callback; use a task", list(actor_rules.chained_callbacks(actor_sources))),
