@@ -86,7 +86,6 @@ struct controller_state {
                                       std::optional<api::json::object> patch, std::string_view subresource);
   task<> compare_balancers(work_item t);
 
-  // instances.cpp
   task<> sync_instance(work_item t);
   task<> sync_routes(work_item t);
 

@@ -338,7 +338,7 @@ private:
     api::field_errors found;
     validation::report to(found);
     for (auto name : {"apiVersion", "kind"})
-      validation::check_required(to, field_path(), members, name, "must not be empty");
+      if (api::string_at(members, {name}).empty()) to.required(field_path(name), "must not be empty");
     if (auto* given = api::object_at(members, {"metadata"})) {
       auto metadata = *given;
       metadata.emplace("name", "unnamed");
