@@ -85,6 +85,8 @@ caf::invoke_message_result actor_core::handle(caf::mailbox_element& mail) {
 caf::invoke_message_result actor_core::dispatch(caf::mailbox_element& mail) {
   if (mail.sender.get() != self_.ctrl() || !mail.content().match_elements<scheduled_call>())
     return self_.scheduled_actor::consume(mail);
+  // An actor outlives its call of quit() if it sends a request afterwards.
+  if (self_.getf(caf::abstract_actor::is_shutting_down_flag)) return caf::invoke_message_result::dropped;
   if (probe_.inside->awaits_response(self_)) return caf::invoke_message_result::skipped;
   self_.current_mailbox_element(&mail);
   mail.content().get_as<scheduled_call>(0).run();
