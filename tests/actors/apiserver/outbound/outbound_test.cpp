@@ -58,7 +58,7 @@ TEST_F(outbound_test, unused_clients_and_tls_contexts_are_dropped_without_anothe
   streaming = nullptr;
   pass(61s);
   EXPECT_TRUE(state.clients.empty());
-  EXPECT_FALSE(state.sweep_scheduled);
+  EXPECT_FALSE(state.sweep_timer.is_pending());
   sender = nullptr;
 }
 

@@ -117,12 +117,13 @@ TEST(check_in, a_certificate_is_renewed_with_the_one_that_counts) {
   ASSERT_TRUE(parts.has_value()) << parts.error();
   const auto key = certificates::key::make_ec().value();
   const auto got = parts->ask(certificates::make_signing_request(key, "x").value());
-  ASSERT_TRUE(got.has_value()) << got.error().message;
+  ASSERT_TRUE(got.has_value()) << got.error();
   ASSERT_TRUE(parts->keep({got->certificate_pem, key}).has_value());
   const auto stored = certificates::load_credential(it.config.data_dir + "/pki", "node");
   EXPECT_EQ(stored->key.id(), key.id());
   it.cluster.refuse(401, "this node was removed from the cluster");
-  EXPECT_TRUE(parts->ask(certificates::make_signing_request(key, "x").value()).error().removed);
+  EXPECT_EQ(parts->ask(certificates::make_signing_request(key, "x").value()).error().code(),
+            troupe::error_code::unauthenticated);
 }
 
 } // namespace

@@ -16,7 +16,7 @@ TEST(server_renewal_test, the_api_servers_certificate_is_made_anew_for_the_same_
   EXPECT_EQ(how.current.certificate_pem, keys->server.certificate_pem);
   auto holder = certificates::key::make_ec().value();
   auto got = how.ask(certificates::make_signing_request(holder, how.common_name).value());
-  ASSERT_TRUE(got.has_value()) << got.error().message;
+  ASSERT_TRUE(got.has_value()) << got.error();
   auto old = certificates::inspect(keys->server.certificate_pem).value();
   auto fresh = certificates::inspect(got->certificate_pem).value();
   EXPECT_NE(fresh.serial, old.serial);
