@@ -16,7 +16,7 @@ namespace troupe::actors::backup {
 namespace {
 
 /// Runs a round without the schedule's actor, which exists only if there is an interval.
-task<std::string> run_unscheduled_round(const volume_operation& operation) {
+task<error_or<>> take_unscheduled_backup(const volume_operation& operation) {
   const auto status = std::make_shared<operation_status>();
   round_request request;
   request.forced = true;
@@ -30,22 +30,26 @@ task<std::string> run_unscheduled_round(const volume_operation& operation) {
   for (auto waited = step; status->get().empty() && waited < requested_backup_timeout; waited += step)
     co_await wait_for(*operation.core, step);
   actors::notify(round, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
-  co_return std::string(api::string_at(status->get(), {"error"}, "it did not finish in time"));
+  const std::string message(api::string_at(status->get(), {"error"}, "it did not finish in time"));
+  if (!message.empty()) co_return troupe::failure(message);
+  co_return error_or<>();
 }
 
 task<> take_cluster_backup(const volume_operation& operation) {
-  std::string error;
+  error_or<> result;
   if (operation.settings.interval.count() == 0) {
-    error = co_await run_unscheduled_round(operation);
+    result = co_await take_unscheduled_backup(operation);
   } else {
     const directory::client providers(*operation.core, operation.host_directory, requested_backup_timeout);
     const auto schedule = co_await providers.find(roles::backup_schedule);
     const schedule_client client(*operation.core, schedule, requested_backup_timeout);
     const auto taken = co_await client.take();
-    error = std::get<1>(taken);
-    if (error.empty() && std::get<0>(taken).empty()) error = "it was interrupted";
+    if (!std::get<1>(taken).empty())
+      result = troupe::failure(std::get<1>(taken));
+    else if (std::get<0>(taken).empty())
+      result = troupe::failure("it was interrupted");
   }
-  if (!error.empty()) throw command_error("the cluster backup failed: " + error);
+  if (!result) throw command_error("the cluster backup failed: " + result.error().message());
 }
 
 bool is_stored_in(const object_store& store, const api::object& volume) {

@@ -30,9 +30,8 @@ public:
     title_ = claim ? fmt::format("{}/{}", claim.ns(), claim.name()) : record_.volumes.front();
   }
 
-  /// Returns an error, or an empty string.
-  task<std::string> run() {
-    std::string error;
+  task<error_or<>> move_all() {
+    error_or<> committed;
     try {
       co_await prepare();
       co_await begin();
@@ -40,16 +39,18 @@ public:
       co_await stop_writers();
       co_await copy_all("copying the last changes");
       co_await store(record_.volumes.front(), write::commit);
-    } catch (const std::runtime_error& failure) {
-      error = failure.what();
+    } catch (const std::runtime_error& thrown) {
+      committed = troupe::failure(thrown.what());
     }
-    if (!std::exchange(undecided_, false)) co_return error;
+    if (!std::exchange(undecided_, false)) co_return committed;
+    const std::string cause = committed ? "" : committed.error().message();
     try {
       const bool moved = co_await finish();
-      co_return moved ? std::string() : fmt::format("{}. The data stays on node {}", error, record_.from);
-    } catch (const std::runtime_error& failure) {
-      co_return fmt::format("{}{}{}. The cluster ends the move by itself; see the PVC's events", error,
-                            error.empty() ? "" : "; ", failure.what());
+      if (moved) co_return error_or<>();
+      co_return troupe::failure(fmt::format("{}. The data stays on node {}", cause, record_.from));
+    } catch (const std::runtime_error& thrown) {
+      co_return troupe::failure(fmt::format("{}{}{}. The cluster ends the move by itself; see the PVC's events", cause,
+                                            committed ? "" : "; ", thrown.what()));
     }
   }
 
@@ -320,14 +321,14 @@ task<std::set<std::string>> select_for_move(const volume_operation& operation, a
   co_return names;
 }
 
-api::json::object move_result(const api::object& volume, const std::string& to, const std::string& error) {
+api::json::object move_result(const api::object& volume, const std::string& to, const error_or<>& moved) {
   const auto claim = corev1::persistent_volume(volume).spec().claim_ref();
   api::json::object item{{"namespace", claim.ns()},
                          {"claim", claim.name()},
                          {"volume", volume.name()},
                          {"from", policies::volumes::node_of(volume)},
                          {"to", to}};
-  if (!error.empty()) item["error"] = error;
+  if (!moved) item["error"] = moved.error().message();
   return item;
 }
 
@@ -352,17 +353,17 @@ task<api::json::object> move_volumes(volume_operation& operation, api::json::obj
     const auto found = std::ranges::find_if(inputs.volumes, [&](const auto& each) { return each->name() == name; });
     if (found == inputs.volumes.end()) continue; // It was deleted, for example with an evicted pod.
     if (policies::volumes::node_of(**found) == to && !policies::volumes::is_moving(**found)) {
-      items.push_back(move_result(**found, to, ""));
+      items.push_back(move_result(**found, to, {}));
       continue;
     }
     const auto group = policies::cluster::group_to_move(*found, inputs);
     inputs.pods.clear();
-    auto error = group.obstacle;
+    auto moved = group.movable;
     group_mover mover(operation, request, group, inputs.target);
-    if (error.empty()) error = co_await mover.run();
+    if (moved) moved = co_await mover.move_all();
     for (const auto& volume : group.volumes) {
       pending.erase(std::string(volume->name()));
-      items.push_back(move_result(*volume, to, error));
+      items.push_back(move_result(*volume, to, moved));
     }
   }
   co_return result;

@@ -42,17 +42,17 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
   const auto add = [&](const std::string& file, api::json::object object) {
     const auto kind = api::string_at(object, {"kind"}), name = api::string_at(object, {"metadata", "name"});
     if (kind.empty() || name.empty() || api::string_at(object, {"apiVersion"}).empty())
-      return out.errors.push_back(file + ": each object needs apiVersion, kind and metadata.name");
-    auto source = fmt::format("{}: {} {}", file, kind, name);
+      return out.errors.push_back({file, "each object needs apiVersion, kind and metadata.name"});
+    auto title = fmt::format("{} {}", kind, name);
     if (const auto [first, is_new] = file_of.emplace(manifest_identity(object), file); !is_new)
-      return out.errors.push_back(fmt::format("{} is already defined in {}", source, first->second));
+      return out.errors.push_back({file, fmt::format("{} is already defined in {}", title, first->second)});
     drop_server_fields(object);
-    out.objects.push_back({std::move(source), std::move(object)});
+    out.objects.push_back({file, std::move(title), std::move(object)});
   };
   for (const auto& file : files) {
     auto documents = file.content.and_then(parse_manifest);
     if (!documents) {
-      out.errors.push_back(fmt::format("{}: {}", file.name, documents.error()));
+      out.errors.push_back({file.name, documents.error().message()});
       continue;
     }
     for (auto& document : *documents)

@@ -13,13 +13,20 @@ struct manifest_file {
 };
 
 struct manifest_object {
-  std::string source; ///< For messages, such as "web.yaml: Deployment web"
+  std::string file;
+  std::string title; ///< For messages, such as "Deployment web"
   api::json::object body;
+};
+
+struct manifest_error {
+  std::string file, cause;
+
+  [[nodiscard]] std::string text() const { return file + ": " + cause; }
 };
 
 struct manifest_set {
   std::vector<manifest_object> objects;
-  std::vector<std::string> errors;
+  std::vector<manifest_error> errors;
 };
 
 /// Whether a file with this name is a manifest. Hidden files, which editors create, are not.

@@ -8,13 +8,13 @@ namespace troupe::policies::upgrade {
 
 namespace {
 
-std::string why_not_upgradable(const node& n, const request& wanted) {
-  if (!n.reachable) return "it does not respond; start it, or remove it with 'troupe node remove'";
-  if (!n.supported) return "its release has no 'troupe upgrade'; install the new version on that host by hand";
-  if (!n.obstacle.empty()) return n.obstacle;
+error_or<> check_upgradable(const node& n, const request& wanted) {
+  if (!n.reachable) return failure("it does not respond; start it, or remove it with 'troupe node remove'");
+  if (!n.supported) return failure("its release has no 'troupe upgrade'; install the new version on that host by hand");
+  if (!n.obstacle.empty()) return failure(n.obstacle);
   if (wanted.rollback || n.tarball == wanted.tarball) return {};
-  return n.tarball ? "it was installed from a tarball, so it needs a tarball"
-                   : "it was not installed from a tarball, so it needs a binary";
+  return failure(n.tarball ? "it was installed from a tarball, so it needs a tarball"
+                           : "it was not installed from a tarball, so it needs a binary");
 }
 
 error_or<std::vector<node>> select_nodes(std::vector<node> nodes, const request& wanted) {
@@ -24,8 +24,8 @@ error_or<std::vector<node>> select_nodes(std::vector<node> nodes, const request&
   std::erase_if(nodes, [&](const node& n) { return !wanted.names.empty() && !wanted.names.contains(n.name); });
   std::string problems;
   for (const auto& n : nodes)
-    if (const auto why = why_not_upgradable(n, wanted); !why.empty())
-      problems += fmt::format("  {}: {}\n", n.name, why);
+    if (const auto upgradable = check_upgradable(n, wanted); !upgradable)
+      problems += fmt::format("  {}: {}\n", n.name, upgradable.error());
   if (problems.empty()) return nodes;
   return tl::make_unexpected(fmt::format("these nodes cannot be changed:\n{}Use --node to select others.", problems));
 }

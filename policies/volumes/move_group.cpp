@@ -16,21 +16,21 @@ corev1::volume entry_for(corev1::pod pod, corev1::persistent_volume volume) {
   return volumes::volume_for_claim(pod, claim.ns(), claim.name());
 }
 
-/// Returns why the pod's replacement would not run on the target.
-std::string replacement_obstacle(const api::object_ptr& pod, const scheduling::node_info& target) {
+/// Fails if the pod's replacement would not run on the target.
+error_or<> check_replacement(const api::object_ptr& pod, const scheduling::node_info& target) {
   const auto info = scheduling::make_pod_info(pod);
-  if (!pod->controller_owner() && !info->node_name.empty()) return "has no controller that would recreate it";
+  if (!pod->controller_owner() && !info->node_name.empty()) return failure("has no controller that would recreate it");
   for (const auto& manager : api::list_at(pod->metadata(), {"managedFields"}))
     if (api::find(manager, {"fieldsV1", "f:spec", "f:nodeName"}) && info->node_name != target.name())
-      return "is tied to its node by nodeName";
+      return failure("is tied to its node by nodeName");
   if (!scheduling::node_affinity::matches(*info, target))
-    return "has a node selector or affinity that the target does not match";
+    return failure("has a node selector or affinity that the target does not match");
   for (const auto& taint : target.taints())
     if (taint.effect != "PreferNoSchedule" &&
         std::ranges::none_of(info->tolerations, [&](const auto& each) { return each.tolerates(taint); }))
-      return "does not tolerate the target's taint " + taint.key;
+      return failure("does not tolerate the target's taint " + taint.key);
   if (std::ranges::any_of(info->ports, [&](const auto& port) { return target.port_taken(port); }))
-    return "needs a host port that is in use on the target";
+    return failure("needs a host port that is in use on the target");
   const auto &wanted = info->requests, &total = target.allocatable(), &used = target.requested();
   const auto exceeds = [](std::int64_t request, std::int64_t room) { return request > 0 && request > room; };
   const auto lacks = [&](const auto& each) {
@@ -38,44 +38,46 @@ std::string replacement_obstacle(const api::object_ptr& pod, const scheduling::n
   };
   if (exceeds(wanted.milli_cpu, total.milli_cpu - used.milli_cpu) ||
       exceeds(wanted.memory, total.memory - used.memory) || std::ranges::any_of(wanted.scalars, lacks))
-    return "requests more resources than the target has left";
+    return failure("requests more resources than the target has left");
   return {};
 }
 
-std::string other_volume_obstacle(corev1::pod pod, const move_group& group, const move_inputs& inputs) {
+error_or<> check_other_volumes(corev1::pod pod, const move_group& group, const move_inputs& inputs) {
   for (const auto& other : inputs.volumes) {
     const auto entry = entry_for(pod, *other);
     const auto required = corev1::persistent_volume(*other).spec().node_affinity().required();
     if (!entry || entry.ephemeral() || !required || std::ranges::count(group.volumes, other) > 0) continue;
     const auto matches = [&](const auto& term) { return term.matches(inputs.target->name(), inputs.target->labels()); };
     if (std::ranges::none_of(scheduling::node_terms_of(required), matches))
-      return fmt::format("also uses the volume {}, which the target cannot reach", other->name());
+      return failure(fmt::format("also uses the volume {}, which the target cannot reach", other->name()));
   }
   return {};
 }
 
-std::string group_obstacle(const move_group& group, const move_inputs& inputs) {
+error_or<> check_group(const move_group& group, const move_inputs& inputs) {
   for (const auto& volume : group.volumes) {
     if (volumes::is_moving(*volume))
-      return "an earlier move has not ended. It ends by itself once both of its nodes are connected or removed";
-    if (volume->deleting()) return fmt::format("the volume {} is being deleted", volume->name());
+      return failure(
+          "an earlier move has not ended. It ends by itself once both of its nodes are connected or removed");
+    if (volume->deleting()) return failure(fmt::format("the volume {} is being deleted", volume->name()));
   }
   scheduling::node_info target{std::string(inputs.target->name())};
   target.set_object(inputs.target);
-  if (!api::is_node_ready(*inputs.target)) return fmt::format("node {} is not ready", target.name());
+  if (!api::is_node_ready(*inputs.target)) return failure(fmt::format("node {} is not ready", target.name()));
   if (target.unschedulable() && !inputs.force)
-    return fmt::format("node {} is cordoned. Uncordon it, or use --force", target.name());
+    return failure(fmt::format("node {} is cordoned. Uncordon it, or use --force", target.name()));
   for (const auto& pod : inputs.pods)
     if (corev1::pod(*pod).spec().node_name() == target.name() && api::is_active(*pod) && !group.is_used_by(*pod))
       target.add(scheduling::make_bound_pod_info(pod));
   for (const auto& pod : inputs.pods) {
     if (!group.is_used_by(*pod)) continue;
     if (entry_for(*pod, *group.volumes.front()).ephemeral())
-      return fmt::format("it is an ephemeral volume, which is deleted with pod {}", pod->name());
+      return failure(fmt::format("it is an ephemeral volume, which is deleted with pod {}", pod->name()));
     if (inputs.force || pod->deleting()) continue;
-    auto reason = replacement_obstacle(pod, target);
-    if (reason.empty()) reason = other_volume_obstacle(*pod, group, inputs);
-    if (!reason.empty()) return fmt::format("pod {} {}. Use --force to move the data anyway", pod->name(), reason);
+    auto can_follow = check_replacement(pod, target);
+    if (can_follow) can_follow = check_other_volumes(*pod, group, inputs);
+    if (!can_follow)
+      return failure(fmt::format("pod {} {}. Use --force to move the data anyway", pod->name(), can_follow.error()));
     target.add(scheduling::make_bound_pod_info(pod));
   }
   return {};
@@ -99,7 +101,7 @@ move_group group_to_move(const api::object_ptr& volume, const move_inputs& input
                                                         std::ranges::count(group.volumes, other) == 0)
           group.volumes.push_back(other);
     }
-  group.obstacle = group_obstacle(group, inputs);
+  group.movable = check_group(group, inputs);
   return group;
 }
 

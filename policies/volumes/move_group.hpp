@@ -1,12 +1,13 @@
 #pragma once
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/text/error.hpp"
 
 namespace troupe::policies::cluster {
 
 /// The volumes of one pod must be on one node, so they move together.
 struct move_group {
   std::vector<api::object_ptr> volumes{};
-  std::string obstacle{}; ///< Why they cannot move; empty if they can.
+  error_or<> movable{}; ///< The error says why they cannot move.
 
   /// Whether the pod has not ended, and uses one of the volumes.
   [[nodiscard]] bool is_used_by(corev1::pod pod) const;

@@ -358,7 +358,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   storage::engine::disk_reserve reserve(saved.data_dir + "/store");
   saved.disabled = s.disabled.value_or(saved.disabled);
   const auto node = run_blocking(prepare_start({local_host()}, saved, s.cluster));
-  if (!node && policies::cluster::is_clone_error(node.error().message())) return exit_as_clone(saved, s.ready_fd);
+  if (!node && node.error().code() == error_code::cloned) return exit_as_clone(saved, s.ready_fd);
   if (!node && noted_removal(saved.data_dir)) {
     starter(s.ready_fd).failed(node.error().message());
     return leave(saved);

@@ -99,10 +99,10 @@ child_list traffic_children(const cluster_config& config, const environment_ptr&
   return out;
 }
 
-std::string node_problem(const cluster_config& config) {
+error_or<> check_node(const cluster_config& config) {
   if (runtime::runs_containers(config) && config.uses_wireguard())
-    if (auto missing = wireguard::missing_tools(); !missing.empty()) return missing;
-  return runtime::runtime_problem(config);
+    if (auto missing = wireguard::missing_tools(); !missing.empty()) return failure(missing);
+  return runtime::check_runtime(config);
 }
 
 } // namespace troupe::actors::cluster

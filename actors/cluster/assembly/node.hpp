@@ -6,6 +6,7 @@
 #include "actors/framework/settings/component.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
 #include <vector>
@@ -28,7 +29,7 @@ struct node_parts {
 [[nodiscard]] child_list traffic_children(const cluster_config& config, const environment_ptr& env,
                                           const directory::directory_actor& directory);
 
-/// Returns why the node cannot run containers, or an empty string.
-[[nodiscard]] std::string node_problem(const cluster_config& config);
+/// Fails if the node cannot run containers.
+[[nodiscard]] error_or<> check_node(const cluster_config& config);
 
 } // namespace troupe::actors::cluster

@@ -64,7 +64,7 @@ task<error_or<cluster_response>> post_renew(node_context context, const joining:
 
 void throw_if_clone(const error_or<cluster_response>& response) {
   if (response && response->code == 400 && policies::cluster::is_clone_error(response->message()))
-    throw command_error(response->message());
+    throw command_error(troupe::error(error_code::cloned, response->message()));
 }
 
 /// A copy of the only API server host can learn of the original only at the node's former address.
@@ -185,6 +185,7 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
       note_removal(c.data_dir, context.host);
       throw node_removed(removed_text(c.data_dir, disk));
     }
+    throw_if_clone(response);
     if (response->code == 400) throw command_error(response->message());
     auto reply = joining::decode_renew_reply(response->body);
     if (!response->ok() || !reply) continue;
@@ -246,7 +247,7 @@ task<join::standing> ask_standing(node_context context, cluster_config c,
   } catch (const node_removed&) {
     co_return standing::removed;
   } catch (const command_error& error) {
-    if (policies::cluster::is_clone_error(error.what())) co_return standing::cloned;
+    if (error.code() == error_code::cloned) co_return standing::cloned;
     spdlog::debug("standing: no_response why=\"{}\"", error.what());
   }
   co_return standing::unanswered;

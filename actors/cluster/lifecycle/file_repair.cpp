@@ -298,7 +298,9 @@ task<> repair_shared_keys(node_context context, const cluster_config& config) {
       note_removal(config.data_dir, context.host);
       throw;
     } catch (const command_error& error) {
-      if (context.steady_now() >= deadline)
+      const bool timed_out = context.steady_now() >= deadline;
+      if (timed_out && error.code() == error_code::cloned) throw;
+      if (timed_out)
         repairer.stop(damaged.front(), fmt::format("cannot fetch it: {}; start again when the other nodes have a "
                                                    "quorum, or copy it from another API server host",
                                                    error.what()));

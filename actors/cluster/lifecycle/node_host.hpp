@@ -145,6 +145,8 @@ template <class T> task<> store_outcome(task<T> work, std::optional<error_or<T>>
       auto value = co_await work;
       outcome.emplace(std::move(value));
     }
+  } catch (const command_error& error) {
+    outcome.emplace(tl::unexpect, error.code(), error.what());
   } catch (const std::runtime_error& error) {
     outcome.emplace(tl::unexpect, error.what());
   }

@@ -124,8 +124,8 @@ std::optional<std::string> guarded_disk::remembered(const path& file) {
   return all && all->contains(file) ? all->at(file).content : std::nullopt;
 }
 
-guarded_disk::outcome guarded_disk::remember(const path& file, std::optional<std::string_view> content,
-                                             outcome written) {
+error_or<> guarded_disk::remember(const path& file, std::optional<std::string_view> content,
+                                             error_or<> written) {
   if (const auto all = entries_.lock(); written && all && all->contains(file)) {
     all->at(file).content = content;
     all->at(file).verified_at.reset();
@@ -141,17 +141,17 @@ error_or<std::string> guarded_disk::load(const path& file) {
   return disk_->load(file);
 }
 
-guarded_disk::outcome guarded_disk::save_private(const path& file, std::string_view content) {
+error_or<> guarded_disk::save_private(const path& file, std::string_view content) {
   const std::scoped_lock lock(mutex_);
   return remember(file, content, disk_->save_private(file, content));
 }
 
-guarded_disk::outcome guarded_disk::save_public(const path& file, std::string_view content) {
+error_or<> guarded_disk::save_public(const path& file, std::string_view content) {
   const std::scoped_lock lock(mutex_);
   return remember(file, content, disk_->save_public(file, content));
 }
 
-guarded_disk::outcome guarded_disk::remove(const path& file) {
+error_or<> guarded_disk::remove(const path& file) {
   const std::scoped_lock lock(mutex_);
   return remember(file, std::nullopt, disk_->remove(file));
 }

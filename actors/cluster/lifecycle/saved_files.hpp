@@ -55,7 +55,6 @@ struct saved_files {
 /// change that does not pass through this disk is damage. It is thread-safe if the underlying disk is.
 class guarded_disk final : public net::certificates::disk {
 public:
-  using outcome = error_or<>;
   explicit guarded_disk(net::certificates::disk& underlying) : disk_(&underlying) {}
 
   /// Loads the files, and guards them until the result is destroyed or `release` is called. Throws a `command_error`.
@@ -70,10 +69,10 @@ public:
   error_or<std::string> load(const path& file) override;
   std::optional<std::int64_t> stamp(const path& file) override { return disk_->stamp(file); }
   error_or<std::vector<std::string>> list(const path& directory) override { return disk_->list(directory); }
-  outcome save_private(const path& file, std::string_view content) override;
-  outcome save_public(const path& file, std::string_view content) override;
-  outcome remove(const path& file) override;
-  outcome create_directory(const path& directory) override { return disk_->create_directory(directory); }
+  error_or<> save_private(const path& file, std::string_view content) override;
+  error_or<> save_public(const path& file, std::string_view content) override;
+  error_or<> remove(const path& file) override;
+  error_or<> create_directory(const path& directory) override { return disk_->create_directory(directory); }
 
 private:
   struct entry {
@@ -85,7 +84,7 @@ private:
 
   [[nodiscard]] std::optional<std::string> remembered(const path& file);
   /// The caller holds the mutex.
-  outcome remember(const path& file, std::optional<std::string_view> content, outcome written);
+  error_or<> remember(const path& file, std::optional<std::string_view> content, error_or<> written);
 
   net::certificates::disk* disk_;
   std::mutex mutex_;

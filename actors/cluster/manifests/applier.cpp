@@ -150,7 +150,7 @@ struct applier_state {
   void report_files();
   [[nodiscard]] api::json::object describe() const {
     return {{"objects", manifests.objects.size()},
-            {"errors", listed(errors, [](const std::string& error) { return error; })}};
+            {"errors", listed(errors, [](const auto& error) { return error.text(); })}};
   }
 
   self_pointer self;
@@ -163,7 +163,7 @@ struct applier_state {
   std::map<std::string, std::string> reported; ///< The errors of each subject that has a health problem
   std::optional<std::string> version;          ///< Of the files in `manifests`
   policies::cluster::manifest_set manifests;
-  std::vector<std::string> errors;  ///< Of the last pass
+  std::vector<policies::cluster::manifest_error> errors;  ///< Of the last pass
   int failed_passes = 0;            ///< In a row
   caf::actor_clock::time_point due; ///< The next pass, if no file changes
 };
@@ -213,7 +213,7 @@ task<> applier_state::poll() {
           api::string_at(object.body, {"apiVersion"}) == policies::helm::api_version)
         continue;
       const auto applied = co_await apply(object.body);
-      if (!applied) errors.push_back(fmt::format("{}: {}", object.source, applied.error()));
+      if (!applied) errors.push_back({object.file, fmt::format("{}: {}", object.title, applied.error())});
     }
     if (api) pass_ended();
   }
@@ -232,16 +232,15 @@ void applier_state::pass_ended() {
   if (errors.empty()) return reporter.report({});
   if (failed_passes <= quiet_passes) return;
   const auto more = errors.size() > 1 ? fmt::format(" (and {} more errors)", errors.size() - 1) : std::string();
-  reporter.report({"ApplyFailed", errors.front() + more});
+  reporter.report({"ApplyFailed", errors.front().text() + more});
 }
 
 void applier_state::report_files() {
   const health::reporter problems(*self);
   const auto before = std::exchange(reported, {});
   for (const auto& error : errors) {
-    const auto end = error.find(": ");
-    auto& cause = reported[end == std::string::npos ? "" : "manifest " + error.substr(0, end)];
-    cause.append(cause.empty() ? "" : "; ").append(error, end == std::string::npos ? 0 : end + 2);
+    auto& cause = reported["manifest " + error.file];
+    cause.append(cause.empty() ? "" : "; ").append(error.cause);
   }
   for (const auto& [subject, cause] : before)
     if (!reported.contains(subject)) problems.clear(health::manifests_not_applied, subject);

@@ -108,7 +108,7 @@ node_readiness check_node_readiness(caf::actor_system& system, const directory::
     return {std::move(damage), true};
   if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
   if (!config.worker) return {};
-  if (auto problem = node_problem(config); !problem.empty()) return {std::move(problem)};
+  if (const auto usable = check_node(config); !usable) return {usable.error().message()};
   // After a restart the Node still has the status of the previous process, so the object alone proves nothing.
   if (!client.look_up(roles::kubelet_of(config.node_name))) return {"the kubelet has not started", true};
   const auto server = client.look_up(roles::api_server);

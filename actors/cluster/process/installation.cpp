@@ -64,19 +64,21 @@ installation::installation(const std::filesystem::path& binary) : root_(binary.p
   if (!tarball_) root_ = binary;
 }
 
-std::string installation::obstacle() const {
+error_or<> installation::check_replaceable() const {
   const auto directory = root_.parent_path().string();
   struct stat status{};
   std::error_code ignored;
   if (root_.extension() == ".next" || root_.extension() == ".previous" ||
       !fs::equivalent(binary(slot::current), "/proc/self/exe", ignored))
-    return "it does not run the binary that is installed on its host; restart it";
+    return failure("it does not run the binary that is installed on its host; restart it");
   if (!tarball_ && net::process::is_bundled(root_.string()))
-    return "its files were not installed by install.sh or the package; install them that way, or use a newer image";
+    return failure(
+        "its files were not installed by install.sh or the package; install them that way, or use a newer image");
   if (::access(directory.c_str(), W_OK) != 0 || ::stat(directory.c_str(), &status) != 0)
-    return fmt::format("it cannot write to {}; upgrade it by hand", directory);
+    return failure(fmt::format("it cannot write to {}; upgrade it by hand", directory));
   // Any user could put a binary there, which the node would run as the previous version.
-  if ((status.st_mode & S_IWOTH) != 0) return fmt::format("all users can write to {}; install it elsewhere", directory);
+  if ((status.st_mode & S_IWOTH) != 0)
+    return failure(fmt::format("all users can write to {}; install it elsewhere", directory));
   return {};
 }
 

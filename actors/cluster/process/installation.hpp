@@ -17,8 +17,8 @@ public:
   explicit installation(const std::filesystem::path& binary);
 
   [[nodiscard]] bool is_tarball() const noexcept { return tarball_; }
-  /// Returns why this installation cannot be replaced, or an empty string.
-  [[nodiscard]] std::string obstacle() const;
+  /// Returns an error if this installation cannot be replaced.
+  [[nodiscard]] error_or<> check_replaceable() const;
   [[nodiscard]] std::filesystem::path binary(slot s) const;
   /// Returns an empty string if the slot is empty.
   [[nodiscard]] std::string checksum(slot s) const;

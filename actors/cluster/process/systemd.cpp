@@ -4,10 +4,10 @@
 #include "net/process/fd.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/actor_system.hpp>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
+#include <future>
 #include <spdlog/spdlog.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -27,17 +27,18 @@ void run_watchdog(const std::stop_token& stop, handover_scheduler* scheduler,
                   const systemd_watchdog::options& settings) {
   const auto interval = settings.timeout / 4;
   policies::stall_detector detector(settings.timeout);
-  std::mutex mutex;
-  std::condition_variable_any wakeup;
+  std::promise<void> stopping;
+  const auto stopped = stopping.get_future();
+  const std::stop_callback on_stop(stop, [&] { stopping.set_value(); });
   // Each ping also arms the watchdog, so a lost message does no harm.
   const auto ping = fmt::format("WATCHDOG_USEC={}\nWATCHDOG=1\n", settings.timeout.count());
-  for (std::unique_lock lock(mutex); !stop.stop_requested();) {
+  while (!stop.stop_requested()) {
     const auto stalled = detector.observe(scheduler->activity(), interval);
     if (stalled && !settings.is_starting())
       spdlog::error("troupe: watchdog_not_notified reason=\"{}\"", describe_stall(*stalled));
     else
       settings.send(ping);
-    wakeup.wait_for(lock, stop, interval, [] { return false; });
+    stopped.wait_for(interval);
   }
   // The same process may go on with a long upgrade trial, or with a release that sends no pings.
   settings.send("WATCHDOG_USEC=0\n");

@@ -119,7 +119,7 @@ json::object installed_builds(const installation& files) {
   running.sha256 = files.is_tarball() ? files.checksum(slot::current) : file_checksum("/proc/self/exe");
   json::object out{{"running", encode_build(running)}, {"tarball", files.is_tarball()}};
   try {
-    if (files.obstacle().empty() && std::filesystem::exists(files.binary(slot::previous)))
+    if (files.check_replaceable() && std::filesystem::exists(files.binary(slot::previous)))
       out["previous"] = encode_build(files.probe(slot::previous));
   } catch (const command_error& error) {
     spdlog::warn("upgrade: previous_version_unusable error=\"{}\"", error.what());
@@ -130,9 +130,10 @@ json::object installed_builds(const installation& files) {
 json::object agent_status(agent_state& a) {
   if (a.builds.empty()) a.builds = installed_builds(a.files);
   auto out = a.builds;
+  const auto replaceable = a.files.check_replaceable();
   out.insert({{"ready", a.ready.load()},
               {"restarting", a.restarting || a.on_trial},
-              {"obstacle", a.files.obstacle()},
+              {"obstacle", replaceable ? std::string() : replaceable.error().message()},
               {"runID", a.run_id},
               {"failure", a.failure}});
   return out;
@@ -157,7 +158,7 @@ json::object change_installation(agent_state& a, std::string_view action, const 
     if (!value) throw command_error(fmt::format("\"{}\" must be a number", key));
     return *value;
   };
-  if (const auto why = a.files.obstacle(); !why.empty()) throw command_error(why);
+  unwrap(a.files.check_replaceable());
   if (a.restarting) throw command_error("it is already restarting");
   if (action == "upload") {
     const auto bytes = text::decode_base64(api::string_at(request, {"data"}));

@@ -110,16 +110,16 @@ error_or<> chaos_state::begin_entry(const app_faults::entry& entry) {
   return begun;
 }
 
-std::string chaos_state::begin_on_new_pod(const json::object& pod) {
-  std::string error;
+error_or<> chaos_state::apply_to_new_pod(const json::object& pod) {
+  error_or<> applied;
   const auto entries = on_apps.faults_for(pod, now(self));
   for (const auto& entry : entries)
     if (const auto begun = begin_entry(entry); !begun) {
-      error = fmt::format("{}: {}", entry.text(), begun.error());
-      on_apps.note_failure(entry.order.id, error);
+      applied = troupe::failure(entry.text(), begun.error());
+      on_apps.note_failure(entry.order.id, applied.error().message());
     }
   if (!entries.empty()) reconcile();
-  return error;
+  return applied;
 }
 
 void chaos_state::reconcile() {
@@ -214,7 +214,10 @@ chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr
             self->state.reconcile();
             return json::serialize(response);
           },
-          [=](make_atom, const std::string& pod) { return self->state.begin_on_new_pod(api::parse_or_empty(pod)); }};
+          [=](make_atom, const std::string& pod) {
+            const auto applied = self->state.apply_to_new_pod(api::parse_or_empty(pod));
+            return std::string(applied ? "" : applied.error().message());
+          }};
 }
 
 } // namespace troupe::actors::chaos

@@ -33,8 +33,8 @@ struct chaos_state {
   void begin_late(std::uint64_t number);
   void end(std::uint64_t number);
   void heal();
-  /// Applies the faults on selectors to a new pod. Returns an error message, or an empty string.
-  [[nodiscard]] std::string begin_on_new_pod(const api::json::object& pod);
+  /// Applies the faults on selectors to a new pod. Tries all of them, and returns the last error.
+  [[nodiscard]] error_or<> apply_to_new_pod(const api::json::object& pod);
   /// Undoes abandoned faults, and lists the active ones as health problems. It follows each change.
   void reconcile();
 

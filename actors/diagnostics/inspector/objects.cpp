@@ -15,8 +15,6 @@ api::status status_of(const inspection::read_error& e) {
   return e.code == 0 ? api::service_unavailable(e.message) : api::status{e.code, e.reason, e.message};
 }
 
-using evidence_or_error = tl::expected<inspection::evidence, inspection::read_error>;
-
 tl::expected<json::object, inspection::read_error> diagnose(const inspector_config& config, const std::string& object,
                                                             const std::string& ns, inspection::notebook& notes) {
   const auto now = config.env ? config.env->now() : api::time_point();
@@ -25,7 +23,8 @@ tl::expected<json::object, inspection::read_error> diagnose(const inspector_conf
                         : diagnose_object(object, ns, notes, now).map(to_document);
 }
 
-task<> send_stations(inspector_state& state, const apiserver::http_exchange& x, const evidence_or_error& found,
+task<> send_stations(inspector_state& state, const apiserver::http_exchange& x,
+                     const tl::expected<inspection::evidence, inspection::read_error>& found,
                      const inspection::target& target, const std::string& ns) {
   constexpr int not_found = 404;
   if (!found && found.error().code != not_found) {
@@ -61,7 +60,7 @@ task<> serve_object(inspector_state& state, apiserver::http_exchange_ptr x, apis
   caller_reads reads(state, std::move(user));
   tl::expected<json::object, inspection::read_error> result;
   tl::expected<inspection::target, inspection::read_error> target;
-  evidence_or_error found;
+  tl::expected<inspection::evidence, inspection::read_error> found;
   // Each round reads what the rules found missing, which can lead to further objects.
   for (bool had_gaps = true; had_gaps;) {
     if (follow) {

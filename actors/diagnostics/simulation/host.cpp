@@ -120,6 +120,9 @@ task<> host::run_start(actor_core& self, std::string token) {
   try {
     const auto prepared = co_await boot(context, machine_, token);
     if (directory_) spawn_cluster(prepared);
+  } catch (const command_error& error) {
+    failure_ = error.what();
+    if (error.code() == error_code::cloned) control_->requested = cluster::process_exit::cloned;
   } catch (const std::runtime_error& error) {
     failure_ = error.what();
   }

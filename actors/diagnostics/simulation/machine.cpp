@@ -30,7 +30,7 @@ error_or<std::vector<std::string>> memory_disk::list(const path& directory) {
   return std::vector<std::string>(names.begin(), names.end());
 }
 
-memory_disk::outcome memory_disk::begin_change(const path& file) {
+error_or<> memory_disk::begin_change(const path& file) {
   if (!changes_left_) return {};
   if (*changes_left_ > 0) {
     --*changes_left_;
@@ -40,7 +40,7 @@ memory_disk::outcome memory_disk::begin_change(const path& file) {
   return troupe::failure("write " + file.string() + ": the power has failed");
 }
 
-memory_disk::outcome memory_disk::save_private(const path& file, std::string_view content) {
+error_or<> memory_disk::save_private(const path& file, std::string_view content) {
   return begin_change(file).map([&] {
     auto& saved = files_[file.native()];
     if (saved.content != content) saved.previous = std::exchange(saved.content, content);
@@ -48,7 +48,7 @@ memory_disk::outcome memory_disk::save_private(const path& file, std::string_vie
   });
 }
 
-memory_disk::outcome memory_disk::remove(const path& file) {
+error_or<> memory_disk::remove(const path& file) {
   if (!exists(file)) return {};
   return begin_change(file).map([&] {
     std::erase_if(files_, [&](const auto& each) { return (each.first + "/").starts_with(file.native() + "/"); });

@@ -16,16 +16,14 @@ enum class file_fault : std::uint8_t { deleted, emptied, truncated, corrupted, o
 /// The small files of a simulated machine. A directory exists while it has a file.
 class memory_disk final : public net::certificates::disk {
 public:
-  using outcome = error_or<>;
-
   bool exists(const path& file) override;
   error_or<std::string> load(const path& file) override;
   std::optional<std::int64_t> stamp(const path& file) override;
   error_or<std::vector<std::string>> list(const path& directory) override;
-  outcome save_private(const path& file, std::string_view content) override;
-  outcome save_public(const path& file, std::string_view content) override { return save_private(file, content); }
-  outcome remove(const path& file) override;
-  outcome create_directory(const path&) override { return {}; }
+  error_or<> save_private(const path& file, std::string_view content) override;
+  error_or<> save_public(const path& file, std::string_view content) override { return save_private(file, content); }
+  error_or<> remove(const path& file) override;
+  error_or<> create_directory(const path&) override { return {}; }
 
   /// Syncs `count` more changes. The next one calls `failed` and is lost, as are all others until `restore_power`.
   void fail_power_after(std::uint64_t count, std::function<void()> failed);
@@ -44,7 +42,7 @@ private:
     std::string content, previous;
     std::int64_t stamp = 0;
   };
-  outcome begin_change(const path& file);
+  error_or<> begin_change(const path& file);
 
   std::map<std::string, entry> files_;
   std::int64_t changes_ = 0;

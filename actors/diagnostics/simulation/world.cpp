@@ -1,7 +1,7 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "policies/cluster/join/token.hpp"
-#include "policies/cluster/member_health.hpp"
+#include "policies/framework/components.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -145,8 +145,7 @@ void world::restart_ended() {
       const bool has_power = n.files.has_power();
       n.failure = has_power ? n.process->failure() : "";
       spdlog::info("simulation: process_ended node={} power={} error=\"{}\"", name(id), has_power, n.failure);
-      if (requested == process_exit::cloned || policies::cluster::is_clone_error(n.failure))
-        stuck_ = name(id) + " was mistaken for a copy of itself";
+      if (requested == process_exit::cloned) stuck_ = name(id) + " was mistaken for a copy of itself";
       crash(id, !has_power);
       if (!has_power) n.restart = now_ + seconds(1);
       else if (requested != process_exit::removed)

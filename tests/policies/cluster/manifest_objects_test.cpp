@@ -11,7 +11,8 @@ TEST(manifest_objects, applies_namespaces_first_and_drops_server_fields) {
                                                  "metadata: {name: s, uid: u, resourceVersion: '3'}\n---\n"},
                                       {"b.json", R"({"apiVersion":"v1","kind":"Namespace","metadata":{"name":"n"}})"}});
   ASSERT_EQ(set.objects.size(), 2U);
-  EXPECT_EQ(set.objects[0].source, "b.json: Namespace n");
+  EXPECT_EQ(set.objects[0].file, "b.json");
+  EXPECT_EQ(set.objects[0].title, "Namespace n");
   EXPECT_EQ(api::json::serialize(set.objects[1].body),
             R"({"apiVersion":"v1","kind":"Secret","metadata":{"name":"s"}})");
   EXPECT_THAT(set.errors, testing::IsEmpty());
@@ -26,8 +27,12 @@ TEST(manifest_objects, a_bad_file_does_not_block_the_others) {
                          {"d.yaml", "replicas: 3"},
                          {"e.yaml", troupe::failure("unreadable")}});
   EXPECT_EQ(set.objects.size(), 1U);
-  EXPECT_THAT(set.errors, ElementsAre(StartsWith("a.yaml: line "), "c.yaml: Secret s is already defined in b.yaml",
-                                      StartsWith("d.yaml: each object needs"), "e.yaml: unreadable"));
+  std::vector<std::string> texts;
+  texts.reserve(set.errors.size());
+  for (const auto& each : set.errors)
+    texts.push_back(each.text());
+  EXPECT_THAT(texts, ElementsAre(StartsWith("a.yaml: line "), "c.yaml: Secret s is already defined in b.yaml",
+                                 StartsWith("d.yaml: each object needs"), "e.yaml: unreadable"));
 }
 
 TEST(manifest_objects, ignores_the_files_of_editors) {
