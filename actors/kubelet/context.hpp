@@ -16,7 +16,6 @@
 #include "actors/kubelet/probes/prober.hpp"
 #include "actors/kubelet/shutdown_manager.hpp"
 #include "actors/kubelet/sources.hpp"
-#include "actors/kubelet/user_ranges.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/runtime/interface/interface.hpp"
 #include "policies/framework/health/problem.hpp"
@@ -98,10 +97,8 @@ struct node_context {
   meter_actor meter;
   api::json::object allocatable; ///< of the node's status
   pods_api_actor pods_api{};
-  std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
   std::shared_ptr<probe_pauses> paused_probes = std::make_shared<probe_pauses>();
-  std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
   /// The volume content that pods have sent to the disk actor and that is not written yet
   std::shared_ptr<std::atomic<std::size_t>> unwritten_bytes = std::make_shared<std::atomic<std::size_t>>(0);
   std::shared_ptr<ingress_port_guard> ingress_ports = std::make_shared<ingress_port_guard>();

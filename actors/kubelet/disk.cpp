@@ -59,12 +59,24 @@ caf::result<shared<resolved_mounts>> make_container(const volume_workers& worker
   // Each run of a container replaces the mounts of the previous one.
   const std::string pins =
       order->termination_file.empty() ? fs::path() : fs::path(order->termination_file).replace_filename("subpaths");
-  const auto resolve = [order, pins] { return share(resolve_mounts(order->mounts, pins)); };
   const bool reads_volumes = std::ranges::any_of(order->mounts, [](auto& each) {
     return !each.sub_path.empty() || each.mount.spread == policies::oci::propagation::bidirectional;
   });
-  if (!reads_volumes && policies::node::nested_mounts(order->mounts).empty()) return respond_with(resolve);
-  return workers.run(pins, resolve, 1);
+  if (!reads_volumes && policies::node::nested_mounts(order->mounts).empty())
+    return respond_with([&] { return share(resolve_mounts(order->mounts, pins).mounts); });
+  const auto resolve = [order, pins](const response_promise<shared<resolved_mounts>>& response) {
+    return [response, resolved = resolve_mounts(order->mounts, pins)] {
+      // Only the actor writes to content volumes, so this cannot overlap with an update.
+      try {
+        for (const auto& each : resolved.nested)
+          create_content_mount_point(each.root, each.path, each.is_directory);
+        response.deliver(share(resolved_mounts(resolved.mounts)));
+      } catch (const std::exception& e) {
+        response.deliver(make_error(errc::runtime_failed, e.what()));
+      }
+    };
+  };
+  return workers.submit<shared<resolved_mounts>>(pins, 1, resolve);
 }
 
 /// Includes deleted logs, which the runtime must reopen.
@@ -95,10 +107,9 @@ std::int64_t use_of(const policies::node::disk_limit& limit) {
   return used;
 }
 
-std::string first_exceeded(const disk_limits& all) {
-  for (auto& limit : all)
-    if (use_of(limit) > limit.bytes_max) return limit.exceeded;
-  return {};
+std::uint64_t first_exceeded(const disk_limits& all) {
+  const auto found = std::ranges::find_if(all, [](const auto& limit) { return use_of(limit) > limit.bytes_max; });
+  return static_cast<std::uint64_t>(found - all.begin());
 }
 
 /// The part of `path` below `root`. Throws if the path is elsewhere.

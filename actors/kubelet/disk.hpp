@@ -67,8 +67,8 @@ using disk_actor = caf::typed_actor<
     caf::replies_to<logs_atom, shared<log_order>>::with<std::vector<std::string>>,
     /// What each of them takes, in the same order.
     caf::replies_to<measure_atom, shared<disk_limits>>::with<std::vector<std::int64_t>>,
-    /// The text of the first limit that is exceeded, as `du` counts; empty: none.
-    caf::replies_to<check_limits_atom, shared<disk_limits>>::with<std::string>,
+    /// The index of the first limit that is exceeded, as `du` counts, or the number of limits if none is.
+    caf::replies_to<check_limits_atom, shared<disk_limits>>::with<std::uint64_t>,
     /// Reads the files from which a container takes environment variables.
     caf::replies_to<env_files_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
     /// The usage of a path's file system, or zeros. Fails while an earlier request for the path hangs.
@@ -118,7 +118,7 @@ public:
   }
   auto find_large_logs(const shared<log_order>& order) const { return request(logs_atom::value, order); }
   auto measure(const shared<disk_limits>& places) const { return request(measure_atom::value, places); }
-  auto check_limits(const shared<disk_limits>& limits) const { return request(check_limits_atom::value, limits); }
+  auto find_exceeded(const shared<disk_limits>& limits) const { return request(check_limits_atom::value, limits); }
   auto read_env_files(const shared<env_file_places>& places) const { return request(env_files_atom::value, places); }
   auto file_system_usage(const std::string& path) const { return request(stats_atom::value, path); }
   auto generate_key(const std::string& type) const { return request(make_atom::value, type); }

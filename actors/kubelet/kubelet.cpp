@@ -13,14 +13,13 @@ namespace node_rules = policies::node;
 
 namespace {
 
-meter_config meter_config_of(const kubelet_config& c, const std::shared_ptr<claim_places>& claims) {
+meter_config meter_config_of(const kubelet_config& c) {
   return {.node = c.facts.name,
           .milli_cpu = c.facts.milli_cpu,
           .memory_bytes = c.facts.memory_bytes,
           .runtime = c.runtime,
           .machine = c.machine,
           .disk = c.disk,
-          .claims = claims,
           .interval = c.stats_interval};
 }
 
@@ -175,7 +174,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
                                       directory::directory_actor dir, kubelet_config config) {
   node_context context{.env = env, .config = std::move(config), .puller = {}, .meter = {}, .allocatable = {}};
   context.puller = self->spawn(puller, env, context.config.runtime.images, context.config.pulls);
-  context.meter = self->spawn(meter, env, meter_config_of(context.config, context.claims));
+  context.meter = self->spawn(meter, env, meter_config_of(context.config));
   if (auto& c = context.config; c.eviction.machine) {
     c.eviction.runtime = c.runtime;
     c.eviction.disk = c.disk;

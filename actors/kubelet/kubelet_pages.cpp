@@ -117,12 +117,10 @@ api::json::object configuration(const kubelet_config& c) {
 
 } // namespace
 
-/// The meter is asked only where there are volumes to look at.
 caf::result<std::uint32_t, std::string, std::string> kubelet_state::metrics_with_volumes() {
   auto text = own_page(*context_.ctx, pods_, logs_.containers()) + metrics::process_page();
   for (const auto* prefix : {"kubelet_", "kubeproxy_", "rest_client_", "storage_operation_"})
     text += metrics::instruments::instance().page(prefix);
-  if (context_.ctx->claims->all().empty()) return metrics_page(std::move(text));
   auto answer = context_.self->make_promise<std::uint32_t, std::string, std::string>();
   const std::string type(policies::metrics::exposition_type);
   context_.self

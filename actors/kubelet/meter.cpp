@@ -87,9 +87,9 @@ task<> meter_state::add_images(measures::node_stats& result) {
 }
 
 task<> meter_state::add_volumes(measures::node_stats& result) {
-  if (!config.claims || !config.disk) co_return;
+  if (!config.disk) co_return;
   const disk_client files(self->core(), config.disk, volume_stats_timeout);
-  auto places = config.claims->all();
+  auto places = claims; // They can change while this task waits.
   std::set<std::string> failed;
   for (auto& pod : result.pods) {
     for (const auto& each : places[pod.uid]) {
@@ -219,6 +219,7 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
     write = listeners_page;
     wanted = detail::listeners;
   } else if (path == "/metrics") {
+    if (claims.empty()) return {std::uint32_t{200}, std::move(type), std::string()};
     write = measures::volumes_page;
   } else {
     write = measures::cadvisor_page;
@@ -267,6 +268,12 @@ meter_actor::behavior_type meter(meter_state::self_pointer self, environment_ptr
   return {
       [=](read_atom, const std::string& target) { return self->state.page(target); },
       [=](stats_atom) { return self->state.objects(); },
+      [&s](add_volume_atom, const std::string& uid, const std::string& volume, const std::string& claim,
+           const std::string& path) { s.claims[uid][volume] = {volume, claim, path}; },
+      [&s](remove_volume_atom, const std::string& uid, const std::string& volume) {
+        s.claims[uid].erase(volume);
+        if (s.claims[uid].empty()) s.claims.erase(uid);
+      },
   };
 }
 

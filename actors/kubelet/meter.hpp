@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <utility>
@@ -18,39 +17,19 @@
 
 namespace troupe::actors::kubelet {
 
-/// Where the volumes of claims are on a node. Pods say it, the meter looks how full they are.
-class claim_places {
-public:
-  struct place {
-    std::string volume, claim, path; ///< names in the pod and of the claim
-  };
-  void put(const std::string& uid, place p) {
-    std::lock_guard guard(mutex_);
-    auto volume = p.volume;
-    all_[uid].insert_or_assign(std::move(volume), std::move(p));
-  }
-  void erase(const std::string& uid, const std::string& volume) {
-    std::lock_guard guard(mutex_);
-    auto found = all_.find(uid);
-    if (found != all_.end() && found->second.erase(volume) != 0 && found->second.empty()) all_.erase(found);
-  }
-  using by_pod = std::map<std::string, std::map<std::string, place>>; ///< by uid and name of the volume
-  [[nodiscard]] by_pod all() const {
-    std::lock_guard guard(mutex_);
-    return all_;
-  }
-
-private:
-  mutable std::mutex mutex_;
-  by_pod all_;
-};
+using add_volume_atom = caf::atom_constant<caf::atom("add_volume")>;
+using remove_volume_atom = caf::atom_constant<caf::atom("rm_volume")>;
 
 /// Measures a node and its pods: CPU time now and then, so that it knows rates, and the rest when somebody asks.
 using meter_actor = caf::typed_actor<
     /// A page with figures, by path and query: code, type and text of the answer.
     caf::replies_to<read_atom, std::string>::with<std::uint32_t, std::string, std::string>,
     /// The figures as objects of metrics.k8s.io.
-    caf::replies_to<stats_atom>::with<std::string>>;
+    caf::replies_to<stats_atom>::with<std::string>,
+    /// A pod has mounted a PVC: the pod's UID, the volume's name, the PVC's name and the path.
+    caf::reacts_to<add_volume_atom, std::string, std::string, std::string, std::string>,
+    /// The pod with this UID has unmounted the volume with this name.
+    caf::reacts_to<remove_volume_atom, std::string, std::string>>;
 
 struct meter_config {
   std::string node;
@@ -58,7 +37,6 @@ struct meter_config {
   runtime::handles runtime;
   std::function<policies::metrics::machine_usage()> machine; ///< null: the machine uses what its pods use
   disk_actor disk;                                           ///< null: the volumes of claims are not looked at
-  std::shared_ptr<claim_places> claims;                      ///< null: there are none
   caf::timespan interval{0};                                 ///< 0: it measures only when it is asked
   caf::timespan runtime_timeout = std::chrono::seconds(10);
   caf::timespan fresh = std::chrono::seconds(1); ///< so long a measurement serves the next question
@@ -85,6 +63,9 @@ struct meter_state {
   caf::result<std::uint32_t, std::string, std::string> page(const std::string& target);
   caf::result<std::string> objects();
 
+  struct mounted_claim {
+    std::string volume, claim, path;
+  };
   struct question {
     runtime::detail wanted;
     on_measured then;
@@ -92,6 +73,7 @@ struct meter_state {
   self_pointer self;
   environment_ptr env;
   meter_config config;
+  std::map<std::string, std::map<std::string, mounted_claim>> claims; ///< By pod UID and volume name
   std::set<std::string> unresponsive; ///< The subjects of pods with a volume that could not be measured.
   policies::metrics::cpu_rates rates; ///< by the steady clock
   policies::metrics::wall_clock wall;

@@ -59,7 +59,7 @@ error_or<> standard_directory::bind(const std::string& name) const {
       if (auto made = net::owned::make_directories(source / entry.path().lexically_relative(target), 0755); !made)
         return made;
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
-    return runtime::files::failure("mount " + target.string());
+    return runtime::files::errno_failure("mount " + target.string());
   return {};
 }
 
@@ -77,7 +77,7 @@ error_or<> standard_directory::claim() const try {
       return failure(fmt::format("{}/{} belongs to another kubelet", path_, name));
   // Two nodes of one host can start at the same time.
   const net::process::fd lock(::open((path_ + "/.troupe-lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || ::flock(lock.number(), LOCK_EX) != 0) return runtime::files::failure("lock " + path_);
+  if (!lock || ::flock(lock.number(), LOCK_EX) != 0) return runtime::files::errno_failure("lock " + path_);
   for (const auto& name : missing)
     if (auto unused = check_unused(name); !unused) return unused;
   for (const auto& name : missing)

@@ -2,7 +2,6 @@
 #include "policies/runtime/interface/config.hpp"
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 
 namespace troupe::actors::kubelet {
@@ -12,7 +11,6 @@ class user_ranges {
 public:
   /// The first of the pod's; the same as long as it keeps them.
   std::int64_t take(const std::string& uid) {
-    std::lock_guard guard(mutex_);
     if (auto found = by_pod_.find(uid); found != by_pod_.end()) return found->second;
     // The first range is the node's own. The search starts at a range that depends on the pod, so that a new pod is
     // unlikely to get the IDs of one that has just ended or that runs on another node.
@@ -27,12 +25,10 @@ public:
   /// What an earlier process has given to a pod that runs.
   void keep(const std::string& uid, std::int64_t first) {
     if (first == 0) return;
-    std::lock_guard guard(mutex_);
     pods_[first] = uid;
     by_pod_[uid] = first;
   }
   void give_back(const std::string& uid) {
-    std::lock_guard guard(mutex_);
     auto found = by_pod_.find(uid);
     if (found == by_pod_.end()) return;
     pods_.erase(found->second);
@@ -40,7 +36,6 @@ public:
   }
 
 private:
-  std::mutex mutex_;
   std::map<std::int64_t, std::string> pods_; ///< by their first user
   std::map<std::string, std::int64_t> by_pod_;
 };

@@ -29,7 +29,7 @@ std::string end_of_log(const std::string& path) {
   std::string text(window, '\0');
   const auto begin = std::max<off_t>(0, ::lseek(file.number(), 0, SEEK_END) - window);
   const auto size = ::pread(file.number(), text.data(), text.size(), begin);
-  if (size < 0) return files::failure("read " + path).value().message();
+  if (size < 0) return files::errno_failure("read " + path).value().message();
   text.resize(static_cast<std::size_t>(size));
   std::string out;
   oci::log_formatter formatter({});
@@ -46,7 +46,7 @@ std::string end_of_message_file(const std::string& path) {
   if (!file || ::fstat(file.number(), &s) != 0 || !S_ISREG(s.st_mode)) return {};
   std::string out(message_limit + 1, '\0'); // The extra byte tells `last_bytes` that the text is cut.
   const auto size = ::pread(file.number(), out.data(), out.size(), std::max<off_t>(0, s.st_size - std::ssize(out)));
-  if (size < 0) return files::failure("Error on reading termination log " + path).value().message();
+  if (size < 0) return files::errno_failure("Error on reading termination log " + path).value().message();
   out.resize(static_cast<std::size_t>(size));
   return std::string(text::last_bytes(out, message_limit));
 }

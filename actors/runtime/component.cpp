@@ -112,15 +112,12 @@ handles spawn_simulated(caf::actor_system& system, const environment_ptr& env, c
   return spawn_hollow(system, env, config);
 }
 
-std::string runtime_problem(const process_config& host) {
+error_or<> check_runtime(const process_config& host) {
   if (!runs_containers(host)) return {};
-  if (const auto before = saved_endpoint(host); !before) return before.error().message();
-  if (options_of(host).kind == runtime_kind::cri) {
-    const auto reachable = cri::check_endpoint(options_of(host).endpoint);
-    return reachable ? "" : reachable.error().message();
-  }
+  if (const auto before = saved_endpoint(host); !before) return failure(before.error());
+  if (options_of(host).kind == runtime_kind::cri) return cri::check_endpoint(options_of(host).endpoint);
   for (auto& condition : probe_machine(embedded_of(host)))
-    if (condition.fatal) return std::move(condition.message);
+    if (condition.fatal) return failure(std::move(condition.message));
   return {};
 }
 

@@ -2,6 +2,7 @@
 #include "actors/framework/settings/process_config.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include "actors/runtime/interface/embedded.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 
 namespace troupe::actors::runtime {
@@ -26,8 +27,8 @@ struct runtime_name {
                                       const std::string& node, const std::string& pod_cidr,
                                       const pod_listener& listener);
 
-/// Why the runtime cannot run containers; empty if it can.
-[[nodiscard]] std::string runtime_problem(const process_config& host);
+/// Fails if the runtime cannot run containers.
+[[nodiscard]] error_or<> check_runtime(const process_config& host);
 
 /// Returns why the node cannot attach pods to its external network, and what to do. Empty if it can, or if the network
 /// is the built-in one. Blocks.

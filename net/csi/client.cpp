@@ -31,6 +31,20 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
   return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
 }
 
+error_code classify_status(grpc::StatusCode code) {
+  switch (code) {
+  case grpc::CANCELLED: return error_code::canceled;
+  case grpc::DEADLINE_EXCEEDED: return error_code::timed_out;
+  case grpc::UNAVAILABLE:
+  case grpc::RESOURCE_EXHAUSTED:
+  case grpc::ABORTED: return error_code::unavailable;
+  case grpc::INVALID_ARGUMENT:
+  case grpc::OUT_OF_RANGE: return error_code::invalid_argument;
+  case grpc::NOT_FOUND: return error_code::not_found;
+  default: return error_code::unknown;
+  }
+}
+
 template <class Stub, class Request, class Response>
 error_or<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
                        const Request& request, std::chrono::seconds timeout = limit) {
@@ -38,7 +52,7 @@ error_or<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContex
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   Response out;
   if (auto done = (stub.*verb)(&context, request, &out); !done.ok())
-    return tl::unexpected(rpc::error_text(done.error_code(), done.error_message()));
+    return failure(classify_status(done.error_code()), rpc::error_text(done.error_code(), done.error_message()));
   return out;
 }
 

@@ -4,6 +4,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/messages.hpp"
+#include "actors/kubelet/user_ranges.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 
@@ -33,6 +34,7 @@ public:
   inspectable<kubelet_inside::base>* const self;
   const health::reporter problems{*self};
   node_context_ptr ctx;
+  user_ranges users;
   directory::directory_actor host_directory;
   apiserver::apiserver_actor api_server; ///< Null while there is none
   bool adopted = false;                  ///< The list of pods has been matched with the runtime's inventory.

@@ -140,7 +140,7 @@ void pod_manager::add(const object_handle& object, const shared<runtime::invento
   std::vector<runtime::container_status> runs;
   if (existing) {
     for (auto& s : existing->sandboxes) {
-      context_.ctx->users->keep(s.config.uid, s.config.first_user); // A new pod must not get this range.
+      context_.users.keep(s.config.uid, s.config.first_user); // A new pod must not get this range.
       if (s.ready && (!context_.adopted || s.config.uid == uid)) found_running_.insert(s.config.uid);
       if (s.config.uid == uid) sandboxes.push_back(s);
     }
@@ -156,9 +156,11 @@ void pod_manager::add(const object_handle& object, const shared<runtime::invento
 void pod_manager::start_pod_actor(entry& target, const std::optional<rules::refusal>& rejection,
                                   runtime::inventory existing) {
   target.stage = rejection ? admission_stage::rejected : admission_stage::admitted;
+  const bool host_users = corev1::pod(*target.pod).spec().host_users().value_or(true);
+  const std::int64_t first_user = host_users ? 0 : context_.users.take(std::string(target.pod->uid()));
   target.actor = context_.self->spawn<caf::monitored>(pod, context_.ctx, pod_parent_actor(context_.self), target.pod,
                                                       std::move(existing.sandboxes), std::move(existing.containers),
-                                                      rejection, checkpoints_);
+                                                      rejection, checkpoints_, first_user);
   subscribe_to_trust_bundles(target);
 }
 
@@ -168,7 +170,7 @@ std::string pod_manager::on_actor_down(const caf::down_msg& down) {
   if (!down.reason) {
     auto uid = found->first;
     context_.ctx->probes->forget(uid);
-    context_.ctx->users->give_back(uid);
+    context_.users.give_back(uid);
     found_running_.erase(uid);
     checkpoints_.erase({"", uid});
     pods_.erase(found);

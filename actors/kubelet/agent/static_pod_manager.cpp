@@ -36,7 +36,7 @@ bool static_pod_manager::keep_unmatched(const runtime::sandbox_status& sandbox) 
   if (manifests_complete_ || source == config.annotations.end() || source->second != "file") return false;
   const auto named = entries_.find({config.ns, config.name});
   if (named != entries_.end() && named->second.wanted) return false;
-  context_.ctx->users->keep(config.uid, config.first_user);
+  context_.users.keep(config.uid, config.first_user);
   unmatched_.push_back(sandbox);
   return true;
 }

@@ -188,7 +188,7 @@ task<> drivers_state::expand(kubelet::volume_use use) {
   const auto call_driver = [&] { result = grow(order); };
   co_await workers->run(volumes::unique_name(*volume), call_driver);
   auto body = result ? api::json::object(claim->body(), api::json::storage_ptr())
-                     : policies::node::expansion_failed(*claim, result.error().message(), env->now());
+                     : policies::node::expansion_failed(*claim, result.error(), env->now());
   if (result) body["status"] = policies::node::grown_status(use.what);
   co_await write_claim_status(api, claim, body);
   kubelet::or_throw(result);

@@ -65,7 +65,7 @@ error_or<> mount_and_record(const driver& by, const Request& request, const std:
   if (is_first) write_record(directory, record);
   const auto done = by.client->call(request);
   if (done) record.erase(mounted_key);
-  if (!done && volumes::is_final_error(done.error().message())) record[mounted_key] = "no";
+  if (!done && volumes::is_final_error(done.error().code())) record[mounted_key] = "no";
   if (is_first) write_record(directory, record);
   if (!done) return tl::unexpected(done.error());
   return {};

@@ -23,7 +23,7 @@ public:
     known_ = stamp();
     if (!files::exists(path_)) return std::string();
     auto bytes = files::read(path_, std::numeric_limits<std::size_t>::max());
-    if (!bytes) return files::failure("read " + path_);
+    if (!bytes) return files::errno_failure("read " + path_);
     return std::move(*bytes);
   }
 
@@ -37,13 +37,13 @@ public:
 
   error_or<> append(std::string_view bytes) override {
     const net::process::fd file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC));
-    if (!file) return files::failure("open " + path_);
+    if (!file) return files::errno_failure("open " + path_);
     while (!bytes.empty()) {
       const auto written = ::write(file.number(), bytes.data(), bytes.size());
-      if (written < 0) return files::failure("write " + path_);
+      if (written < 0) return files::errno_failure("write " + path_);
       bytes.remove_prefix(static_cast<std::size_t>(written));
     }
-    if (::fdatasync(file.number()) != 0) return files::failure("sync " + path_);
+    if (::fdatasync(file.number()) != 0) return files::errno_failure("sync " + path_);
     known_ = stamp();
     return {};
   }

@@ -45,8 +45,9 @@ pod_state::pod_state(self_pointer self)
 void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
                       const std::vector<runtime::sandbox_status>& sandboxes,
                       const std::vector<runtime::container_status>& runs, const std::optional<node::refusal>& misfit,
-                      const api::object_table& checkpoints) {
+                      const api::object_table& checkpoints, std::int64_t first_user) {
   context_.ctx = std::move(ctx);
+  context_.first_user = first_user;
   context_.kubelet = std::move(kubelet);
   context_.pod = std::move(object);
   const auto first_seen = context_.now();
@@ -256,8 +257,9 @@ pod_actor::behavior_type pod_state::handlers() {
 pod_actor::behavior_type pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet,
                              object_handle object, std::vector<runtime::sandbox_status> sandboxes,
                              std::vector<runtime::container_status> runs, std::optional<policies::node::refusal> misfit,
-                             const api::object_table& checkpoints) {
-  self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit, checkpoints);
+                             const api::object_table& checkpoints, std::int64_t first_user) {
+  self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit, checkpoints,
+                    first_user);
   tell_state(self, [self] { return self->state.describe(); });
   return self->state.handlers();
 }

@@ -28,7 +28,8 @@ public:
   /// `sandboxes` and `runs` are what an earlier kubelet left. `misfit` says why the pod does not fit on the node.
   void start(node_context_ptr ctx, pod_parent_actor kubelet, object_handle object,
              const std::vector<runtime::sandbox_status>& sandboxes, const std::vector<runtime::container_status>& runs,
-             const std::optional<policies::node::refusal>& misfit, const api::object_table& checkpoints);
+             const std::optional<policies::node::refusal>& misfit, const api::object_table& checkpoints,
+             std::int64_t first_user);
   pod_actor::behavior_type handlers();
   [[nodiscard]] api::json::object describe() const;
 
@@ -65,6 +66,6 @@ private:
 pod_actor::behavior_type pod(pod_state::self_pointer self, node_context_ptr ctx, pod_parent_actor kubelet,
                              object_handle object, std::vector<runtime::sandbox_status> sandboxes,
                              std::vector<runtime::container_status> runs, std::optional<policies::node::refusal> misfit,
-                             const api::object_table& checkpoints);
+                             const api::object_table& checkpoints, std::int64_t first_user);
 
 } // namespace troupe::actors::kubelet

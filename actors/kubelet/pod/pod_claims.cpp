@@ -78,7 +78,9 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
-  if (!block && !remote) context_.ctx->claims->put(std::string(context_.pod->uid()), {use->what.name, claim, path});
+  if (!block && !remote)
+    actors::notify(context_.ctx->meter, add_volume_atom::value, std::string(context_.pod->uid()), use->what.name, claim,
+                   path);
   if (uses_drivers()) expand_if_due(use->what);
 }
 
@@ -158,7 +160,7 @@ task<> pod_claims::unpublish() {
   const auto& config = context_.config();
   co_await context_.volume_plugin(config.drivers).unpublish(context_.directory());
   for (const auto& each : published_)
-    context_.ctx->claims->erase(std::string(context_.pod->uid()), each.first);
+    actors::notify(context_.ctx->meter, remove_volume_atom::value, std::string(context_.pod->uid()), each.first);
 }
 
 } // namespace troupe::actors::kubelet

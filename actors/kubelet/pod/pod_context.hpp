@@ -79,6 +79,7 @@ public:
   policies::node::pod_record record;
   policies::offline::checkpoint checkpoint; ///< Stays empty unless `saves_checkpoints`.
   api::time_point seen_since{};             ///< When this actor started, by `steady_now`.
+  std::int64_t first_user = 0;              ///< The host's user that is root in the pod.
   bool gone = false;                        ///< The Pod no longer exists in the API.
 
 private:

@@ -15,7 +15,6 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <iterator>
-#include <mutex>
 #include <set>
 #include <sstream>
 #include <stdexcept>
@@ -91,9 +90,6 @@ void write_new(const fs::path& path, const volume_file& file, std::int64_t group
     fail("chown", path.string());
   if (::fchmod(out.number(), group >= 0 ? file.mode | group_readable : file.mode) != 0) fail("chmod", path.string());
 }
-
-/// Serializes the updates of content volumes with the workers that create mount points in them.
-std::mutex content_mutex;
 
 /// Keeps the inode of `to`, and so the mounts on it.
 void copy_in_place(const fs::path& from, const fs::path& to) {
@@ -222,7 +218,6 @@ void write_file(const std::string& path, const std::string& bytes, std::uint32_t
 }
 
 void write_content(const std::string& root_path, const volume_files& files, std::int64_t group, api::time_point now) {
-  const std::lock_guard guard(content_mutex);
   fs::path root(root_path);
   auto present = present_files(root);
   auto wanted = files;
@@ -249,7 +244,6 @@ void write_content(const std::string& root_path, const volume_files& files, std:
 void create_content_mount_point(const std::string& root, const std::string& path, bool is_directory) {
   if (auto valid = policies::node::check_content_path(path); !valid)
     throw std::runtime_error("cannot create a nested mount point: " + valid.error().message());
-  const std::lock_guard guard(content_mutex);
   if (!fs::exists(root)) throw std::runtime_error("the pod has terminated");
   // A mount behind a link would land in the current version of the files, which the next update deletes.
   fs::path prefix;

@@ -26,11 +26,20 @@ void make_volume(const volume_order& order, std::int64_t group, api::time_point 
 /// Replaces the files of a content volume by the steps of policies/kubelet/volumes/atomic_layout.
 void write_content(const std::string& root, const policies::node::volume_files& files, std::int64_t group,
                    api::time_point now);
-/// Creates a mount point in a content volume that survives the updates of its files.
+/// Creates a mount point in a content volume that survives the updates of its files. It must not run during one.
 void create_content_mount_point(const std::string& root, const std::string& path, bool is_directory);
+
+struct content_mount_point {
+  std::string root, path;
+  bool is_directory = false;
+};
+struct mount_resolution {
+  resolved_mounts mounts;
+  std::vector<content_mount_point> nested; ///< The caller must create these.
+};
 /// Resolves the sub paths of a container's mounts, making directories that are missing. Where the process may mount, a
 /// sub path is pinned by a bind mount below `pins`, so that a container cannot swap it for a link afterwards.
-[[nodiscard]] resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>& mounts,
+[[nodiscard]] mount_resolution resolve_mounts(const std::vector<policies::node::planned_mount>& mounts,
                                              const std::string& pins);
 /// A tmpfs of at most `size_limit` bytes (0: half of the memory) at an existing directory; nothing if one is there. The
 /// kernel does not swap it out, where it can be told so. `root` has the mount options for the root's mode and group.

@@ -132,7 +132,7 @@ void mount_huge_pages(const std::string& path, const std::string& page_size, std
     throw std::runtime_error(fmt::format("mount of huge pages at {}: {}", path, std::strerror(errno)));
 }
 
-resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>& mounts, const std::string& pins) {
+mount_resolution resolve_mounts(const std::vector<policies::node::planned_mount>& mounts, const std::string& pins) {
   resolved_mounts out;
   std::size_t number = 0;
   for (auto& m : mounts) {
@@ -155,11 +155,12 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     }
     out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
   }
+  std::vector<content_mount_point> points;
   for (const auto& nested : policies::node::nested_mounts(mounts))
     if (const auto& source = out[nested.inner].host_path; mounts[nested.outer].sub_path.empty())
-      create_content_mount_point(out[nested.outer].host_path, nested.path, source.empty() || fs::is_directory(source));
-  return policies::node::without_redundant_mounts(out,
-                                                  [](const auto& path) { return fs::weakly_canonical(path).string(); });
+      points.push_back({out[nested.outer].host_path, nested.path, source.empty() || fs::is_directory(source)});
+  const auto canonical = [](const auto& path) { return fs::weakly_canonical(path).string(); };
+  return {policies::node::without_redundant_mounts(out, canonical), std::move(points)};
 }
 
 } // namespace troupe::actors::kubelet

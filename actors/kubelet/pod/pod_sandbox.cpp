@@ -80,8 +80,7 @@ task<> pod_sandbox::run(std::string handler) {
   auto config =
       node::sandbox_config_of(*context_.pod, context_.record.sandbox_attempts, dns, context_.config().logs_dir);
   config.handler = std::move(handler);
-  if (!context_.view().spec().host_users().value_or(true))
-    config.first_user = context_.ctx->users->take(std::string(context_.pod->uid()));
+  config.first_user = context_.first_user;
   const bool host_network = config.host_network;
   ++context_.record.sandbox_attempts;
   context_.record.limits = config.limits;

@@ -120,15 +120,15 @@ task<> pod_eviction::measure_disk_usage() {
   const auto places = node::volume_places(*context_.pod, context_.directory());
   if (!places) co_return;
   const auto& config = context_.config();
-  auto limits = node::disk_limits(*context_.pod, context_.record, *places, context_.directory(),
-                                  node::log_directory(config.logs_dir, *context_.pod));
+  const auto limits = share(node::disk_limits(*context_.pod, context_.record, *places, context_.directory(),
+                                              node::log_directory(config.logs_dir, *context_.pod)));
   const auto started = context_.now();
-  const auto exceeded = co_await context_.files().check_limits(share(std::move(limits))).or_error();
+  const auto exceeded = co_await context_.files().find_exceeded(limits).or_error();
   if (!exceeded) {
     context_.event(true, "DiskUsageUnknown", "Storage limits are not enforced: " + user_text(exceeded.error()));
     co_return watch_disk_usage();
   }
-  if (!exceeded->empty()) co_return evict(node::evicted_reason, *exceeded);
+  if (*exceeded < limits->size()) co_return evict(node::evicted_reason, (*limits)[*exceeded].exceeded);
   schedule(std::max(config.usage_interval, caf::timespan(context_.now() - started) * idle_per_busy));
 }
 

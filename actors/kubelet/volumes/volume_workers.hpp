@@ -18,17 +18,25 @@ public:
   /// `path` run in order. The request fails at once if `pending_max` of them have not finished.
   template <class Work, class Result = std::invoke_result_t<Work>>
   caf::result<Result> run(const std::string& path, Work work, std::size_t pending_max = 128) const {
+    return submit<Result>(path, pending_max, [work = std::move(work)](const auto& response) {
+      if constexpr (std::is_void_v<Result>) {
+        work();
+        return [response] { response.deliver(); };
+      } else {
+        return [response, result = work()] { response.deliver(result); };
+      }
+    });
+  }
+
+  /// Like `run`, but `work` returns a function that runs in the actor and delivers the response.
+  template <class Result, class Work>
+  caf::result<Result> submit(const std::string& path, std::size_t pending_max, Work work) const {
     if (pool_->jobs_in(path) >= pending_max)
       return make_error(errc::runtime_failed, "an earlier operation on " + path + " has not finished");
     const response_promise<Result> response(*core_);
     auto attempt = [response, work = std::move(work)]() -> std::function<void()> {
       try {
-        if constexpr (std::is_void_v<Result>) {
-          work();
-          return [response] { response.deliver(); };
-        } else {
-          return [response, result = work()] { response.deliver(result); };
-        }
+        return work(response);
       } catch (const std::exception& error) {
         return [response, failure = make_error(errc::runtime_failed, error.what())] { response.deliver(failure); };
       }

@@ -48,7 +48,7 @@ runtime::images_actor::behavior_type images(runtime::images_state::self_pointer 
         return state->in_lane<shared<image_info>>(request->image,
                                                   [=] { return handle_of(pull_image(*client, *request)); });
       },
-      [](stats_atom, const std::string&) { return runtime::pull_progress{}; },
+      [](runtime::progress_atom, const std::string&) { return runtime::pull_progress{}; },
       [=](status_atom, const std::string& name) {
         return state->in_lane<shared<image_info>>("read", [=] { return handle_of(find_image(*client, name)); });
       },

@@ -109,7 +109,7 @@ error_or<> cgroups::open_top() const {
   for (int i = 1;; ++i) {
     for (int pid : pids_in(mount_ + "/cgroup.procs")) {
       if (::mkdir((mount_ + "/init").c_str(), 0755) != 0 && errno != EEXIST)
-        return files::failure("create cgroup /init");
+        return files::errno_failure("create cgroup /init");
       (void)enter("/init", pid);
     }
     if (auto done = open(); done || i == tries) return done;
@@ -137,7 +137,8 @@ error_or<> cgroups::make(const std::string& path, const oci::resources& limits) 
           (void)files::put(base + path.substr(0, slash) + "/cgroup.subtree_control", c);
       }
       const auto directory = base + path.substr(0, at);
-      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return files::failure("create cgroup " + path);
+      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST)
+        return files::errno_failure("create cgroup " + path);
       // runc walks this path as the root user of a pod's user namespace, and the node's umask would keep it out.
       (void)net::owned::directory(directory).set_mode(0755);
     }

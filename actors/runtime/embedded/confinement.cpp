@@ -120,16 +120,16 @@ namespace {
 /// may not take other limits from it, and runc does, so a copy for that has none.
 error_or<fd> mapped_copy(const std::string& path, const std::string& users, bool alone, bool read_only = false) {
   fd tree(::open_tree(AT_FDCWD, path.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
-  if (!tree) return files::failure("copy the mount of " + path);
+  if (!tree) return files::errno_failure("copy the mount of " + path);
   const fd whose(::open(users.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!whose) return files::failure("open " + users);
+  if (!whose) return files::errno_failure("open " + users);
   mount_attr wanted{};
   wanted.attr_set = MOUNT_ATTR_IDMAP;
   wanted.userns_fd = static_cast<std::uint64_t>(whose.number());
   if (alone) wanted.propagation = MS_PRIVATE;
   if (read_only) wanted.attr_clr = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC;
   if (::mount_setattr(tree.number(), "", AT_EMPTY_PATH | AT_RECURSIVE, &wanted, sizeof wanted) != 0)
-    return files::failure(fmt::format("the file system of {} does not support ID-mapped mounts", path));
+    return files::errno_failure(fmt::format("the file system of {} does not support ID-mapped mounts", path));
   return tree;
 }
 
@@ -138,7 +138,7 @@ error_or<> mount_mapped(const std::string& from, const std::string& to, const st
   auto tree = mapped_copy(from, users, alone, read_only);
   if (!tree) return tl::unexpected(tree.error());
   if (::move_mount(tree->number(), "", AT_FDCWD, to.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0)
-    return files::failure("mount " + to);
+    return files::errno_failure("mount " + to);
   return {};
 }
 
@@ -191,7 +191,7 @@ error_or<> map_mounts(std::vector<oci::mount_point>& mounts, const std::string& 
     auto& m = mounts[i];
     auto to = fmt::format("{}/{}", directory, i);
     struct stat s{};
-    if (::stat(m.host_path.c_str(), &s) != 0) return files::failure("stat " + m.host_path);
+    if (::stat(m.host_path.c_str(), &s) != 0) return files::errno_failure("stat " + m.host_path);
     auto made = S_ISDIR(s.st_mode) ? files::make_directories(to) : files::write(to, "");
     if (!made) return made;
     if (auto done = mount_mapped(m.host_path, to, users, m.spread == oci::propagation::none, m.read_only); !done)

@@ -25,7 +25,8 @@ error_or<std::string> log_path_for_conmon(const conmon_launch& w) {
   if (w.log_path.find(':') == std::string::npos) return w.log_path;
   const std::filesystem::path log = w.log_path;
   const auto link = w.bundle + "/logs";
-  if (::symlink(log.parent_path().c_str(), link.c_str()) != 0 && errno != EEXIST) return files::failure("symlink");
+  if (::symlink(log.parent_path().c_str(), link.c_str()) != 0 && errno != EEXIST)
+    return files::errno_failure("symlink");
   return link + "/" + log.filename().string();
 }
 
@@ -76,7 +77,7 @@ error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
   const auto log_path = log_path_for_conmon(what);
   if (!log_path) return tl::unexpected(log_path.error());
   int pipes[2];
-  if (::pipe2(pipes, O_CLOEXEC) != 0) return files::failure("pipe");
+  if (::pipe2(pipes, O_CLOEXEC) != 0) return files::errno_failure("pipe");
   net::process::fd in(pipes[0]), out(pipes[1]);
   constexpr int sync_target = 3;
   auto started = net::process::start({.argv = arguments(what, *log_path),
@@ -96,8 +97,8 @@ error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
 
 error_or<> conmon_control(const std::string& bundle, std::string_view line) {
   net::process::fd pipe(::open((bundle + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
-  if (!pipe) return files::failure("open control pipe");
-  if (::write(pipe.number(), line.data(), line.size()) < 0) return files::failure("write control pipe");
+  if (!pipe) return files::errno_failure("open control pipe");
+  if (::write(pipe.number(), line.data(), line.size()) < 0) return files::errno_failure("write control pipe");
   return {};
 }
 

@@ -60,7 +60,7 @@ std::uint64_t capability_bounds() {
 
 error_or<oci::device_node> device_at(const oci::device& d) {
   struct stat s{};
-  if (::stat(d.host_path.c_str(), &s) != 0) return files::failure("device " + d.host_path);
+  if (::stat(d.host_path.c_str(), &s) != 0) return files::errno_failure("device " + d.host_path);
   if (!S_ISCHR(s.st_mode) && !S_ISBLK(s.st_mode)) return tl::unexpected(d.host_path + " is not a device");
   return oci::device_node{.path = d.container_path.empty() ? d.host_path : d.container_path,
                           .type = S_ISCHR(s.st_mode) ? 'c' : 'b',
@@ -170,7 +170,7 @@ error_or<std::vector<oci::mount_point>> create_declared_volumes(const declared_v
       auto reachable = fmt::format("{}/volume-{}", volumes.mount_points, out.size());
       if (auto done = files::make_directories(reachable); !done) return tl::unexpected(done.error());
       if (::mount(volume.c_str(), reachable.c_str(), nullptr, MS_BIND, nullptr) != 0)
-        return files::failure("mount the image's volume " + path);
+        return files::errno_failure("mount the image's volume " + path);
       volume = std::move(reachable);
     }
     out.push_back({.host_path = std::move(volume), .container_path = path});
@@ -262,7 +262,7 @@ error_or<> pin_below(const std::string& root, const std::string& path, const std
   auto made = S_ISDIR(s.st_mode) ? files::make_directories(at) : files::write(at, "");
   if (!made) return made;
   auto from = fmt::format("/proc/self/fd/{}", found.number());
-  if (::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) != 0) return files::failure("mount " + path);
+  if (::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) != 0) return files::errno_failure("mount " + path);
   return {};
 }
 

@@ -35,10 +35,10 @@ bool copy_compressed(int from, const std::string& to) {
 
 error_or<> compress_file(const std::string& path) {
   net::process::fd from(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!from) return files::failure("open " + path);
+  if (!from) return files::errno_failure("open " + path);
   auto temporary = path + ".gz.tmp";
   if (!copy_compressed(from.number(), temporary)) {
-    auto out = files::failure("compress " + path);
+    auto out = files::errno_failure("compress " + path);
     ::unlink(temporary.c_str());
     return out;
   }
@@ -61,7 +61,7 @@ error_or<> rotate_log_file(const std::string& path, const std::string& time, std
   for (auto& old : plan.remove) ::unlink((directory + "/" + old).c_str());
   for (auto& old : plan.compress)
     if (auto done = compress_file(directory + "/" + old); !done) return done;
-  if (::rename(path.c_str(), rotated.c_str()) != 0) return files::failure("rotate " + path);
+  if (::rename(path.c_str(), rotated.c_str()) != 0) return files::errno_failure("rotate " + path);
   if (auto done = reopen(); !done) {
     // It must not go on writing into a file that readers take for closed.
     (void)::rename(rotated.c_str(), path.c_str());

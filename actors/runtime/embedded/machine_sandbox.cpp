@@ -43,7 +43,7 @@ error_or<> machine::mount_shm(const sandbox_record& s) {
   auto shm = where_.sandbox(s.status.id) + "/shm";
   if (auto made = files::make_directories(shm); !made) return made;
   if (::mount("shm", shm.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=1777,size=65536k") != 0)
-    return files::failure("mount " + shm);
+    return files::errno_failure("mount " + shm);
   return {};
 }
 
@@ -65,12 +65,12 @@ int sealed_pause() {
 /// Makes `path` lead there: the process is named after it.
 error_or<> place_pause(const std::string& path) {
   static const int fd = sealed_pause();
-  if (fd < 0) return files::failure("create the in-memory pause binary");
+  if (fd < 0) return files::errno_failure("create the in-memory pause binary");
   auto target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
   std::error_code ignored;
   if (std::filesystem::read_symlink(path, ignored) == target) return {};
   std::filesystem::remove(path, ignored);
-  if (::symlink(target.c_str(), path.c_str()) != 0) return files::failure("symlink " + path);
+  if (::symlink(target.c_str(), path.c_str()) != 0) return files::errno_failure("symlink " + path);
   return {};
 }
 
@@ -81,7 +81,7 @@ error_or<> machine::start_pause(sandbox_record& s) {
   auto program = where_.run + "/pause";
   if (auto done = place_pause(program); !done) return done;
   const auto start = [&]() -> error_or<> {
-    if (::unshare(CLONE_NEWPID) != 0) return files::failure("unshare");
+    if (::unshare(CLONE_NEWPID) != 0) return files::errno_failure("unshare");
     auto started = net::process::start({.argv = {program}, .new_session = true});
     if (!started) return tl::unexpected(started.error());
     s.pause_pid = static_cast<std::uint32_t>(started->pid);

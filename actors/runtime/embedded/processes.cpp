@@ -125,7 +125,7 @@ void exit_watcher::start(const std::string& directory, std::function<void(std::s
   adopted_.clear();
   auto watcher = std::make_shared<directory_watch>(*io_, directory, std::move(ended));
   if (!watcher->open()) {
-    problems.raise(health::container_exits_not_watched, directory, files::failure("inotify").value().message());
+    problems.raise(health::container_exits_not_watched, directory, files::errno_failure("inotify").value().message());
     return;
   }
   io_->post([watcher] {

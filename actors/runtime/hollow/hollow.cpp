@@ -86,7 +86,7 @@ image_actor::behavior_type hollow_images(hollow_images_state::self_pointer self,
       });
       return answer;
     },
-    [=](stats_atom, const std::string&) { return pull_progress{}; },
+    [=](progress_atom, const std::string&) { return pull_progress{}; },
     [=](status_atom, const std::string& text) { return self->state.find(text); },
     [=](remove_atom, const std::string& text) {
       if (auto image = self->state.find(text))

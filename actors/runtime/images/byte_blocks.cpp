@@ -16,11 +16,11 @@ error_or<block_source> blocks_of_file(const std::string& path, const std::string
   };
   auto from = std::make_shared<open_file>();
   from->file.reset(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!from->file) return files::failure("open " + path);
+  if (!from->file) return files::errno_failure("open " + path);
   return [from, path, digest]() -> error_or<std::string_view> {
     if (from->ended) return std::string_view();
     auto n = ::read(from->file.number(), from->buffer.data(), from->buffer.size());
-    if (n < 0) return files::failure("read " + path);
+    if (n < 0) return files::errno_failure("read " + path);
     std::string_view out(from->buffer.data(), static_cast<std::size_t>(n));
     if (!digest.empty()) from->sum.add(out);
     if (n > 0) return out;

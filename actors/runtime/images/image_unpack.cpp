@@ -88,7 +88,7 @@ timespec entry_time(archive_entry* entry) { return {archive_entry_mtime(entry), 
 
 error_or<> write_regular_file(archive* from, archive_entry* entry, int parent, const std::string& name) {
   fd file(::openat(parent, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!file) return files::failure("create");
+  if (!file) return files::errno_failure("create");
   const void* block = nullptr;
   std::size_t size = 0;
   la_int64_t offset = 0, end = 0;
@@ -96,7 +96,7 @@ error_or<> write_regular_file(archive* from, archive_entry* entry, int parent, c
   while ((result = archive_read_data_block(from, &block, &size, &offset)) == ARCHIVE_OK)
     for (std::string_view rest(static_cast<const char*>(block), size); !rest.empty(); end = offset) {
       auto written = ::pwrite(file.number(), rest.data(), rest.size(), offset);
-      if (written < 0) return files::failure("write");
+      if (written < 0) return files::errno_failure("write");
       rest.remove_prefix(static_cast<std::size_t>(written));
       offset += written;
     }
@@ -106,7 +106,7 @@ error_or<> write_regular_file(archive* from, archive_entry* entry, int parent, c
   }
   // A sparse file can end with a hole.
   if (end < archive_entry_size(entry) && ::ftruncate(file.number(), archive_entry_size(entry)) != 0)
-    return files::failure("resize");
+    return files::errno_failure("resize");
   return {};
 }
 
@@ -120,7 +120,7 @@ error_or<> set_entry_xattrs(archive_entry* entry, int parent, const std::string&
     if (::lsetxattr(fmt::format("/proc/self/fd/{}/{}", parent, name).c_str(), key, value, size, 0) == 0) continue;
     // Only regular files and directories can have user attributes.
     if (errno != ENOTSUP && !(errno == EPERM && std::string_view(key).starts_with("user.")))
-      return files::failure(fmt::format("set attribute {}", key));
+      return files::errno_failure(fmt::format("set attribute {}", key));
   }
   return {};
 }
@@ -133,11 +133,11 @@ error_or<> set_entry_metadata(archive_entry* entry, int parent, const std::strin
   struct stat s{};
   if (::fchownat(parent, name.c_str(), static_cast<uid_t>(uid), static_cast<gid_t>(gid), AT_SYMLINK_NOFOLLOW) != 0 ||
       ::fstatat(parent, name.c_str(), &s, AT_SYMLINK_NOFOLLOW) != 0)
-    return files::failure(errno == EINVAL ? fmt::format("owner {}:{} is not mapped in this user namespace", uid, gid)
-                                          : "set owner");
+    return files::errno_failure(
+        errno == EINVAL ? fmt::format("owner {}:{} is not mapped in this user namespace", uid, gid) : "set owner");
   if (auto done = set_entry_xattrs(entry, parent, name); !done) return done;
   if (!S_ISLNK(s.st_mode) && ::fchmodat(parent, name.c_str(), archive_entry_perm(entry) & 07777, 0) != 0)
-    return files::failure("set mode");
+    return files::errno_failure("set mode");
   const timespec times[] = {entry_time(entry), entry_time(entry)};
   (void)::utimensat(parent, name.c_str(), times, AT_SYMLINK_NOFOLLOW); // An invalid time does not fail the image.
   return {};
@@ -160,7 +160,8 @@ error_or<layer_writer::directory> layer_writer::resolve(const std::string& path,
     fd next(::openat(parent, name.c_str(), layer_directory_flags));
     if (!next && errno == ENOENT && create) {
       if (::mkdirat(parent, name.c_str(), 0700) == 0) next.reset(::openat(parent, name.c_str(), layer_directory_flags));
-      if (!next || ::fchmod(next.number(), 0755) != 0) return files::failure("create directory " + at.path + name);
+      if (!next || ::fchmod(next.number(), 0755) != 0)
+        return files::errno_failure("create directory " + at.path + name);
       implied_.insert(at.path + name);
     }
     if (next) {
@@ -169,7 +170,7 @@ error_or<layer_writer::directory> layer_writer::resolve(const std::string& path,
       if (at.path.size() >= PATH_MAX) return failure("file name too long");
       continue;
     }
-    auto failed = files::failure("open directory " + at.path + name);
+    auto failed = files::errno_failure("open directory " + at.path + name);
     std::string target(PATH_MAX, '\0');
     const auto size = ::readlinkat(parent, name.c_str(), target.data(), target.size());
     if (size <= 0) return failed;
@@ -178,7 +179,7 @@ error_or<layer_writer::directory> layer_writer::resolve(const std::string& path,
     if (target.starts_with('/')) at = top();
     prepend_components(pending, target);
   }
-  if (!at.handle) return files::failure("open " + root_);
+  if (!at.handle) return files::errno_failure("open " + root_);
   return at;
 }
 
@@ -210,7 +211,7 @@ error_or<> layer_writer::write_hard_link(const std::string& target, const std::s
   auto from = resolve(parent, false);
   if (!from) return tl::unexpected(from.error());
   if (::linkat(from->handle.number(), file.c_str(), parent_.handle.number(), name.c_str(), 0) != 0)
-    return files::failure("link to " + target);
+    return files::errno_failure("link to " + target);
   return {};
 }
 
@@ -224,13 +225,14 @@ error_or<> layer_writer::write_plain(archive* from, archive_entry* entry, const 
   if (linked) {
     done = write_hard_link(linked, name);
   } else if (type == AE_IFDIR) {
-    if (::mkdirat(parent, name.c_str(), 0700) != 0 && errno != EEXIST) done = files::failure("create");
+    if (::mkdirat(parent, name.c_str(), 0700) != 0 && errno != EEXIST) done = files::errno_failure("create");
     directory_times_.emplace_back(parent_.path + name, entry_time(entry));
   } else if (type == AE_IFLNK) {
     const auto* target = archive_entry_symlink(entry);
-    if (::symlinkat(target ? target : "", parent, name.c_str()) != 0) done = files::failure("create");
+    if (::symlinkat(target ? target : "", parent, name.c_str()) != 0) done = files::errno_failure("create");
   } else if (type == AE_IFCHR || type == AE_IFBLK || type == AE_IFIFO) {
-    if (::mknodat(parent, name.c_str(), type | 0600, archive_entry_rdev(entry)) != 0) done = files::failure("create");
+    if (::mknodat(parent, name.c_str(), type | 0600, archive_entry_rdev(entry)) != 0)
+      done = files::errno_failure("create");
   } else {
     done = write_regular_file(from, entry, parent, name);
   }
@@ -251,7 +253,7 @@ error_or<> layer_writer::write(archive* from, archive_entry* entry) {
     const bool marked = meaning.kind == oci::entry_kind::opaque
                             ? ::fsetxattr(parent, opaque_attribute(), "y", 1, 0) == 0
                             : ::mknodat(parent, name.c_str(), S_IFCHR, 0) == 0 || errno == EEXIST;
-    return marked ? error_or<>{} : files::failure("create whiteout");
+    return marked ? error_or<>{} : files::errno_failure("create whiteout");
   });
   return done.map_error([&](const error& cause) { return error(fmt::format("unpack \"{}\"", *path), cause); });
 }
@@ -404,7 +406,7 @@ error_or<> in_own_root(const std::string& directory, const std::function<error_o
     auto utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     if (utf8) ::uselocale(utf8);
     if (::unshare(CLONE_FS) != 0 || ::chroot(directory.c_str()) != 0 || ::chdir("/") != 0)
-      out = files::failure("enter " + directory);
+      out = files::errno_failure("enter " + directory);
     else
       ::umask(0), out = work();
     if (utf8) {

@@ -46,7 +46,7 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
           return s.pull(*request, progress).map([](const stored_image& image) { return share(image.info()); });
         });
       },
-      [=](stats_atom, const std::string& image) {
+      [=](progress_atom, const std::string& image) {
         const auto found = self->state.pulls.find(image);
         const auto progress = found == self->state.pulls.end() ? nullptr : found->second.lock();
         return progress ? pull_progress{progress->done, progress->total} : pull_progress{};

@@ -87,7 +87,7 @@ error_or<> copy_directory_metadata(const std::string& source, const std::string&
   struct stat s{};
   if (!from || !to || ::fstat(from.number(), &s) != 0 || ::fchown(to.number(), s.st_uid, s.st_gid) != 0 ||
       ::fchmod(to.number(), s.st_mode & 07777) != 0)
-    return files::failure("copy the owner and mode of " + source);
+    return files::errno_failure("copy the owner and mode of " + source);
   std::vector<char> keys(XATTR_LIST_MAX), value(XATTR_SIZE_MAX);
   const auto length = ::flistxattr(from.number(), keys.data(), keys.size());
   for (auto* key = keys.data(); key < keys.data() + std::max<ssize_t>(length, 0); key += std::strlen(key) + 1) {
@@ -95,10 +95,10 @@ error_or<> copy_directory_metadata(const std::string& source, const std::string&
     const auto size = ::fgetxattr(from.number(), key, value.data(), value.size());
     if (size >= 0 && ::fsetxattr(to.number(), key, value.data(), static_cast<std::size_t>(size), 0) != 0 &&
         errno != ENOTSUP)
-      return files::failure(fmt::format("copy attribute {} of {}", key, source));
+      return files::errno_failure(fmt::format("copy attribute {} of {}", key, source));
   }
   const timespec times[] = {s.st_atim, s.st_mtim};
-  if (::futimens(to.number(), times) != 0) return files::failure("copy the times of " + source);
+  if (::futimens(to.number(), times) != 0) return files::errno_failure("copy the times of " + source);
   return {};
 }
 
@@ -111,16 +111,17 @@ error_or<> mount_deep_overlay(const overlay_mount& o) {
     return ::fsconfig(context.number(), FSCONFIG_SET_STRING, key, value.c_str(), 0) == 0;
   };
   if (!set("source", "overlay") || !std::ranges::all_of(o.lowers, [&](auto& path) { return set("lowerdir+", path); }))
-    return files::failure(fmt::format("the image has more layers ({}) than this kernel can mount", o.lowers.size()));
+    return files::errno_failure(
+        fmt::format("the image has more layers ({}) than this kernel can mount", o.lowers.size()));
   if (net::process::in_user_namespace()) ::fsconfig(context.number(), FSCONFIG_SET_FLAG, "userxattr", nullptr, 0);
   const bool writable = !o.upper.empty();
   if ((writable && !(set("upperdir", overlay_escaped(o.upper)) && set("workdir", overlay_escaped(o.work)))) ||
       ::fsconfig(context.number(), FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) != 0)
-    return files::failure("create the overlay for " + o.target);
+    return files::errno_failure("create the overlay for " + o.target);
   constexpr unsigned inert = MOUNT_ATTR_RDONLY | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
   const fd tree(::fsmount(context.number(), FSMOUNT_CLOEXEC, writable ? 0 : inert));
   if (!tree || ::move_mount(tree.number(), "", AT_FDCWD, o.target.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0)
-    return files::failure("mount the overlay at " + o.target);
+    return files::errno_failure("mount the overlay at " + o.target);
   return {};
 }
 
@@ -135,7 +136,7 @@ error_or<> mount_overlay_here(const overlay_mount& o) {
   if (std::ssize(options) >= ::sysconf(_SC_PAGESIZE)) return mount_deep_overlay(o);
   const unsigned long flags = o.upper.empty() ? MS_RDONLY | MS_NOEXEC | MS_NOSUID | MS_NODEV : 0;
   if (::mount("overlay", o.target.c_str(), "overlay", flags, options.c_str()) != 0)
-    return files::failure("mount the overlay at " + o.target);
+    return files::errno_failure("mount the overlay at " + o.target);
   return {};
 }
 
@@ -157,7 +158,7 @@ error_or<std::vector<std::string>> stack_layers(const layer_store& store, const 
   }
   for (auto& [path, source] : inherited)
     if (::mkdir(fmt::format("{}/{}", scratch, path).c_str(), 0700) != 0)
-      return files::failure("create directory " + path);
+      return files::errno_failure("create directory " + path);
   for (auto& [path, source] : inherited)
     if (auto done = copy_directory_metadata(source, fmt::format("{}/{}", scratch, path)); !done)
       return tl::unexpected(done.error());
@@ -173,7 +174,8 @@ error_or<> mount_overlay(overlay_mount overlay) {
     overlay.lowers.emplace_back("empty");
   }
   const auto mount_in_base = [&]() -> error_or<> { // Only this thread changes its working directory.
-    if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0) return files::failure("enter " + overlay.base);
+    if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0)
+      return files::errno_failure("enter " + overlay.base);
     return mount_overlay_here(overlay);
   };
   return std::async(std::launch::async, mount_in_base).get();

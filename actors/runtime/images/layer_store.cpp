@@ -84,7 +84,7 @@ error_or<> layer_store::keep(const hold& by, const std::string& diff_id,
   if (auto done = record_implied(name, implied); !done) return done;
   // The layer must be whole on disk before it has its name: a name is trusted after a crash.
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory || ::syncfs(directory.number()) != 0) return files::failure("sync layer " + diff_id);
+  if (!directory || ::syncfs(directory.number()) != 0) return files::errno_failure("sync layer " + diff_id);
   // The image store syncs the new name before its index refers to it.
   return storage::files::with_message(
       storage::files::commit(fresh, root() + "/" + name, storage::files::durability::process_crash));

@@ -49,7 +49,7 @@ public:
   auto list_images() const { return to_images(list_atom::value); }
   auto image_status(const std::string& image) const { return to_images(status_atom::value, image); }
   auto pull_image(pull_request&& pull) const { return to_images(pull_atom::value, share(std::move(pull))); }
-  auto pull_status(const std::string& image) const { return to_images(stats_atom::value, image); }
+  auto pull_status(const std::string& image) const { return to_images(progress_atom::value, image); }
   auto remove_image(const std::string& image) const { return to_images(remove_atom::value, image); }
   auto image_disk_usage() const { return to_images(stats_atom::value); }
 

@@ -17,8 +17,8 @@ namespace troupe::actors::runtime::files {
 
 using net::process::fd;
 
-tl::unexpected<troupe::error> failure(std::string_view what) {
-  return troupe::failure(error::from_errno(what, errno));
+tl::unexpected<troupe::error> errno_failure(std::string_view what) {
+  return failure(error::from_errno(what, errno));
 }
 
 namespace {
@@ -54,8 +54,8 @@ error_or<> write_durably(const std::string& path, std::string_view content) {
 
 error_or<> put(const std::string& path, std::string_view content) {
   fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  if (!file) return failure("open " + path);
-  if (::write(file.number(), content.data(), content.size()) < 0) return failure("write " + path);
+  if (!file) return errno_failure("open " + path);
+  if (::write(file.number(), content.data(), content.size()) < 0) return errno_failure("write " + path);
   return {};
 }
 

@@ -33,7 +33,7 @@ namespace troupe::actors::runtime::files {
 /// Whether bytes lie in a pipe, socket or terminal that a read would give at once.
 [[nodiscard]] bool has_bytes(int descriptor);
 
-/// Text of errno after `what`.
-[[nodiscard]] tl::unexpected<troupe::error> failure(std::string_view what);
+/// Has the message "what: description of errno".
+[[nodiscard]] tl::unexpected<troupe::error> errno_failure(std::string_view what);
 
 } // namespace troupe::actors::runtime::files

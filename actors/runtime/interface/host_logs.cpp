@@ -71,7 +71,7 @@ void host_logs::link(const policies::oci::container_config& container, const std
   const auto path = link_path(container, id);
   if (pod.empty() || path.empty() || !files::make_directories(host_ + "/containers")) return;
   if (::symlink((pod / log.parent_path().filename() / log.filename()).c_str(), path.c_str()) != 0)
-    spdlog::warn("runtime: {}", files::failure("create log link " + path).value());
+    spdlog::warn("runtime: {}", files::errno_failure("create log link " + path).value());
 }
 
 void host_logs::unlink(const policies::oci::container_config& container, const std::string& id) const {

@@ -10,6 +10,7 @@
 namespace troupe::actors::runtime {
 
 using create_atom = caf::atom_constant<caf::atom("create")>;
+using progress_atom = caf::atom_constant<caf::atom("progress")>;
 using pull_atom = caf::atom_constant<caf::atom("pull")>;
 using resize_atom = caf::atom_constant<caf::atom("resize")>;
 using rotate_atom = caf::atom_constant<caf::atom("rotate")>;
@@ -63,7 +64,7 @@ using image_actor = caf::typed_actor<
   /// Gets an image from its registry. The error's context is the text after `rpc error: ` of an ErrImagePull.
   caf::replies_to<pull_atom, shared<pull_request>>::with<shared<image_info>>,
   /// How far the pull of an image is, by the name in its request.
-  caf::replies_to<stats_atom, std::string>::with<pull_progress>,
+  caf::replies_to<progress_atom, std::string>::with<pull_progress>,
   /// The image of that name or id; a null handle if it is not here.
   caf::replies_to<status_atom, std::string>::with<shared<image_info>>,
   /// Removes a name, and the image with its last name; by id all names. An unknown one is fine.

@@ -20,9 +20,9 @@ void gateway::take(net::etcd::any_call c) {
   auto& to = next();
   const bool alone = std::visit([](auto& each) { return each->alone(); }, c);
   if (!to.waiting->push(std::move(c))) return;
-  if (!alone) return actors::notify(to.worker, call_atom::value, arrived{to.waiting});
+  if (!alone) return actors::notify(to.worker, drain_atom::value, arrived{to.waiting});
   caller_thread here(to.worker->home_system());
-  here.send(to.worker, call_atom::value, arrived{to.waiting});
+  here.send(to.worker, drain_atom::value, arrived{to.waiting});
 }
 void gateway::open(std::shared_ptr<net::etcd::watch_stream> s) {
   actors::notify(next().worker, open_atom::value, opened{std::move(s)});

@@ -54,12 +54,14 @@ struct opened {
     stream;
 };
 
+using drain_atom = caf::atom_constant<caf::atom("drain")>;
+
 /// Answers the etcd API from a shard of the store. Holds no state of its own: there may be several of one store.
 using worker_actor = caf::typed_actor<
     /// Answered through the call itself.
     caf::reacts_to<call_atom, incoming>,
     /// All that waits in the queue by then, as few requests of the store as can be.
-    caf::reacts_to<call_atom, arrived>,
+    caf::reacts_to<drain_atom, arrived>,
     /// Served by a child of its own until one side ends it.
     caf::reacts_to<open_atom, opened>>;
 

@@ -320,7 +320,7 @@ worker_actor::behavior_type etcd_worker(stateful<worker_state, worker_actor::bas
   core->tick();
   tell_state(self, [core] { return core->describe(); });
   return {[core](call_atom, const incoming& m) { core->take(m); },
-          [core](call_atom, const arrived& m) { core->take(m); },
+          [core](drain_atom, const arrived& m) { core->take(m); },
           [core](open_atom, const opened& m) { core->open(m); }};
 }
 

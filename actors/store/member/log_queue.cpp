@@ -61,7 +61,7 @@ std::optional<std::vector<raft::envelope>> log_queue::take_released(raft::batch_
   return messages;
 }
 
-void log_queue::trim(trim_job job) { member_.self()->send(writer_, write_atom::value, std::move(job)); }
+void log_queue::trim(trim_job job) { member_.self()->send(writer_, trim_atom::value, std::move(job)); }
 
 void log_queue::stop() {
   member_.self()->unlink_from(writer_);

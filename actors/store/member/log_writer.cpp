@@ -12,12 +12,12 @@ log_writer_actor::behavior_type log_writer(stateful<log_writer_state, log_writer
                                            log_listener_actor shard) {
   // A weak address: the shard holds the writer, and a strong handle here would keep both alive for ever.
   const bool own_thread = files->directory != nullptr;
-  auto answer = [self, own_thread, listener = weak_handle(shard)](auto done) {
+  auto answer = [self, own_thread, listener = weak_handle(shard)](auto tag, auto done) {
     auto to = listener.lock();
     if (!to) return;
-    if (!own_thread) return self->send(to, written_atom::value, std::move(done));
+    if (!own_thread) return self->send(to, tag, std::move(done));
     // This thread is awake: a shard that waits for nothing else goes on in it.
-    caller_thread(self->system(), {.turns = 1, .messages = 1}).send(to, written_atom::value, std::move(done));
+    caller_thread(self->system(), {.turns = 1, .messages = 1}).send(to, tag, std::move(done));
   };
   // No share in the files, which the behavior has: this lives longer, and who opens them next would find them locked.
   tell_state(self, [id, of = files.get()] {
@@ -30,15 +30,15 @@ log_writer_actor::behavior_type log_writer(stateful<log_writer_state, log_writer
         auto ok = files->write_log(job.records, [self] { return self->clock().now().time_since_epoch(); });
         if (!ok) done.error = ok.error().text();
       });
-      if (mine) answer(std::move(done));
+      if (mine) answer(written_atom::value, std::move(done));
     },
-    [=](write_atom, const trim_job& job) {
+    [=](trim_atom, const trim_job& job) {
       trim_done done{job.upto, {}};
       bool mine = files->write_as(id, [&] {
         auto ok = files->log->compact(job.upto, job.keep_from);
         if (!ok) done.error = ok.error().text();
       });
-      if (mine) answer(std::move(done));
+      if (mine) answer(trimmed_atom::value, std::move(done));
     }};
 }
 

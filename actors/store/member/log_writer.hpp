@@ -43,17 +43,19 @@ struct snapshot_received {
 };
 
 using written_atom = caf::atom_constant<caf::atom("written")>;
+using trim_atom = caf::atom_constant<caf::atom("trim")>;
+using trimmed_atom = caf::atom_constant<caf::atom("trimmed")>;
 using snapshot_sent_atom = caf::atom_constant<caf::atom("snap_sent")>;
 using snapshot_received_atom = caf::atom_constant<caf::atom("snap_recvd")>;
 
 /// Told by the writer to the shard.
 using log_listener_actor =
-  caf::typed_actor<caf::reacts_to<written_atom, write_done>, caf::reacts_to<written_atom, trim_done>>;
+  caf::typed_actor<caf::reacts_to<written_atom, write_done>, caf::reacts_to<trimmed_atom, trim_done>>;
 /// Told to the shard by those who carry snapshots.
 using snapshot_listener_actor = caf::typed_actor<caf::reacts_to<snapshot_sent_atom, snapshot_sent>,
                                                  caf::reacts_to<snapshot_received_atom, snapshot_received>>;
 /// Blocks on the disk, so that the shard does not. Jobs are done in order, each answered by one message.
-using log_writer_actor = caf::typed_actor<caf::reacts_to<write_atom, write_job>, caf::reacts_to<write_atom, trim_job>>;
+using log_writer_actor = caf::typed_actor<caf::reacts_to<write_atom, write_job>, caf::reacts_to<trim_atom, trim_job>>;
 
 struct log_writer_state {
   static inline const char* name = "log_writer";

@@ -383,7 +383,7 @@ shard_actor::behavior_type shard::make_behavior() {
         // The next sync and the responses must not wait for the mailbox.
         if (!member_.stopped() && log_written(done)) run();
       },
-      [this](written_atom, const trim_done& done) { trimmer_.trimmed(done); },
+      [this](trimmed_atom, const trim_done& done) { trimmer_.trimmed(done); },
       [this](snapshot_sent_atom, const snapshot_sent& done) { snapshots_.sent(done); },
       [this](snapshot_received_atom, const snapshot_received& done) { snapshots_.received(done); },
       [this](data_atom, const shared<snapshot_piece>& piece) { return snapshots_.receive(piece); },

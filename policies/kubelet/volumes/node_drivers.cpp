@@ -104,10 +104,8 @@ bool has_outdated_entry(const api::object& known, const node_driver& driver) {
   });
 }
 
-bool is_final_error(std::string_view error) {
-  constexpr std::array pending{"Canceled", "DeadlineExceeded", "Unavailable", "ResourceExhausted", "Aborted"};
-  return std::ranges::none_of(
-      pending, [&](const char* code) { return error.starts_with(fmt::format("rpc error: code = {} ", code)); });
+bool is_final_error(error_code code) {
+  return code != error_code::canceled && code != error_code::timed_out && code != error_code::unavailable;
 }
 
 } // namespace troupe::policies::volumes

@@ -39,6 +39,6 @@ inline constexpr std::string_view attach_limit_error = "the node has reached its
 /// Whether the CSINode lists the driver with other immutable fields. That entry must be removed first.
 [[nodiscard]] bool has_outdated_entry(const api::object& known, const node_driver& driver);
 /// Whether the error of a CSI call shows that the driver has stopped working on it.
-[[nodiscard]] bool is_final_error(std::string_view error);
+[[nodiscard]] bool is_final_error(error_code code);
 
 } // namespace troupe::policies::volumes

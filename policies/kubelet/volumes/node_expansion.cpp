@@ -3,17 +3,11 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/kubelet/volumes/node_drivers.hpp"
-#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
 
 namespace {
-
-bool has_code(std::string_view error, std::initializer_list<std::string_view> codes) {
-  return std::ranges::any_of(codes,
-                             [&](auto code) { return error.starts_with(fmt::format("rpc error: code = {} ", code)); });
-}
 
 /// Older resizers set only a condition, and would never clear a resize status.
 bool has_resize_status(corev1::persistent_volume_claim claim) {
@@ -30,15 +24,15 @@ api::json::object expansion_started(const api::object& claim) {
   return body;
 }
 
-api::json::object expansion_failed(const api::object& claim, std::string_view error, api::time_point now) {
+api::json::object expansion_failed(const api::object& claim, const error& cause, api::time_point now) {
   api::json::object body(claim.body(), api::json::storage_ptr());
-  if (!has_resize_status(claim) || !volumes::is_final_error(error)) return body;
+  if (!has_resize_status(claim) || !volumes::is_final_error(cause.code())) return body;
   const auto status = corev1::persistent_volume_claim_editor(body).status();
   // The resizer turns to a changed request only after the node has given up on the current one.
   const bool superseded = status.view().allocated_resources()["storage"] != volumes::request_of(claim);
-  if (superseded || has_code(error, {"InvalidArgument", "OutOfRange", "NotFound"}))
+  if (superseded || cause.code() == error_code::invalid_argument || cause.code() == error_code::not_found)
     status.set_in_allocated_resource_statuses("storage", "NodeResizeInfeasible");
-  const auto message = fmt::format("failed to expand pvc with {}", error);
+  const auto message = fmt::format("failed to expand pvc with {}", cause);
   controllers::replace_condition(status.document(), {"NodeResizeError", "True", "", message}, now);
   return body;
 }

@@ -203,7 +203,7 @@ runtime::image_actor::behavior_type images_behavior(stateful<fake_state, runtime
     },
     [d](remove_atom, const std::string& image) { d->images.erase(image.substr(image.find(":") + 1)); },
     [](stats_atom) { return runtime::disk_usage{}; },
-    [d](stats_atom, const std::string&) { return d->progress; },
+    [d](runtime::progress_atom, const std::string&) { return d->progress; },
   };
 }
 

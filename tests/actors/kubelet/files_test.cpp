@@ -173,7 +173,7 @@ TEST_F(pod_files, sub_paths_are_made_inside_and_no_link_leads_out) {
   m.mount.host_path = (root / "v").string();
   m.mount.container_path = "/x";
   m.sub_path = "a/b";
-  auto resolved = resolve_mounts({m}, "");
+  auto resolved = resolve_mounts({m}, "").mounts;
   EXPECT_EQ(resolved[0].host_path, fs::canonical(root / "v/a/b").string());
   for (auto bad : {"out", "up", "up/etc"}) {
     m.sub_path = bad;
@@ -181,7 +181,7 @@ TEST_F(pod_files, sub_paths_are_made_inside_and_no_link_leads_out) {
   }
   fs::create_directories(root / "v/in");
   m.sub_path = "link";
-  EXPECT_EQ(resolve_mounts({m}, "")[0].host_path, fs::canonical(root / "v/in").string())
+  EXPECT_EQ(resolve_mounts({m}, "").mounts[0].host_path, fs::canonical(root / "v/in").string())
       << "links that stay inside are fine";
 }
 
@@ -210,14 +210,14 @@ TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {
   auto pins = (root / "pod/pins").string();
   EXPECT_THROW((void)resolve_mounts({m}, pins), std::runtime_error) << "a deleted pod must not reappear";
   fs::create_directory(root / "pod");
-  auto resolved = resolve_mounts({m}, pins);
+  auto resolved = resolve_mounts({m}, pins).mounts;
   if (resolved[0].host_path != pins + "/0") GTEST_SKIP() << "this machine does not let us mount";
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data");
   fs::rename(root / "outside/keep", root / "outside/moved");
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data") << "the name is not resolved again";
   fs::rename(root / "outside/moved", root / "outside/keep");
   m.sub_path = "keep/file";
-  for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins)[0].host_path), "data");
+  for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins).mounts[0].host_path), "data");
   EXPECT_TRUE(removes(root, "", root / "pod", ""));
   EXPECT_FALSE(fs::exists(root / "pod"));
   EXPECT_EQ(read(root / "outside/keep/file"), "data") << "nothing is deleted through a mount";
@@ -287,7 +287,7 @@ TEST_F(pod_files, a_sub_path_may_be_an_absolute_link_into_its_volume) {
   fs::create_directories(root / "v/real");
   fs::create_symlink(root / "v/real", root / "v/link");
   const policies::node::planned_mount mount{{root / "v", "/data"}, "link/new"};
-  EXPECT_TRUE(fs::equivalent(resolve_mounts({mount}, "")[0].host_path, root / "v/real/new"));
+  EXPECT_TRUE(fs::equivalent(resolve_mounts({mount}, "").mounts[0].host_path, root / "v/real/new"));
 }
 
 TEST_F(pod_files, an_interrupted_change_of_ownership_leaves_the_root_unchanged) {

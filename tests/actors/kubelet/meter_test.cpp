@@ -82,24 +82,28 @@ TEST_F(meter_test, a_clock_that_was_wrong_at_the_start_of_a_container_changes_no
 }
 
 TEST_F(meter_test, looks_how_full_the_volumes_of_claims_are) {
-  auto claims = std::make_shared<claim_places>();
-  claims->put("u", {"data", "shelf", "/"});
-  claims->put("u", {"lost", "gone", "/no/such/place"});
+  using namespace std::string_literals;
   auto files = own(sys.spawn(disk, host, std::string(), std::string()));
-  subject = own(sys.spawn(meter, host, meter_config{.node = "n", .runtime = hollow, .disk = files, .claims = claims}));
+  subject = own(sys.spawn(meter, host, meter_config{.node = "n", .runtime = hollow, .disk = files}));
+  actors::notify(subject, add_volume_atom::value, "u"s, "data"s, "shelf"s, "/"s);
+  actors::notify(subject, add_volume_atom::value, "u"s, "lost"s, "gone"s, "/no/such/place"s);
   start_container();
-  std::string text;
-  self->send(caf::actor_cast<caf::actor>(subject), read_atom::value, std::string("/metrics"));
-  run();
-  self->receive([&](std::uint32_t, const std::string&, const std::string& page) { text = page; },
-                caf::after(0ms) >> [] {});
+  const auto read_page = [&] {
+    std::string out = "no response";
+    self->send(caf::actor_cast<caf::actor>(subject), read_atom::value, "/metrics"s);
+    run();
+    self->receive([&](std::uint32_t, const std::string&, const std::string& page) { out = page; },
+                  caf::after(0ms) >> [] {});
+    return out;
+  };
+  const auto text = read_page();
   EXPECT_NE(text.find("kubelet_volume_stats_capacity_bytes{namespace=\"d\",persistentvolumeclaim=\"shelf\"} "),
             std::string::npos)
       << text;
   EXPECT_EQ(text.find("gone"), std::string::npos);
-  claims->erase("u", "data");
-  claims->erase("u", "lost");
-  EXPECT_TRUE(claims->all().empty());
+  actors::notify(subject, remove_volume_atom::value, "u"s, "data"s);
+  actors::notify(subject, remove_volume_atom::value, "u"s, "lost"s);
+  EXPECT_EQ(read_page(), "");
 }
 
 } // namespace

@@ -63,12 +63,12 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
       },
       [w](env_files_atom, const shared<env_file_places>&) { return share(w->env_texts); },
       [](measure_atom, const shared<disk_limits>& all) { return std::vector<std::int64_t>(all->size(), 1); },
-      [w](check_limits_atom, const shared<disk_limits>& all) {
+      [w](check_limits_atom, const shared<disk_limits>& all) -> std::uint64_t {
         ++w->looks;
-        for (auto& limit : *all)
-          for (auto& directory : limit.directories)
-            if (w->full.contains(directory.substr(directory.rfind('/') + 1))) return limit.exceeded;
-        return std::string();
+        for (std::size_t i = 0; i < all->size(); ++i)
+          for (auto& directory : (*all)[i].directories)
+            if (w->full.contains(directory.substr(directory.rfind('/') + 1))) return i;
+        return all->size();
       },
       [](stats_atom, const std::string&) { return policies::metrics::file_system(); },
       [](node_log_atom, const std::string&,

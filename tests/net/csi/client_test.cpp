@@ -14,6 +14,7 @@ TEST(csi_client, says_in_the_driver_s_words_what_failed) {
   auto early = one.call(v1::NodeGetInfoRequest{});
   ASSERT_FALSE(early);
   EXPECT_TRUE(early.error().message().starts_with("rpc error: code = Unavailable desc = ")) << early.error();
+  EXPECT_EQ(early.error().code(), error_code::unavailable);
   {
     support::csi_driver driver({.name = "d", .node_id = "n7", .home = home, .registry = home / "doors"});
     client late("unix://" + home.string() + "/csi.sock");

@@ -21,7 +21,7 @@ protected:
     files = *open_shard({});
     listener = system.spawn([this](stateful<listener_state, log_listener_actor::base>*) {
       return log_listener_actor::behavior_type{[this](written_atom, const write_done& d) { written.push_back(d); },
-                                               [this](written_atom, const trim_done& d) { trimmed.push_back(d); }};
+                                               [this](trimmed_atom, const trim_done& d) { trimmed.push_back(d); }};
     });
     writer = system.spawn(log_writer, files, files->take_over(), listener);
   }
@@ -116,7 +116,7 @@ TEST_F(log_writer_test, a_writer_that_was_replaced_writes_nothing_more) {
 
 TEST_F(log_writer_test, trimming_moves_the_start_of_the_log) {
   actors::notify(writer, write_atom::value, write_job{{entry(1), entry(2), entry(3)}, {1}});
-  actors::notify(writer, write_atom::value, trim_job{{{2}, {1}, {}}, {3}});
+  actors::notify(writer, trim_atom::value, trim_job{{{2}, {1}, {}}, {3}});
   settle();
   ASSERT_EQ(trimmed.size(), 1U);
   EXPECT_EQ(trimmed[0].error, "");

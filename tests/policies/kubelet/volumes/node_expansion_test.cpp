@@ -1,5 +1,4 @@
 #include "policies/kubelet/volumes/node_expansion.hpp"
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 namespace troupe::policies::node {
@@ -19,8 +18,8 @@ std::string resize_status(const api::json::object& body) {
   return std::string(api::string_at(body, {"status", "allocatedResourceStatuses", "storage"}));
 }
 
-api::json::object fail(const api::object_ptr& before, std::string_view code) {
-  return expansion_failed(*before, fmt::format("rpc error: code = {} desc = no", code), api::time_point());
+api::json::object fail(const api::object_ptr& before, error_code code) {
+  return expansion_failed(*before, error(code, "the driver's text"), api::time_point());
 }
 
 TEST(node_expansion, a_started_expansion_is_in_progress) {
@@ -29,24 +28,24 @@ TEST(node_expansion, a_started_expansion_is_in_progress) {
 
 TEST(node_expansion, the_error_code_decides_whether_the_node_retries) {
   const auto running = claim("9Gi", "NodeResizeInProgress");
-  EXPECT_EQ(fail(running, "Unavailable"), running->body());
-  EXPECT_EQ(resize_status(fail(running, "OutOfRange")), "NodeResizeInfeasible");
-  const auto denied = fail(running, "PermissionDenied");
+  EXPECT_EQ(fail(running, error_code::unavailable), running->body());
+  EXPECT_EQ(resize_status(fail(running, error_code::invalid_argument)), "NodeResizeInfeasible");
+  const auto denied = fail(running, error_code::unknown);
   EXPECT_EQ(resize_status(denied), "NodeResizeInProgress");
   const auto& condition = denied.at("status").at("conditions").at(0);
   EXPECT_EQ(api::string_at(condition, {"type"}), "NodeResizeError");
   EXPECT_EQ(api::string_at(condition, {"message"}),
-            "failed to expand pvc with rpc error: code = PermissionDenied desc = no");
+            "failed to expand pvc with the driver's text");
 }
 
 TEST(node_expansion, the_node_gives_up_on_a_failing_size_that_is_no_longer_requested) {
-  EXPECT_EQ(resize_status(fail(claim("5Gi", "NodeResizeInProgress"), "PermissionDenied")), "NodeResizeInfeasible");
+  EXPECT_EQ(resize_status(fail(claim("5Gi", "NodeResizeInProgress"), error_code::unknown)), "NodeResizeInfeasible");
 }
 
 TEST(node_expansion, an_older_resizer_gets_no_resize_status) {
   const auto pending = claim("9Gi", "");
   EXPECT_EQ(expansion_started(*pending), pending->body());
-  EXPECT_EQ(fail(pending, "OutOfRange"), pending->body());
+  EXPECT_EQ(fail(pending, error_code::invalid_argument), pending->body());
 }
 
 } // namespace
