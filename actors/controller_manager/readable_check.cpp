@@ -17,7 +17,7 @@ apiserver::call_ptr short_list(const policies::schema::descriptor& type, std::st
 
 /// Conversion comes after decoding, and a type that is not served has no dependents that could be changed.
 bool is_readable(const apiserver::reply& list) {
-  return list.ok() || list.code == 404 || list.message().find("conversion webhook for") != std::string_view::npos;
+  return list.ok() || list.code == 404 || apiserver::is_conversion_webhook_failure(list);
 }
 
 } // namespace

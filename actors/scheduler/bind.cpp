@@ -7,7 +7,7 @@
 
 namespace troupe::actors::scheduler {
 
-std::string failure_of(const write_reply& reply) {
+std::string write_error(const write_reply& reply) {
   return std::string(reply ? reply->message() : "timed out waiting for the API server");
 }
 
@@ -39,7 +39,7 @@ task<> scheduler_state::write_or_retry(scheduling::pod_ptr pod, apiserver::call_
   events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling",
                  fmt::format("cannot {} {} {}/{}: {}", call->what == apiserver::verb::remove ? "delete" : "update",
                              call->resource, call->ns, call->name,
-                             failure_of(reply)));
+                             write_error(reply)));
   queue.failed(pod->key, self->clock().now());
 }
 
@@ -94,7 +94,7 @@ task<> scheduler_state::bind(scheduling::pod_ptr pod, std::string node) {
     events::record(recorder, identity(), config.scheduler_name, "", *pod->object, false, "Scheduled",
                    fmt::format("Successfully assigned {} to {}", pod->key.text(), node));
   } else {
-    release(pod, node, "running Bind plugin \"DefaultBinder\": " + failure_of(reply));
+    release(pod, node, "running Bind plugin \"DefaultBinder\": " + write_error(reply));
   }
   resume(); // `run_writes` would cost another allocation for each pod.
 }

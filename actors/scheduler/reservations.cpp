@@ -61,7 +61,7 @@ task<> volume_reservations::write_choice(scheduling::pod_ptr pod, std::string no
   const bool waits = found != waiting_.end() && found->second.pod->uid == pod->uid;
   if (waits) --found->second.open;
   if (!reply || !reply->ok()) {
-    if (waits) binder_.release(pod, node, "running PreBind plugin \"VolumeBinding\": " + failure_of(reply));
+    if (waits) binder_.release(pod, node, "running PreBind plugin \"VolumeBinding\": " + write_error(reply));
     co_return;
   }
   if (const auto& written = reply->object) {
@@ -231,7 +231,7 @@ task<api::object_ptr> device_reservations::write_object(const entry_ptr& mine, a
   const auto found = waiting_.find(mine->pod->key);
   if (found == waiting_.end() || found->second != mine) co_return nullptr;
   if (reply && reply->ok() && reply->object) co_return reply->object.pointer();
-  fail(*mine, failure_of(reply));
+  fail(*mine, write_error(reply));
   co_return nullptr;
 }
 

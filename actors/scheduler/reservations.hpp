@@ -17,7 +17,8 @@ inline const apiserver::resource_path resource_claims_path{"resource.k8s.io", "v
 
 /// Null if the API server did not respond in time.
 using write_reply = shared<apiserver::reply>;
-[[nodiscard]] std::string failure_of(const write_reply& reply);
+/// Describes a write that is known to have failed.
+[[nodiscard]] std::string write_error(const write_reply& reply);
 
 /// The operations of the scheduler that reservations use.
 class pod_binder {

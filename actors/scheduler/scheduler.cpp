@@ -59,7 +59,7 @@ task<bool> deferred_resizes::preempt(scheduling::pod_ptr pod, scheduling::pod_pt
     if (reply && (reply->code == 404 || reply->code == 409)) co_return true;
     events::record(owner_.recorder, identity(), owner_.config.scheduler_name, "", *pod->object, true,
                    "FailedScheduling",
-                   fmt::format("cannot preempt pod {} for the resize: {}", victim->key.text(), failure_of(reply)));
+                   fmt::format("cannot preempt pod {} for the resize: {}", victim->key.text(), write_error(reply)));
     co_return false;
   }
   events::record(owner_.recorder, identity(), owner_.config.scheduler_name, "", *victim->object, false, "Preempted",

@@ -23,18 +23,18 @@ template <class T, class Decoder> auto decode_der(std::string_view der, Decoder 
   return out;
 }
 
-std::string_view key_type_error(const EVP_PKEY* key) {
+error_or<> check_key_type(const EVP_PKEY* key) {
   const auto type = key ? EVP_PKEY_get_base_id(key) : EVP_PKEY_NONE;
   if (type == EVP_PKEY_ED25519) return {};
   if (type == EVP_PKEY_RSA) {
     const auto bits = EVP_PKEY_get_size(key) * 8;
-    return bits == 3072 || bits == 4096 ? "" : "RSA keys must have modulus size 3072 or 4096";
+    return bits == 3072 || bits == 4096 ? error_or<>() : failure("RSA keys must have modulus size 3072 or 4096");
   }
-  if (type != EVP_PKEY_EC) return "unknown public key type; supported types are Ed25519, ECDSA, and RSA";
+  if (type != EVP_PKEY_EC) return failure("unknown public key type; supported types are Ed25519, ECDSA, and RSA");
   std::array<char, 64> name{};
   const std::string_view curve = EVP_PKEY_get_group_name(key, name.data(), name.size(), nullptr) ? name.data() : "";
   if (curve == SN_X9_62_prime256v1 || curve == SN_secp384r1 || curve == SN_secp521r1) return {};
-  return "elliptic public keys must use curve P256, P384, or P521";
+  return failure("elliptic public keys must use curve P256, P384, or P521");
 }
 
 std::optional<api::time_point> validity_time(const ASN1_TIME* time) {
@@ -56,7 +56,7 @@ error_or<> check_pkcs10_stub(std::string_view der) {
   const auto request = decode_der(der, d2i_X509_REQ, X509_REQ_free);
   if (!request) return failure("must be a valid PKCS#10 CSR");
   auto* key = X509_REQ_get0_pubkey(request.get());
-  if (const auto error = key_type_error(key); !error.empty()) return failure(std::string(error));
+  if (auto supported = check_key_type(key); !supported) return supported;
   return X509_REQ_verify(request.get(), key) == 1 ? error_or<>() : failure("invalid signature");
 }
 

@@ -30,7 +30,7 @@ sight sight_of(const policies::cluster::cache_grant& grant) {
 
 using node_api_actor = caf::typed_actor<
     /// The link reports the node's components, as text.
-    caf::reacts_to<changed_atom, std::string>,
+    caf::reacts_to<components_atom, std::string>,
     /// The resource types have changed.
     caf::reacts_to<changed_atom, types::type_set>,
     /// Nodes have changed.
@@ -227,7 +227,7 @@ node_api_actor::behavior_type node_api(node_api_state::self_pointer self, const 
                              {"roles", listed(s.offered, [](const auto& each) { return each.first; })}};
   });
   return {
-      [&s](changed_atom, const std::string& components) { s.assign(policies::cluster::known_components(components)); },
+      [&s](components_atom, const std::string& names) { s.assign(policies::cluster::known_components(names)); },
       [&s](changed_atom, const types::type_set& set) {
         s.types = set.types;
         s.knows_types = set.types->complete();

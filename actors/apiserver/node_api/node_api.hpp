@@ -43,7 +43,7 @@ public:
 };
 
 /// Spawns the node API for one linked node that has no API server. It offers the node what its components need, and
-/// nothing else of this process (policies/framework/grants.hpp). `(changed_atom, std::string)` sets the components.
+/// nothing else of this process (policies/framework/grants.hpp). `(components_atom, std::string)` sets the components.
 /// The offered actors stop with it.
 [[nodiscard]] caf::actor spawn_node_api(caf::actor_system& system, const directory::directory_actor& directory,
                                         const std::string& node, offer_function offer,

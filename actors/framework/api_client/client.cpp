@@ -1,5 +1,6 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
+#include <algorithm>
 
 namespace troupe::actors::apiserver {
 
@@ -91,11 +92,29 @@ call_ptr remove(const user& who, const resource_path& at, const api::object_key&
   return share(std::move(c));
 }
 
-std::string failure_text(const response_or_error<shared<reply>>& response) {
+error_or<> check_response(const response_or_error<shared<reply>>& response) {
+  if (response && (*response)->ok()) return {};
+  return troupe::failure(failure_message(response));
+}
+
+std::string failure_message(const response_or_error<shared<reply>>& response) {
   if (!response) return text_of(response.error());
   const reply& result = **response;
-  if (result.ok()) return {};
   return result.message().empty() ? "status " + std::to_string(result.code) : std::string(result.message());
+}
+
+bool has_status_cause(const reply& response, std::string_view reason) {
+  if (!response.object) return false;
+  return std::ranges::any_of(api::list_at(response.object->body(), {"details", "causes"}),
+                             [&](const auto& cause) { return api::string_at(cause, {"reason"}) == reason; });
+}
+
+bool is_uid_conflict(const reply& response) {
+  return response.code == 409 && response.message().find("UID") != std::string_view::npos;
+}
+
+bool is_conversion_webhook_failure(const reply& response) {
+  return response.message().find("conversion webhook for") != std::string_view::npos;
 }
 
 pending_reply client::execute(call_ptr prepared) const { return request(call_atom::value, std::move(prepared)); }

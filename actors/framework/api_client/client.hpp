@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/client.hpp"
+#include "policies/text/error.hpp"
 #include <string>
 #include <string_view>
 
@@ -44,8 +45,16 @@ using call_ptr = shared<call>;
 /// An HTTP error is a `reply` too. The request itself fails only if no API server responds.
 using pending_reply = response_of<shared<reply>>;
 
-/// Returns why a request did not succeed, or an empty string if it did.
-[[nodiscard]] std::string failure_text(const response_or_error<shared<reply>>& response);
+/// Fails if there is no response, or if it has an HTTP error status.
+[[nodiscard]] error_or<> check_response(const response_or_error<shared<reply>>& response);
+/// Describes a request that is known to have failed.
+[[nodiscard]] std::string failure_message(const response_or_error<shared<reply>>& response);
+
+/// Whether the Status lists a cause with this reason, like `HasStatusCause` in client-go.
+[[nodiscard]] bool has_status_cause(const reply& response, std::string_view reason);
+// Kubernetes has no reason or cause for these two cases, so only the message identifies them.
+[[nodiscard]] bool is_uid_conflict(const reply& response);
+[[nodiscard]] bool is_conversion_webhook_failure(const reply& response);
 
 /// Sends requests for one resource type. The free functions of the same names document the arguments.
 class resource_client : public basic_client<apiserver_actor> {

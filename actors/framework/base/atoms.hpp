@@ -7,6 +7,7 @@ namespace troupe::actors {
 using call_atom = caf::atom_constant<caf::atom("call")>;
 using cancel_atom = caf::atom_constant<caf::atom("cancel")>;
 using changed_atom = caf::atom_constant<caf::atom("changed")>;
+using components_atom = caf::atom_constant<caf::atom("components")>;
 using close_atom = caf::atom_constant<caf::atom("close")>;
 using credit_atom = caf::atom_constant<caf::atom("credit")>;
 using data_atom = caf::atom_constant<caf::atom("data")>;

@@ -184,7 +184,7 @@ api::json::object describe(const controller_state& s) {
                               return json::object{{"key", key.text()},
                                                   {"reason", job.plan.reason},
                                                   {"stepsOpen", job.open},
-                                                  {"error", job.error},
+                                                  {"error", job.error ? job.error->message() : ""},
                                                   {"unseenWrites", job.echoes.size()}};
                             })},
           {"later", listed(s.queue.later(), [&](auto& each) {

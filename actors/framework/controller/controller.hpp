@@ -131,7 +131,7 @@ struct controller_state {
     controllers::plan plan;
     api::object_ptr owner; ///< The object of the key; null if there is none.
     std::size_t open = 0;  ///< steps under way
-    std::string error;     ///< of the first failed step
+    std::optional<troupe::error> error; ///< of the first failed step
     /// The rest of the batch is not sent, because each step would probably wait for its timeout too.
     bool api_unreachable = false;
     std::vector<echo> echoes;
@@ -161,7 +161,8 @@ struct controller_state {
   task<> run_on_api(const api::object_key& key, const controllers::step& s);
   task<> run_on_node(const api::object_key& key, const controllers::step& s);
   void step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r);
-  void step_failed(const api::object_key& key, const controllers::step& s, const std::string& why);
+  void step_failed(const api::object_key& key, const controllers::step& s, const std::string& why,
+                   error_code code = error_code::unknown);
   void finish(const api::object_key& key);
   void release(const api::object_key& key);
   void check_echoes();

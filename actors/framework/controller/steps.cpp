@@ -73,11 +73,8 @@ api::json::object status_patch(const api::json::object& body) {
 
 /// Other causes of a 403, such as a ServiceAccount that is about to be created, need a quick retry.
 bool is_out_of_capacity(const apiserver::reply& r) {
-  if (r.code != 403 || !r.object) return false;
-  return std::ranges::any_of(api::list_at(r.object->body(), {"details", "causes"}), [](const auto& cause) {
-    const auto reason = api::string_at(cause, {"reason"});
-    return reason == health::near_memory_budget.reason || reason == health::near_storage_quota.reason;
-  });
+  return r.code == 403 && (apiserver::has_status_cause(r, health::near_memory_budget.reason) ||
+                           apiserver::has_status_cause(r, health::near_storage_quota.reason));
 }
 
 /// An update that changes nothing keeps its resourceVersion.
@@ -94,7 +91,7 @@ task<> resize_volume(kubelet::kubelet_client node, std::string handle, std::int6
     co_return;
   } catch (const request_error& error) {
     // Older nodes accept only the plain handle, which also creates a missing directory.
-    if (!user_text(error.cause()).ends_with("is not a valid volume name")) throw;
+    if (!kubelet::is_invalid_volume_name(error.cause())) throw;
   }
   co_await node.create_volume(handle, bytes);
 }
@@ -168,7 +165,7 @@ bool is_success(const controllers::step& s, const apiserver::reply& r) {
   if (r.ok()) return true;
   if (s.what == controllers::action::create) return s.exists_is_success && r.reason() == "AlreadyExists";
   if (s.what == controllers::action::remove)
-    return r.code == 404 || (r.code == 409 && !s.uid.empty() && r.message().find("UID") != std::string_view::npos);
+    return r.code == 404 || (!s.uid.empty() && apiserver::is_uid_conflict(r));
   return false;
 }
 
@@ -188,9 +185,9 @@ task<> controller_state::run_plan(api::object_key key) {
   auto& j = jobs.at(key); // A job is erased only after `finish`.
   for (auto& steps : j.plan.batches) {
     co_await run_batch(key, std::move(steps));
-    if (!j.error.empty()) break;
+    if (j.error) break;
   }
-  if (!j.error.empty() && j.plan.after_failure) co_await run_batch(key, j.plan.after_failure(j.error));
+  if (j.error && j.plan.after_failure) co_await run_batch(key, j.plan.after_failure(*j.error));
   finish(key);
 }
 
@@ -265,7 +262,8 @@ void controller_state::step_done(const api::object_key& key, const controllers::
     j.plan.look_again_after(capacity_retry_delay);
   }
   if (!is_success(s, r)) {
-    if (!r.ok()) return step_failed(key, s, std::string(r.message()));
+    const auto code = r.reason() == "AlreadyExists" ? error_code::already_exists : error_code::unknown;
+    if (!r.ok()) return step_failed(key, s, std::string(r.message()), code);
     if (s.what == controllers::action::confirm_current)
       return step_failed(key, s, "the cache of " + s.type.text() + " is outdated");
     return step_failed(key, s, review ? "access is not allowed" : s.type.text() + " still exist");
@@ -284,11 +282,12 @@ void controller_state::step_done(const api::object_key& key, const controllers::
   if (s.on_success) record(*s.on_success, object_name, {});
 }
 
-void controller_state::step_failed(const api::object_key& key, const controllers::step& s, const std::string& why) {
+void controller_state::step_failed(const api::object_key& key, const controllers::step& s, const std::string& why,
+                                   error_code code) {
   auto& j = jobs.at(key);
   spdlog::debug("controller: step_failed name={} key={} type={} error=\"{}\"", what.name, key.text(), s.type.text(),
                 why);
-  if (j.error.empty()) j.error = why.empty() ? "failed" : why;
+  if (!j.error) j.error.emplace(code, why.empty() ? "failed" : why);
   if (s.on_failure) record(*s.on_failure, s.key.name, why);
 }
 
@@ -305,8 +304,8 @@ void controller_state::finish(const api::object_key& key) {
   auto now = self->clock().now();
   const std::chrono::duration<double> took = now - j.begun;
   meter->work->observe(took.count());
-  report_result(key, j.error);
-  if (j.error.empty()) {
+  report_result(key, j.error ? j.error->message() : "");
+  if (!j.error) {
     queue.forget(key);
   } else {
     queue.retry(key, now);

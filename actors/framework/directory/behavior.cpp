@@ -206,7 +206,7 @@ directory_shell::behavior_type directory(directory_state::self_pointer self) {
     },
     [=](make_atom, const std::string& prefix, const caf::actor& maker) { self->state.make(prefix, maker); },
     [=](remove_atom, std::uint64_t node) { self->state.node_gone(node); },
-    [=](watch_atom, const caf::actor& subscriber) { self->state.watch_own(subscriber); },
+    [=](watch_own_atom, const caf::actor& subscriber) { self->state.watch_own(subscriber); },
     [=](list_atom, const std::string& prefix) { return self->state.list(prefix); },
     [=](status_atom, const std::string& role) {
       const auto found = self->state.roles.find(role);

@@ -8,6 +8,8 @@
 
 namespace troupe::actors::directory {
 
+using watch_own_atom = caf::atom_constant<caf::atom("watch_own")>;
+
 /// Who plays which role. Roles are paths: "store/0", "apiserver", "watch_cache/deployments.apps", "informer/pods",
 /// "kubelet/<node>", "scheduler". A role may have a player of this process and players of other nodes; the own one goes
 /// first, else one of the others is taken and kept until it is gone.
@@ -30,6 +32,6 @@ using directory_actor = caf::typed_actor<
   /// Actors use this through `dependencies`.
   caf::reacts_to<watch_atom, std::string, caf::actor>,
   /// Sends `subscriber` (offer_atom, role, player) for each role that this process plays, now and at each change.
-  caf::reacts_to<watch_atom, caf::actor>>;
+  caf::reacts_to<watch_own_atom, caf::actor>>;
 
 } // namespace troupe::actors::directory

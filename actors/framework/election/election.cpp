@@ -146,10 +146,11 @@ task<> election_state::write(election_step step) {
   const bool is_new = step.what == election_step::kind::create;
   const auto pending = is_new ? leases.create(std::move(step.document)) : leases.update(std::move(step.document));
   const auto response = co_await pending.or_error();
-  if (const auto failure = apiserver::failure_text(response); failure.empty()) {
+  if (const auto written = apiserver::check_response(response); written) {
     problems.clear_all(health::election_stuck);
     elector->written((*response)->object, self->clock().now());
   } else {
+    const auto& failure = written.error().message();
     if (response)
       spdlog::debug("election: refused lease={} code={} message=\"{}\"", config.rules.lease, (*response)->code,
                     failure);

@@ -132,17 +132,17 @@ task<> term_gate_state::fence() {
   const auto result = co_await apiserver::client(self->core(), api, fence_timeout).execute(request).or_error();
   if (attempt != fence_attempt) co_return;
   const auto subject = "leases.coordination.k8s.io/" + lease.text();
-  auto failure = apiserver::failure_text(result);
-  if (failure.empty()) {
+  auto outcome = apiserver::check_response(result);
+  if (outcome) {
     const auto& response = *result;
     if (!std::exchange(fenced, true)) unfenced = response->warnings;
     std::erase_if(unfenced, [&](const auto& type) { return std::ranges::count(response->warnings, type) == 0; });
     for (const auto& [role, entry] : roles)
       if (entry.attempt == 0) start_task(catch_up(role));
     if (unfenced.empty()) co_return problems.clear(health::leader_blocked, subject);
-    failure = "the shard of " + unfenced.front() + " does not respond";
+    outcome = failure("the shard of " + unfenced.front() + " does not respond");
   }
-  report(subject, "cannot fence the previous leader: " + failure);
+  report(subject, "cannot fence the previous leader: " + outcome.error().message());
   self->after("fence", gate_backoff(++fence_failures), [this, attempt] {
     if (attempt == fence_attempt) start_task(fence());
   });

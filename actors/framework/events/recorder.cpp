@@ -104,7 +104,7 @@ void recorder_state::finished(pending& p, const apiserver::reply& reply) {
   } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
     drop(std::string(reply.message()));
     spdlog::error("events: audit_refused code={} message=\"{}\"", reply.code, corev1::event(p.write.event).message());
-  } else if (reply.code != 404 && reply.code != 409 && reply.message().find("being terminated") == std::string::npos) {
+  } else if (reply.code != 404 && reply.code != 409 && !apiserver::has_status_cause(reply, "NamespaceTerminating")) {
     drop(std::string(reply.message())); // The Events of a namespace that is being deleted are no loss.
   }
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/directory/role.hpp"
 #include "actors/framework/streams/interface.hpp"
@@ -38,6 +39,11 @@ public:
   auto read_page(const std::string& target) const { return request(read_atom::value, target); }
   auto usage() const { return request(stats_atom::value); }
 };
+
+/// Classifies an error of `create_volume`. Older nodes identify this case only by its text.
+[[nodiscard]] inline bool is_invalid_volume_name(const caf::error& reason) {
+  return user_text(reason).ends_with("is not a valid volume name");
+}
 
 } // namespace troupe::actors::kubelet
 

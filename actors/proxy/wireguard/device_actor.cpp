@@ -76,7 +76,7 @@ struct host_device {
 
 error_or<> host_device::load_key() {
   if (!public_key.empty()) return {};
-  if (auto missing = missing_tools(); !missing.empty()) return tl::unexpected(std::move(missing));
+  if (auto installed = check_tools(); !installed) return installed;
   if (std::error_code error; !std::filesystem::exists(config.key_file, error) && !error) {
     const auto generated = output_of({"wg", "genkey"});
     if (!generated) return tl::unexpected(generated.error());
@@ -177,9 +177,9 @@ device_actor spawn_device(caf::local_actor& parent, const environment& env, cons
   return spawn_blocking(parent, env, host_device_actor, config);
 }
 
-std::string missing_tools() {
+error_or<> check_tools() {
   if (!net::process::find_program("wg").empty()) return {};
-  return "the cluster uses WireGuard, but wg is not installed; run 'apt-get install wireguard-tools'";
+  return failure("the cluster uses WireGuard, but wg is not installed; run 'apt-get install wireguard-tools'");
 }
 
 } // namespace troupe::actors::wireguard

@@ -2,6 +2,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
+#include "policies/text/error.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
@@ -27,8 +28,8 @@ struct device_config {
 /// The device outlives the actor and the process, so that pods stay reachable. `network::purge` removes it.
 [[nodiscard]] device_actor spawn_device(caf::local_actor& parent, const environment& env, const device_config& config);
 
-/// Says how to install the `wg` command; empty if it is installed.
-[[nodiscard]] std::string missing_tools();
+/// Fails with installation instructions if the `wg` command is missing.
+[[nodiscard]] error_or<> check_tools();
 
 } // namespace troupe::actors::wireguard
 

@@ -73,6 +73,7 @@ struct result {
   cel::kind kind = kind::error; ///< of the value before it became JSON
   std::string error;            ///< "no such key: x"; empty if there is a value
   bool over_limit = false;      ///< the error is "operation cancelled: actual cost limit exceeded"
+  bool lacks_overload = false;  ///< The arguments of a call match no overload.
   std::uint64_t cost = 0;
 
   [[nodiscard]] bool ok() const noexcept { return kind != kind::error; }

@@ -173,7 +173,7 @@ private:
   }
 
   value invocation(const node& n) {
-    if (n.overloads.empty()) return run_.error("no such overload: " + n.name);
+    if (n.overloads.empty()) return no_overload(run_.error("no such overload: " + n.name));
     if (n.overloads[0]->price == pricing::alternative) return alternative(n);
     value values[arguments_max];
     const std::span arguments(values, n.children.size());
@@ -199,7 +199,7 @@ private:
     std::string types;
     for (const auto& argument : arguments)
       types.append(types.empty() ? "" : ", ").append(type_name(argument));
-    return run_.error(fmt::format("no such overload: {}({})", n.name, types));
+    return no_overload(run_.error(fmt::format("no such overload: {}({})", n.name, types)));
   }
 
   value alternative(const node& n) {
@@ -351,6 +351,7 @@ result evaluate_in(context& run, const program& expression, std::span<const bind
     else
       out.value = to_json(run, found);
     out.kind = found.kind;
+    out.lacks_overload = found.lacks_overload;
     out.cost = run.cost();
   } catch (const limit_exceeded&) {
     out.error = "operation cancelled: actual cost limit exceeded";

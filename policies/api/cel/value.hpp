@@ -11,6 +11,7 @@ namespace troupe::policies::cel {
 struct value {
   cel::kind kind = kind::null;
   bool viewed = false; ///< a list, map or object that is `document`, read through `declared`
+  bool lacks_overload = false; ///< Marks the error of a call whose arguments match no overload.
   union {
     std::int64_t integer = 0; ///< also nanoseconds of a duration, seconds of a timestamp
     std::uint64_t natural;
@@ -42,7 +43,10 @@ inline value text_value(std::string_view text, kind k = kind::string) noexcept {
   return {.kind = k, .chars = text.data(), .size = text.size()};
 }
 inline value error_value(const char* message) noexcept { return text_value(message, kind::error); }
-inline value no_overload() noexcept { return error_value("no such overload"); }
+inline value no_overload(value message = error_value("no such overload")) noexcept {
+  message.lacks_overload = true;
+  return message;
+}
 
 struct entry {
   value key, content;

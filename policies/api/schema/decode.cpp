@@ -155,11 +155,10 @@ api::result<decoded> decode_text(const request& r) {
   auto read = r.format == body_format::yaml ? read_yaml(r.bytes, r.limits, tree, duplicate_keys)
                                             : read_json(r.bytes, r.limits, tree);
   if (!read) {
-    // An object's body is described without the step in which an apply patch fails.
-    constexpr std::string_view step = "error converting YAML to JSON: ";
     if (r.format != body_format::yaml)
       return unrecognized(r, "couldn't get version/kind; json parse error: " + read.error().message());
-    return unrecognized(r, read.error().message().substr(read.error().message().starts_with(step) ? step.size() : 0));
+    // An object's body is described without the step in which an apply patch fails.
+    return unrecognized(r, read.error().cause()->message());
   }
   auto self = describe(*tree.root);
   if (!self) return unrecognized(r, "couldn't get version/kind; json parse error: " + self.error().message());

@@ -203,8 +203,8 @@ private:
   static std::string text_of(const yaml_char_t* from) {
     return from ? std::string(reinterpret_cast<const char*>(from)) : std::string();
   }
-  bool fail(std::string what) {
-    fault = {std::move(what), now_, now_};
+  bool fail(std::string what, bool valid_yaml = false) {
+    fault = {.what = std::move(what), .at = now_, .begin = now_, .valid_yaml = valid_yaml};
     return false;
   }
 
@@ -236,7 +236,7 @@ private:
       made->is = node::shape::string;
       made->text = tree_.copy(text);
     } else if (!resolved) {
-      return fail(resolved.error().message());
+      return fail(resolved.error().message(), resolved.error().code() == error_code::unsupported);
     }
     return add(made, now_, text_of(from.anchor), 1, 1);
   }
@@ -303,7 +303,7 @@ private:
     }
     std::string_view key;
     if (named.is == node::shape::null)
-      return fail("unsupported map key of type: %!s(<nil>), key: <nil>, value: " + go_syntax(*made));
+      return fail("unsupported map key of type: %!s(<nil>), key: <nil>, value: " + go_syntax(*made), /*valid_yaml=*/true);
     if (!yaml_key_text(named, key)) return fail("invalid map key: " + go_syntax(named));
     made->key = key;
     if (how_.places) (*how_.places)[made->order] = parent.key_at;
@@ -411,9 +411,7 @@ error_or<> read_yaml(std::string_view bytes, const decode_limits& limits, docume
   if (read) return {};
   const auto& why = read.error();
   const auto line = why.go_line == 0 ? std::string() : fmt::format("line {}: ", why.go_line);
-  // What is no JSON was YAML all the same.
-  const bool json = why.what.starts_with("json: ") || why.what.starts_with("unsupported map key");
-  return tl::unexpected(fmt::format("error converting YAML to JSON: {}{}{}", json ? "" : "yaml: ", line, why.what));
+  return failure("error converting YAML to JSON", error((why.valid_yaml ? "" : "yaml: ") + line + why.what));
 }
 
 } // namespace troupe::policies::schema

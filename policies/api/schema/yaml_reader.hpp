@@ -21,6 +21,7 @@ struct yaml_fault {
   text_place at{};
   text_place begin{};        ///< of the list, map, key or quoted text that is wrong
   std::uint32_t go_line = 0; ///< the line that go-yaml names, which is often the one before; 0: none
+  bool valid_yaml = false;   ///< The text is valid YAML, but JSON cannot represent it.
 };
 
 /// Characters that look like a space or like nothing, and are part of words in YAML.
@@ -54,7 +55,7 @@ struct yaml_reading {
 
 /// The same as sigs.k8s.io/yaml makes JSON of it: YAML 1.1 scalars (`yes`, `0777`, `~`), merge keys, keys of any scalar
 /// type as text. Duplicate keys: the last one counts, and `duplicates` gets Go's text
-/// `line 3: key "a" already set in map`.
+/// `line 3: key "a" already set in map`. Every error has the parser's message as its cause.
 [[nodiscard]] error_or<> read_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into,
                                    std::vector<std::string>& duplicates);
 

@@ -119,7 +119,8 @@ error_or<> resolve_yaml_scalar(const std::string& text, std::string_view tag, do
     out.truth = one_of(truths, text);
     return {};
   }
-  if (one_of(not_finite, text)) return failure(std::string("json: unsupported value: ") + not_finite_name(text));
+  if (one_of(not_finite, text))
+    return failure(error_code::unsupported, std::string("json: unsupported value: ") + not_finite_name(text));
   const char first = text[0];
   if ((is_digit(first) || first == '-' || first == '+' || first == '.') && resolve_number(text, tree, out)) return {};
   if (!plain) return failure(fmt::format("cannot decode !!str {} as a {}", go_quote(text), tag));

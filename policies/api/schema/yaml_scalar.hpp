@@ -10,7 +10,8 @@ namespace troupe::policies::schema {
 inline constexpr std::string_view yaml_merge_mark = "<<";
 
 /// What a scalar means in YAML 1.1 as go-yaml v2 resolves it. `tag`: "?" for plain, "!" for quoted, or
-/// the tag that the document gives. Errors have Go's text, without the prefix "yaml: ".
+/// the tag that the document gives. Errors have Go's text, without the prefix "yaml: ". The code is `unsupported` if
+/// JSON cannot represent the value.
 [[nodiscard]] error_or<> resolve_yaml_scalar(const std::string& text, std::string_view tag, document_tree& tree,
                                              node& out);
 

@@ -114,7 +114,7 @@ private:
       stopped_ = true;
       broken(fmt::format("'{}': no further validation rules will be run due to call cost exceeds limit for rule: {}",
                          result.error, name_of(rule)));
-    } else if (result.error.starts_with("no such overload")) {
+    } else if (result.lacks_overload) {
       broken(fmt::format(
           "'{}': call arguments did not match a supported operator, function or macro signature for rule: {}",
           result.error, name_of(rule)));

@@ -72,7 +72,6 @@ std::vector<const schema::descriptor*> named_types(const json::object& spec, con
 } // namespace
 
 json::object check_types(const json::object& spec, const schema::registry& types) {
-  constexpr std::string_view preamble = "compilation failed: ";
   declarations declared;
   auto* parameters = types.find(api::group_version_kind::parse(api::string_at(spec, {"paramKind", "apiVersion"}),
                                                                api::string_at(spec, {"paramKind", "kind"})));
@@ -82,8 +81,9 @@ json::object check_types(const json::object& spec, const schema::registry& types
                             parameters ? declared.of(*parameters->type) : cel::dyn_type());
     auto note = [&](std::size_t i, std::string_view member, const expression& one) {
       if (one.program || one.source.empty()) return;
-      std::string_view why = one.program.error().message();
-      if (why.starts_with(preamble)) why.remove_prefix(preamble.size());
+      // Kubernetes omits the context "compilation failed" here.
+      const auto* cause = one.program.error().cause();
+      const auto& why = cause ? *cause : one.program.error();
       found[{i, member}] +=
           fmt::format("{}/{}, Kind={}: {}\n", type->gvk.group, type->gvk.version, type->gvk.kind, why);
     };

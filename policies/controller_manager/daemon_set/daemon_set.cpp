@@ -190,7 +190,7 @@ private:
       requeue_when_available(out_, *pod, min_ready_seconds_, now_);
     if (same_status(status, set_->status())) return;
     auto s = update_status(daemon_sets_type, *set_, std::move(status));
-    if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
+    if (!out_.batches.empty()) out_.after_failure = [s](const error&) { return batch{s}; };
     out_.then(std::move(s));
   }
 

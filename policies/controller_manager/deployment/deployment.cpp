@@ -141,11 +141,11 @@ private:
   }
 
   void explain_failure() {
-    out_.after_failure = [s = state_](const std::string& error) mutable {
+    out_.after_failure = [s = state_](const error& cause) mutable {
       batch out;
       // Somebody has the name: the next plan sees who.
-      if (error.find("already exists") != error.npos) return out;
-      auto text = fmt::format("Failed to create new replica set \"{}\": {}", s.new_set()->name(), error);
+      if (cause.code() == error_code::already_exists) return out;
+      auto text = fmt::format("Failed to create new replica set \"{}\": {}", s.new_set()->name(), cause);
       s.status = json::object(s.deployment->status(), json::storage_ptr());
       if (s.progress_deadline_seconds())
         set_condition(s.status, {"Progressing", "False", "ReplicaSetCreateError", text}, s.now, update_time::present);

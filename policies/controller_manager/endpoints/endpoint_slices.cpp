@@ -147,9 +147,9 @@ private:
         for (auto& [uid, each] : list)
           all.push_back(&each);
     if (all.empty()) return;
-    if (const auto reason = add_topology_hints(*service_, std::move(all), view_.nodes); !reason.empty())
+    if (const auto hinted = set_topology_hints(*service_, std::move(all), view_.nodes); !hinted)
       out_.events.push_back({service_, true, "TopologyAwareHintsDisabled",
-                             fmt::format("{} traffic goes to all endpoints: {}", family, reason)});
+                             fmt::format("{} traffic goes to all endpoints: {}", family, hinted.error())});
   }
 
   std::map<group_key, std::vector<api::object_ptr>> current_slices() const {
@@ -283,10 +283,10 @@ void hint_zone(api::json::object& endpoint, std::string_view zone) {
 }
 
 /// Each endpoint serves its own zone, unless that zone has more than its share and another one has less.
-std::string allocate_by_cpu(const std::vector<api::json::object*>& ready, const api::object_table& nodes) {
+error_or<> allocate_by_cpu(const std::vector<api::json::object*>& ready, const api::object_table& nodes) {
   const auto shares = cpu_shares(nodes);
-  if (shares.empty()) return "every ready node needs allocatable CPU and the label topology.kubernetes.io/zone";
-  if (shares.size() == 1) return "all ready nodes are in one zone";
+  if (shares.empty()) return failure("every ready node needs allocatable CPU and the label topology.kubernetes.io/zone");
+  if (shares.size() == 1) return failure("all ready nodes are in one zone");
   const auto count = static_cast<double>(ready.size());
   by_zone surplus;
   double needed = 0;
@@ -296,11 +296,11 @@ std::string allocate_by_cpu(const std::vector<api::json::object*>& ready, const 
     needed += minimum;
   }
   if (needed > count)
-    return fmt::format("{} ready endpoints are too few to serve {} zones evenly", ready.size(), shares.size());
+    return failure(fmt::format("{} ready endpoints are too few to serve {} zones evenly", ready.size(), shares.size()));
   std::map<std::string, std::vector<api::json::object*>> members;
   for (auto* endpoint : ready)
     members[endpoint_zone(*endpoint)].push_back(endpoint);
-  if (members.contains("")) return "an endpoint is on a node without the label topology.kubernetes.io/zone";
+  if (members.contains("")) return failure("an endpoint is on a node without the label topology.kubernetes.io/zone");
   for (const auto& [zone, endpoints] : members) {
     surplus[zone] += static_cast<double>(endpoints.size());
     for (auto* endpoint : endpoints)
@@ -335,8 +335,8 @@ bool changes_zone_capacity(const api::object* before, const api::object* after) 
   return capacity_of(before) != capacity_of(after);
 }
 
-std::string add_topology_hints(const api::object& service, std::vector<api::json::object*> endpoints,
-                               const api::object_table& nodes) {
+error_or<> set_topology_hints(const api::object& service, std::vector<api::json::object*> endpoints,
+                              const api::object_table& nodes) {
   std::erase_if(endpoints, [](const api::json::object* each) {
     return !discoveryv1::endpoint(each).conditions().ready().value_or(false);
   });

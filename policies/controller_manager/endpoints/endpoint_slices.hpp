@@ -32,9 +32,9 @@ struct endpoint_slices_view {
 /// Whether the change of a Node can change the hints of Topology Aware Routing. Either pointer may be null.
 [[nodiscard]] bool changes_zone_capacity(const api::object* before, const api::object* after);
 
-/// Adds the hints that the Service requests to its endpoints of one address family. Returns the reason if Topology
-/// Aware Routing is requested but cannot be used.
-[[nodiscard]] std::string add_topology_hints(const api::object& service, std::vector<api::json::object*> endpoints,
-                                             const api::object_table& nodes);
+/// Adds the hints that the Service requests to its endpoints of one address family. Fails if Topology Aware Routing
+/// is requested but cannot be used.
+[[nodiscard]] error_or<> set_topology_hints(const api::object& service, std::vector<api::json::object*> endpoints,
+                                            const api::object_table& nodes);
 
 } // namespace troupe::policies::controllers

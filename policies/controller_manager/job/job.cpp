@@ -117,7 +117,7 @@ private:
       auto without = record.status;
       batchv1::job_status_editor(without).set_active(progress_.active - created_);
       if (!same_status(without, census_.job->status()))
-        out_.after_failure = [s = update_status(jobs_type, *census_.job, std::move(without))](const std::string&) {
+        out_.after_failure = [s = update_status(jobs_type, *census_.job, std::move(without))](const error&) {
           return batch{s};
         };
     }

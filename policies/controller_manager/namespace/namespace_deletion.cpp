@@ -159,7 +159,7 @@ plan plan_namespace_deletion(const namespace_deletion_view& view, const api::obj
   auto left = look(view, key.name);
   bool empty = left.by_type.empty();
   const bool swept = empty && condition_reason(ns->status(), "NamespaceContentRemaining") == "ContentRemoved";
-  out.after_failure = [ns, now](const std::string& error) { return tell_failure(*ns, error, now); };
+  out.after_failure = [ns, now](const error& cause) { return tell_failure(*ns, cause.message(), now); };
   if (empty && !swept)
     for (auto& t : view.types) left.removals.push_back(remove_all(t.type, key.name));
   out.then(std::move(left.removals));

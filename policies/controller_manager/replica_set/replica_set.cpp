@@ -127,8 +127,9 @@ private:
   /// After a failure the status says so; a failure that it already tells is not written again.
   void fails_with(std::string reason) {
     out_.after_failure = [owner = owner_, type = flavor_.type, now = now_, status = counted(),
-                          reason = std::move(reason)](const std::string& error) mutable {
-      if (!condition(status, "ReplicaFailure")) set_condition(status, {"ReplicaFailure", "True", reason, error}, now);
+                          reason = std::move(reason)](const error& cause) mutable {
+      if (!condition(status, "ReplicaFailure"))
+        set_condition(status, {"ReplicaFailure", "True", reason, cause.message()}, now);
       return same_status(status, owner->status()) ? batch{} : batch{update_status(type, *owner, status)};
     };
   }

@@ -273,7 +273,7 @@ private:
     const bool starts_recreate = recreates(status) && !recreates(set_->status());
     auto s = update_status(stateful_sets_type, *set_, std::move(status));
     if (starts_recreate) s.on_success = event{set_, false, "RecreateStarted", "Deleting all pods for Recreate update"};
-    if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
+    if (!out_.batches.empty()) out_.after_failure = [s](const error&) { return batch{s}; };
     out_.then(std::move(s));
   }
 

@@ -78,9 +78,11 @@ void remove_directory(plan& out, const storage_view& view, const api::object_ptr
   if (view.nodes.find({"", s.node}) && !awaits_class_directory(*volume)) {
     s.on_failure = event{volume, true, "VolumeFailedDelete", "{error}"};
     if (phase_of(*volume) != "Failed")
-      out.after_failure = [volume](const std::string& why) { return batch{phase_step(*volume, "Failed", why)}; };
+      out.after_failure = [volume](const error& cause) {
+        return batch{phase_step(*volume, "Failed", cause.message())};
+      };
   } else {
-    out.after_failure = [then](const std::string&) { return batch{then}; };
+    out.after_failure = [then](const error&) { return batch{then}; };
   }
   out.then(std::move(s));
   out.then(std::move(then));

@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -70,8 +71,8 @@ struct plan {
   std::vector<batch> batches;
   /// To record at once, whatever becomes of the steps.
   std::vector<event> events;
-  /// Steps after a failure, from the message of the first failed step; may be empty.
-  std::function<batch(const std::string& error)> after_failure;
+  /// Steps after a failure, from the error of the first failed step; may be empty.
+  std::function<batch(const error& cause)> after_failure;
   /// Look at the key again after this time although nothing changes.
   std::optional<api::duration> requeue_after;
   /// One sentence for the log.

@@ -147,15 +147,18 @@ bool world::run(const step& s, std::string& error) {
 
 void world::run(const plan& p) {
   for (auto& e : p.events) note(e, "", "");
-  std::string first_error;
+  std::optional<troupe::error> first_error;
   for (auto& b : p.batches) {
     for (auto& s : b) {
       std::string error;
-      if (!run(s, error) && first_error.empty()) first_error = error;
+      if (run(s, error) || first_error) continue;
+      const bool exists = s.what == action::create && !failures.contains(s.type);
+      first_error.emplace(exists ? error_code::already_exists : error_code::unknown, error);
     }
-    if (first_error.empty()) continue;
+    if (!first_error) continue;
+    std::string ignored;
     if (p.after_failure)
-      for (auto& s : p.after_failure(first_error)) run(s, first_error);
+      for (auto& s : p.after_failure(*first_error)) run(s, ignored);
     return;
   }
 }

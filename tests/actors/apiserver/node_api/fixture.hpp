@@ -66,7 +66,7 @@ public:
   }
   /// Changes the components of the node that was opened last.
   role_players assign(const std::string& components) {
-    actors::notify(provider, changed_atom::value, components);
+    actors::notify(provider, components_atom::value, components);
     run();
     return *offered;
   }

@@ -122,7 +122,7 @@ TEST_F(directory_test, who_exports_hears_of_own_players_alone) {
   auto own = sys.spawn(player), other = sys.spawn(player);
   self->send(dir, offer_atom::value, std::string("a"), caf::actor_cast<caf::strong_actor_ptr>(own));
   self->send(dir, offer_atom::value, std::string("b"), caf::actor_cast<caf::strong_actor_ptr>(other), std::uint64_t{2});
-  self->send(dir, watch_atom::value, caf::actor_cast<caf::actor>(self));
+  self->send(dir, directory::watch_own_atom::value, caf::actor_cast<caf::actor>(self));
   run();
   self->receive([&](offer_atom, const std::string& role, caf::strong_actor_ptr& p) {
     EXPECT_EQ(role, "a");

@@ -16,7 +16,7 @@ struct topology_hints_test : testing::Test {
   }
 
   /// Creates one ready endpoint for each letter of `zones`.
-  std::string add_hints(const std::string& service, std::string_view zones) {
+  error_or<> add_hints(const std::string& service, std::string_view zones) {
     endpoints.clear();
     for (const char zone : zones)
       endpoints.push_back(document(fmt::format("{{'conditions':{{'ready':true}},'zone':'{}','nodeName':'n'}}", zone)));
@@ -24,14 +24,15 @@ struct topology_hints_test : testing::Test {
     pointers.reserve(endpoints.size());
     for (auto& each : endpoints)
       pointers.push_back(&each);
-    return add_topology_hints(*api::object::make(document(service)), pointers, zoned_nodes);
+    return set_topology_hints(*api::object::make(document(service)), pointers, zoned_nodes);
   }
 
   /// Returns the hinted zone of each endpoint, or the reason why there are no hints.
   std::string automatic(std::string_view zones) {
-    auto out = add_hints("{'metadata':{'annotations':{'service.kubernetes.io/topology-mode':'Auto'}},"
+    const auto added = add_hints("{'metadata':{'annotations':{'service.kubernetes.io/topology-mode':'Auto'}},"
                          "'spec':{'trafficDistribution':'PreferSameNode'}}",
                          zones);
+    std::string out = added ? "" : added.error().message();
     for (const auto& each : endpoints)
       if (const auto* hints = each.if_contains("hints")) out += hints->at("forZones").at(0).at("name").as_string();
     return out;
@@ -43,7 +44,7 @@ struct topology_hints_test : testing::Test {
 
 TEST_F(topology_hints_test, follow_the_traffic_distribution) {
   const auto hints_for = [&](const std::string& preference) {
-    EXPECT_EQ(add_hints("{'spec':{'trafficDistribution':'" + preference + "'}}", "a"), "");
+    EXPECT_TRUE(add_hints("{'spec':{'trafficDistribution':'" + preference + "'}}", "a"));
     return json::serialize(endpoints[0]["hints"]);
   };
   EXPECT_EQ(hints_for("PreferClose"), R"({"forZones":[{"name":"a"}]})");
