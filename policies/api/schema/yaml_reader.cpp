@@ -303,7 +303,8 @@ private:
     }
     std::string_view key;
     if (named.is == node::shape::null)
-      return fail("unsupported map key of type: %!s(<nil>), key: <nil>, value: " + go_syntax(*made), /*valid_yaml=*/true);
+      return fail("unsupported map key of type: %!s(<nil>), key: <nil>, value: " + go_syntax(*made),
+                  /*valid_yaml=*/true);
     if (!yaml_key_text(named, key)) return fail("invalid map key: " + go_syntax(named));
     made->key = key;
     if (how_.places) (*how_.places)[made->order] = parent.key_at;

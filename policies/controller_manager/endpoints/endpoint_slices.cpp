@@ -285,7 +285,8 @@ void hint_zone(api::json::object& endpoint, std::string_view zone) {
 /// Each endpoint serves its own zone, unless that zone has more than its share and another one has less.
 error_or<> allocate_by_cpu(const std::vector<api::json::object*>& ready, const api::object_table& nodes) {
   const auto shares = cpu_shares(nodes);
-  if (shares.empty()) return failure("every ready node needs allocatable CPU and the label topology.kubernetes.io/zone");
+  if (shares.empty())
+    return failure("every ready node needs allocatable CPU and the label topology.kubernetes.io/zone");
   if (shares.size() == 1) return failure("all ready nodes are in one zone");
   const auto count = static_cast<double>(ready.size());
   by_zone surplus;
