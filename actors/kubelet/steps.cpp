@@ -82,7 +82,7 @@ task<shared<apiserver::reply>> node_api_caller::execute(apiserver::call_ptr call
 
 task<api::object_ptr> node_api_caller::execute_checked(apiserver::call_ptr call) const {
   const auto reply = co_await execute(call);
-  if (!reply->ok()) throw step_error(apiserver::failure_text(reply));
+  if (!reply->ok()) throw step_error(apiserver::failure_message(reply));
   co_return reply->object.pointer();
 }
 

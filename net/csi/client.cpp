@@ -33,15 +33,21 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
 
 error_code classify_status(grpc::StatusCode code) {
   switch (code) {
-  case grpc::CANCELLED: return error_code::canceled;
-  case grpc::DEADLINE_EXCEEDED: return error_code::timed_out;
+  case grpc::CANCELLED:
+    return error_code::canceled;
+  case grpc::DEADLINE_EXCEEDED:
+    return error_code::timed_out;
   case grpc::UNAVAILABLE:
   case grpc::RESOURCE_EXHAUSTED:
-  case grpc::ABORTED: return error_code::unavailable;
+  case grpc::ABORTED:
+    return error_code::unavailable;
   case grpc::INVALID_ARGUMENT:
-  case grpc::OUT_OF_RANGE: return error_code::invalid_argument;
-  case grpc::NOT_FOUND: return error_code::not_found;
-  default: return error_code::unknown;
+  case grpc::OUT_OF_RANGE:
+    return error_code::invalid_argument;
+  case grpc::NOT_FOUND:
+    return error_code::not_found;
+  default:
+    return error_code::unknown;
   }
 }
 

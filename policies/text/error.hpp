@@ -27,6 +27,7 @@ enum class error_code : std::uint8_t {
   io,        ///< A file cannot be read or written.
   untrusted, ///< A signature or certificate chain does not lead to a trusted key.
   expired,   ///< A certificate or token is no longer valid, or not yet.
+  cloned,    ///< Another process runs as this node, so the data directory is a copy.
 };
 
 /// An immutable error with a code, a message for the user, and optionally the error that caused it. A copy is cheap.

@@ -26,9 +26,10 @@ def reused_atoms(text: str) -> int:
 # What is counted, the paths, the count of one file, and the limit.
 LIMITS: list[tuple[str, str, Callable[[str], int], int]] = [
     ("untyped actors", "actors/(?!framework/)|tools/", matches(r"caf::behavior\b|stateful<[\w:]+>"), 0),
-    ("reused message names", "actors/", reused_atoms, 0),
+    # These cross hosts or have one meaning, such as `changed` for several subscriptions.
+    ("reused message names", "actors/", reused_atoms, 6),
     ("sleeps", "actors/", matches(r"sleep_for|sleep_until"), 1),
-    ("files with a mutex", "actors/", lambda text: bool(re.search(r"std::\w*mutex", text)), 40),
+    ("files with a mutex", "actors/", lambda text: bool(re.search(r"std::\w*mutex", text)), 36),
     ("lines with a string path", "policies/apiserver/registry/", matches(r'_at\(.*\{"'), 111),
     ("strings as the error type", "(?!tests/)", matches(r"\bexpected<[^;(]*,\s*std::string>(?![,>])"), 0),
 ]

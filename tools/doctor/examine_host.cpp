@@ -175,7 +175,7 @@ rules::disk_facts measure_disk(const std::string& data_dir) {
   for (const auto end = clock::now() + std::chrono::seconds(2); out.syncs.size() < writes_max && clock::now() < end;) {
     const auto start = clock::now();
     if (!file || !kubectl::write_all(file.number(), block) || ::fdatasync(file.number()) != 0) {
-      out.error = files::failure("write").value().message();
+      out.error = files::errno_failure("write").value().message();
       out.syncs.clear();
       break;
     }

@@ -73,7 +73,7 @@ void write_bundle(const std::string& path, const rules::findings& report, const 
   if (cluster) add_cluster(content, *cluster);
   const net::process::fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file && write_archive(file.number(), content)) return;
-  const auto error = actors::runtime::files::failure("cannot write " + path).value();
+  const auto error = actors::runtime::files::errno_failure("cannot write " + path).value();
   if (file) ::unlink(path.c_str());
   throw command_error(error);
 }

@@ -123,15 +123,15 @@ std::string human_size(std::uint64_t bytes) {
 error_or<std::string> save_stream(const std::string& path, const std::string& file) {
   namespace files = actors::runtime::files;
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!from) return files::failure("open");
+  if (!from) return files::errno_failure("open");
   if (::isatty(from.number()))
     return failure("the input is a terminal; try: docker save IMAGE | troupe image load -");
   std::ofstream copy(file, std::ios::binary);
   std::vector<char> buffer(256 * 1024);
   ssize_t size = 0;
   while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) copy.write(buffer.data(), size);
-  if (size < 0) return files::failure("read");
-  if (!copy.flush()) return files::failure("write " + file);
+  if (size < 0) return files::errno_failure("read");
+  if (!copy.flush()) return files::errno_failure("write " + file);
   if (copy.tellp() == 0) return failure("the input is empty");
   return file;
 }
@@ -218,7 +218,7 @@ error_or<std::vector<image_info>> list_on_all(const std::vector<std::string>& da
 /// Returns a record of the archive's version and images. `last` is the record from the previous start, or null.
 error_or<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
   struct stat status{};
-  if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::failure("read");
+  if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::errno_failure("read");
   if (!S_ISREG(status.st_mode)) return failure("not a regular file");
   const auto version = fmt::format("{} {}.{}", status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
   const auto is_present = [&](const auto& name) { return name.is_string() && to.has(std::string(name.get_string())); };

@@ -172,8 +172,8 @@ task<> api_endpoints_state::restore_service() {
   if (api) {
     spdlog::info("api_endpoints: service_restored");
     const auto created = co_await endpoints_client(*this).resource(service_type).create(config.service).or_error();
-    if (const auto error = apiserver::failure_text(created); !error.empty())
-      default_object_failed(*self, api_service_subject, error);
+    if (const auto checked = apiserver::check_response(created); !checked)
+      default_object_failed(*self, api_service_subject, checked.error().message());
   }
   self->after("restore_service", config.restore_delay, [this] { start_task(restore_service()); });
 }

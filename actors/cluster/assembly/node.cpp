@@ -101,7 +101,7 @@ child_list traffic_children(const cluster_config& config, const environment_ptr&
 
 error_or<> check_node(const cluster_config& config) {
   if (runtime::runs_containers(config) && config.uses_wireguard())
-    if (auto missing = wireguard::missing_tools(); !missing.empty()) return failure(missing);
+    if (auto installed = wireguard::check_tools(); !installed) return installed;
   return runtime::check_runtime(config);
 }
 

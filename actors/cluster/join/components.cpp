@@ -52,8 +52,8 @@ task<> survey_pods(const registrar_context& context, const std::string& node, jo
   auto call = *apiserver::list(apiserver::admin(), {"", "v1", "pods"});
   call.query["fieldSelector"] = "spec.nodeName=" + node;
   const auto pods = co_await context.api_client().execute(share(std::move(call))).or_error();
-  if (const auto error = apiserver::failure_text(pods); !error.empty())
-    reject(api::service_unavailable(fmt::format("cannot list the pods of {}: {}", node, error)));
+  if (const auto checked = apiserver::check_response(pods); !checked)
+    reject(api::service_unavailable(fmt::format("cannot list the pods of {}: {}", node, checked.error())));
   for (const auto& pod : (*pods)->items)
     view.pods.push_back(pod.pointer());
 }

@@ -52,8 +52,9 @@ using listed_objects = task<std::vector<api::object_ptr>>;
 
 listed_objects list_cluster_objects(const registrar_context& context, apiserver::resource_path type, const char* kind) {
   const auto response = co_await context.api_client().resource(type).list().or_error();
-  if (const auto error = apiserver::failure_text(response); !error.empty())
-    reject(api::service_unavailable(fmt::format("cannot list the cluster's {}s: {}; try again", kind, error)));
+  if (const auto checked = apiserver::check_response(response); !checked)
+    reject(
+        api::service_unavailable(fmt::format("cannot list the cluster's {}s: {}; try again", kind, checked.error())));
   std::vector<api::object_ptr> objects;
   for (const auto& each : (*response)->items) objects.push_back(each.pointer());
   co_return objects;

@@ -32,8 +32,7 @@ json::object describe(const node_record& n) {
 
 error_or<> check_deletion(const response_or_error<shared<apiserver::reply>>& response) {
   if (response && (*response)->code == 404) return {};
-  if (const auto reason = apiserver::failure_text(response); !reason.empty()) return failure(reason);
-  return {};
+  return apiserver::check_response(response);
 }
 
 task<> delete_lease(const registrar_context& context, std::string name) {

@@ -146,7 +146,7 @@ template <class T> task<> store_outcome(task<T> work, std::optional<error_or<T>>
       outcome.emplace(std::move(value));
     }
   } catch (const command_error& error) {
-    outcome.emplace(tl::unexpect, error.code(), error.what());
+    outcome.emplace(failure(error.code(), error.what()));
   } catch (const std::runtime_error& error) {
     outcome.emplace(tl::unexpect, error.what());
   }

@@ -124,8 +124,7 @@ std::optional<std::string> guarded_disk::remembered(const path& file) {
   return all && all->contains(file) ? all->at(file).content : std::nullopt;
 }
 
-error_or<> guarded_disk::remember(const path& file, std::optional<std::string_view> content,
-                                             error_or<> written) {
+error_or<> guarded_disk::remember(const path& file, std::optional<std::string_view> content, error_or<> written) {
   if (const auto all = entries_.lock(); written && all && all->contains(file)) {
     all->at(file).content = content;
     all->at(file).verified_at.reset();

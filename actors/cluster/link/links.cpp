@@ -358,7 +358,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   self->set_exit_handler([=](caf::exit_msg& m) { self->quit(std::move(m.reason)); });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
-  self->send(s.directory, watch_atom::value, self->core().subscriber());
+  self->send(s.directory, directory::watch_own_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
   directory::offer(s.directory, roles::saved_roster, self);
   if (s.config.self.control_plane)
@@ -415,7 +415,7 @@ void links_state::apply_record(peer_link& l) {
     me.notify(api_offer_atom::value, number, role, provider);
   };
   if (!l.api) l.api = config.make_node_api(self->system(), l.peer, on_offer);
-  actors::notify(l.api, changed_atom::value, to_text(components));
+  actors::notify(l.api, components_atom::value, to_text(components));
 }
 
 void links_state::send_nodes(const peer_link& l, const std::string& encoded) {

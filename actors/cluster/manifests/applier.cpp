@@ -163,9 +163,9 @@ struct applier_state {
   std::map<std::string, std::string> reported; ///< The errors of each subject that has a health problem
   std::optional<std::string> version;          ///< Of the files in `manifests`
   policies::cluster::manifest_set manifests;
-  std::vector<policies::cluster::manifest_error> errors;  ///< Of the last pass
-  int failed_passes = 0;            ///< In a row
-  caf::actor_clock::time_point due; ///< The next pass, if no file changes
+  std::vector<policies::cluster::manifest_error> errors; ///< Of the last pass
+  int failed_passes = 0;                                 ///< In a row
+  caf::actor_clock::time_point due;                      ///< The next pass, if no file changes
 };
 
 task<error_or<>> applier_state::apply(const api::json::object& object) {

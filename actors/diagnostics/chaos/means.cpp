@@ -33,7 +33,8 @@ error_or<> hold(const std::vector<std::string>& helper, milliseconds time) {
   resume.sigev_notify = SIGEV_SIGNAL;
   resume.sigev_signo = SIGCONT;
   timer_t timer{};
-  if (::timer_create(CLOCK_MONOTONIC, &resume, &timer) != 0) return runtime::files::failure("cannot create a timer");
+  if (::timer_create(CLOCK_MONOTONIC, &resume, &timer) != 0)
+    return runtime::files::errno_failure("cannot create a timer");
   const itimerspec deadline{{1, 0}, {std::chrono::ceil<std::chrono::seconds>(time).count() + 2, 0}};
   ::timer_settime(timer, 0, &deadline, nullptr);
   auto done = net::process::run({.argv = std::move(keeper), .limit = time + patience});
@@ -111,7 +112,7 @@ error_or<means::end_function> start_fault_process(const std::string& instance, c
   auto path = fmt::format("/run/{}XXXXXX", record_prefix(instance));
   const auto lock = std::make_shared<net::process::fd>(::mkostemp(path.data(), O_CLOEXEC));
   if (!*lock || ::flock(lock->number(), LOCK_EX) != 0)
-    return runtime::files::failure("cannot record the fault in /run");
+    return runtime::files::errno_failure("cannot record the fault in /run");
   auto record = document_of(fault);
   record["tag"] = path.substr(path.rfind('-') + 1);
   if (const auto written = runtime::files::put(path, api::json::serialize(record)); !written)
@@ -144,7 +145,7 @@ error_or<> undo_abandoned_faults(const std::string& instance, const std::vector<
     if (lock && ::flock(lock.number(), LOCK_EX | LOCK_NB) != 0) continue;
     const auto content = runtime::files::read(path);
     if (!lock || !content) {
-      result = runtime::files::failure("cannot read " + path);
+      result = runtime::files::errno_failure("cannot read " + path);
       continue;
     }
     // No helper is started for an incomplete record.

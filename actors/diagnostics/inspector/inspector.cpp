@@ -271,7 +271,7 @@ inspector_actor::behavior_type inspector_state::start(const directory::directory
   needs.bind(roles::fault_injector, chaos_);
   // Workers reach an API server too, but it does not let them act for users.
   if (config_.control_plane) needs.bind(roles::api_server, api_);
-  self_->send(directory, watch_atom::value, self_->core().subscriber());
+  self_->send(directory, directory::watch_own_atom::value, self_->core().subscriber());
   directory::offer(directory, roles::inspector_routes, self_);
   directory::offer(directory, roles::inspector_of(config_.node_id), self_);
   if (config_.direct) config_.direct->set(inspector_actor(self_));

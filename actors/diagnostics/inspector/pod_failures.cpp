@@ -129,7 +129,7 @@ task<inspection::node_response> observe_pods(inspector_state& state, const apise
   if (!state.has_api_server()) co_return observation_error(503, "ServiceUnavailable", "the API server is starting");
   const auto server = state.api_client();
   const auto response = co_await server.execute(pods_call(user, ns, name)).or_error();
-  if (!response) co_return observation_error(503, "ServiceUnavailable", apiserver::failure_text(response));
+  if (!response) co_return observation_error(503, "ServiceUnavailable", apiserver::failure_message(response));
   const auto& reply = **response;
   if (!reply.ok()) co_return observation_error(reply.code, reply.reason(), reply.message());
   auto pods = observable_pods(reply);

@@ -129,8 +129,8 @@ struct controller_state {
   /// One key in work.
   struct job {
     controllers::plan plan;
-    api::object_ptr owner; ///< The object of the key; null if there is none.
-    std::size_t open = 0;  ///< steps under way
+    api::object_ptr owner;              ///< The object of the key; null if there is none.
+    std::size_t open = 0;               ///< steps under way
     std::optional<troupe::error> error; ///< of the first failed step
     /// The rest of the batch is not sent, because each step would probably wait for its timeout too.
     bool api_unreachable = false;

@@ -175,7 +175,10 @@ task<> static_pod_manager::sync_mirror(api::object_key key) {
     const auto response = co_await context_.api_client().execute(call).or_error();
     const auto reply = response.value_or(shared<apiserver::reply>());
     const bool succeeded = reply && reply->ok(), deleted = succeeded && call->what == apiserver::verb::remove;
-    if (reply) context_.problems.set(health::mirror_pod_not_written, subject, apiserver::failure_text(response));
+    if (succeeded)
+      context_.problems.clear(health::mirror_pod_not_written, subject);
+    else if (reply)
+      context_.problems.set(health::mirror_pod_not_written, subject, apiserver::failure_message(response));
     if (succeeded) entries_[key].mirror = reply->object;
     if (deleted || (reply && reply->code == 404)) entries_[key].mirror = {};
     if (deleted) co_await wait_for(context_.self->core(), mirror_rest);

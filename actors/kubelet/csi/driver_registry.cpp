@@ -138,7 +138,7 @@ task<> driver_registry::write_node_objects(driver_ptr d) {
   // Drivers that register at the same time conflict, and a registrar exits if it is notified of an error.
   for (int attempts_left = 5;; --attempts_left) {
     const auto present = co_await api_.execute(get_csi_node);
-    if (!present->ok() && present->code != 404) throw step_error(apiserver::failure_text(present));
+    if (!present->ok() && present->code != 404) throw step_error(apiserver::failure_message(present));
     const auto* stored = present->ok() ? &*present->object : nullptr;
     const bool outdated = stored && volumes::has_outdated_entry(*stored, d->about);
     const auto body =
@@ -148,7 +148,7 @@ task<> driver_registry::write_node_objects(driver_ptr d) {
                               : apiserver::create(api_.user(), csi_nodes_path, body);
     const auto reply = co_await api_.execute(write);
     if (reply->ok() && !outdated) break;
-    if (!reply->ok() && reply->code != 409) throw step_error(apiserver::failure_text(reply));
+    if (!reply->ok() && reply->code != 409) throw step_error(apiserver::failure_message(reply));
     if (attempts_left == 0) throw step_error("the CSINode keeps changing");
   }
 }
@@ -192,7 +192,7 @@ task<api::object_ptr> driver_registry::read_csi_driver(std::string driver_name) 
   const auto call = apiserver::get(api_.user(), {"storage.k8s.io", "v1", "csidrivers"}, {"", driver_name});
   const auto reply = co_await api_.execute(call);
   if (reply->ok()) co_return reply->object.pointer();
-  if (reply->code != 404) throw step_error(apiserver::failure_text(reply));
+  if (reply->code != 404) throw step_error(apiserver::failure_message(reply));
   co_return api::object_ptr();
 }
 

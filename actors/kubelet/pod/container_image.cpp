@@ -31,7 +31,7 @@ task<> pull_identity::read_account(std::string image) {
   if (!response || !(*response)->ok()) {
     is_api_unavailable_ = !response || (*response)->code >= 500;
     report(fmt::format("cannot read ServiceAccount {} for image credential providers: {}", name,
-                       apiserver::failure_text(response)));
+                       apiserver::failure_message(response)));
     co_return;
   }
   service_account_ = (*response)->object.pointer();
@@ -66,7 +66,7 @@ task<std::string> pull_identity::fetch_token(std::string audience) {
                                                   {account_.ns, account_.name}, "token", std::move(body));
   const auto response = co_await context_.call_api(call).or_error();
   if (!response || !(*response)->ok()) {
-    report("cannot get a token for an image credential provider: " + apiserver::failure_text(response));
+    report("cannot get a token for an image credential provider: " + apiserver::failure_message(response));
     co_return std::string();
   }
   const authenticationv1::token_request_status status((*response)->object->status());

@@ -10,7 +10,7 @@ namespace troupe::policies::cel {
 /// A value at run time. It owns nothing: its parts are in the program, in a bound document or in the `context`.
 struct value {
   cel::kind kind = kind::null;
-  bool viewed = false; ///< a list, map or object that is `document`, read through `declared`
+  bool viewed = false;         ///< a list, map or object that is `document`, read through `declared`
   bool lacks_overload = false; ///< Marks the error of a call whose arguments match no overload.
   union {
     std::int64_t integer = 0; ///< also nanoseconds of a duration, seconds of a timestamp

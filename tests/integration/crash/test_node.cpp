@@ -102,7 +102,7 @@ std::vector<policies::oci::mount_point> test_node::make_volumes(const test_pod& 
   host.mount.host_path = "/run";
   host.mount.container_path = "/host";
   host.sub_path = "bystander";
-  return kubelet::resolve_mounts(mounts, directory_of(pod) + "/pins");
+  return kubelet::resolve_mounts(mounts, directory_of(pod) + "/pins").mounts;
 }
 
 std::uint32_t test_node::run(const test_pod& pod) {

@@ -234,7 +234,9 @@ TEST_F(saved_state_test, an_unreadable_runtime_endpoint_keeps_the_node_from_runn
   config.options.edit<actors::runtime::runtime_options>().kind = runtime_kind::embedded;
   config.run_dir = config.data_dir + "/run";
   fs::create_directories(config.run_dir + "/cri-endpoint");
-  EXPECT_THAT(actors::runtime::runtime_problem(config), HasSubstr("cri-endpoint is empty or unreadable"));
+  const auto usable = actors::runtime::check_runtime(config);
+  ASSERT_FALSE(usable);
+  EXPECT_THAT(usable.error().message(), HasSubstr("cri-endpoint is empty or unreadable"));
 }
 
 TEST_F(saved_state_test, a_purge_warns_about_volumes_that_it_cannot_list) {

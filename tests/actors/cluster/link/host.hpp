@@ -123,7 +123,7 @@ struct host {
 /// Doubles numbers.
 struct doubler_state { static inline const char* name = "doubler"; };
 inline caf::behavior doubler(stateful<doubler_state>*) {
-  return {[](int x) { return 2 * x; }, [](changed_atom, const std::string&) {}};
+  return {[](int x) { return 2 * x; }, [](components_atom, const std::string&) {}};
 }
 inline caf::actor spawn_doubler(host& at) { return at.owned.emplace_back(at.sys.spawn(doubler)); }
 

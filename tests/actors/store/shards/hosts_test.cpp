@@ -18,7 +18,7 @@ template <class T> T received(const std::optional<T>& response) {
 
 /// Offers the store members of one host to the others, as links do.
 caf::behavior member_exporter(caf::event_based_actor* self, std::uint64_t node, const directories& all) {
-  self->send(all.at(node), watch_atom::value, caf::actor_cast<caf::actor>(self));
+  self->send(all.at(node), directory::watch_own_atom::value, caf::actor_cast<caf::actor>(self));
   return {[=](offer_atom, const std::string& role, const caf::strong_actor_ptr& provider) {
     for (const auto& [id, other] : all)
       if (id != node && role.find("/member/") != std::string::npos)

@@ -30,8 +30,8 @@ struct topology_hints_test : testing::Test {
   /// Returns the hinted zone of each endpoint, or the reason why there are no hints.
   std::string automatic(std::string_view zones) {
     const auto added = add_hints("{'metadata':{'annotations':{'service.kubernetes.io/topology-mode':'Auto'}},"
-                         "'spec':{'trafficDistribution':'PreferSameNode'}}",
-                         zones);
+                                 "'spec':{'trafficDistribution':'PreferSameNode'}}",
+                                 zones);
     std::string out = added ? "" : added.error().message();
     for (const auto& each : endpoints)
       if (const auto* hints = each.if_contains("hints")) out += hints->at("forZones").at(0).at("name").as_string();

@@ -87,14 +87,17 @@ TEST_F(volume_move_test, one_commit_moves_all_volumes_and_the_source_outlives_a_
 }
 
 TEST_F(volume_move_test, the_volumes_of_a_pod_move_together_if_it_can_follow) {
+  const auto rejected = [](const auto& found, std::string_view prefix) {
+    return !found.movable && found.movable.error().message().starts_with(prefix);
+  };
   EXPECT_EQ(group("").volumes.size(), 2U);
-  EXPECT_EQ(group("").obstacle, "");
-  EXPECT_TRUE(group("", false).obstacle.starts_with("pod p has no controller"));
-  EXPECT_EQ(group("", false, true).obstacle, "");
-  EXPECT_TRUE(group(",'nodeSelector':{'a':'b'}").obstacle.starts_with("pod p has a node selector"));
-  EXPECT_TRUE(group(",'containers':[{'resources':{'requests':{'cpu':'1'}}}]").obstacle.starts_with("pod p requests"));
+  EXPECT_TRUE(group("").movable);
+  EXPECT_TRUE(rejected(group("", false), "pod p has no controller"));
+  EXPECT_TRUE(group("", false, true).movable);
+  EXPECT_TRUE(rejected(group(",'nodeSelector':{'a':'b'}"), "pod p has a node selector"));
+  EXPECT_TRUE(rejected(group(",'containers':[{'resources':{'requests':{'cpu':'1'}}}]"), "pod p requests"));
   stop_pods();
-  EXPECT_TRUE(group("", true, true).obstacle.starts_with("an earlier move"));
+  EXPECT_TRUE(rejected(group("", true, true), "an earlier move"));
 }
 
 } // namespace

@@ -34,8 +34,7 @@ TEST(node_expansion, the_error_code_decides_whether_the_node_retries) {
   EXPECT_EQ(resize_status(denied), "NodeResizeInProgress");
   const auto& condition = denied.at("status").at("conditions").at(0);
   EXPECT_EQ(api::string_at(condition, {"type"}), "NodeResizeError");
-  EXPECT_EQ(api::string_at(condition, {"message"}),
-            "failed to expand pvc with the driver's text");
+  EXPECT_EQ(api::string_at(condition, {"message"}), "failed to expand pvc with the driver's text");
 }
 
 TEST(node_expansion, the_node_gives_up_on_a_failing_size_that_is_no_longer_requested) {
