@@ -191,15 +191,15 @@ void service::drain() {
   context_.stop();
   thread_.join();
   context_.restart();
-  server_->drain();
+  server_.value().drain();
   if (cluster_server_) cluster_server_->drain();
   const auto deadline = std::chrono::steady_clock::now() + wire::forwarder_config().timeout;
-  while (!server_->is_drained() || (cluster_server_ && !cluster_server_->is_drained()))
+  while (!server_.value().is_drained() || (cluster_server_ && !cluster_server_->is_drained()))
     if (context_.run_one_until(deadline) == 0) return spdlog::warn("dns: stopped_with_open_queries");
 }
 
 std::vector<wire::server_sockets> service::sockets() const {
-  std::vector<wire::server_sockets> out{server_->sockets()};
+  std::vector<wire::server_sockets> out{server_.value().sockets()};
   if (cluster_server_) out.push_back(cluster_server_->sockets());
   return out;
 }

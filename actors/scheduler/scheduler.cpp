@@ -150,7 +150,7 @@ api::json::object describe(const scheduler_state& s) {
 } // namespace
 
 scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, environment_ptr env,
-                                         directory::directory_actor dir, scheduler_config config) {
+                                         const directory::directory_actor& dir, scheduler_config config) {
   config.writes_max = tunable("scheduler.writes", config.writes_max);
   config.batch_max = tunable("scheduler.batch", config.batch_max);
   auto& s = self->state;

@@ -188,6 +188,6 @@ struct scheduler_state : pod_binder {
 
 /// `system.spawn(scheduler, env, directory, scheduler_config{})`.
 scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, environment_ptr env,
-                                         directory::directory_actor dir, scheduler_config config);
+                                         const directory::directory_actor& dir, scheduler_config config);
 
 } // namespace troupe::actors::scheduler

@@ -14,7 +14,7 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::size_t token_max = 16 * 1024;
+constexpr std::size_t token_max = 16UL * 1024;
 /// R and S of P-256, one after the other (RFC 7518 section 3.4).
 constexpr int half = 32;
 constexpr std::chrono::seconds leeway{60};
@@ -33,7 +33,7 @@ tl::unexpected<error> bad_token(std::string_view why) {
 std::string to_fixed(std::string_view der) {
   const auto* at = raw(der);
   const signature_ptr parts(d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(der.size())));
-  std::string out(2 * half, '\0');
+  std::string out(2UL * half, '\0');
   if (!parts) return {};
   auto* into = reinterpret_cast<unsigned char*>(out.data());
   BN_bn2binpad(ECDSA_SIG_get0_r(parts.get()), into, half);
@@ -42,7 +42,7 @@ std::string to_fixed(std::string_view der) {
 }
 
 std::string to_der(std::string_view fixed, int width) {
-  if (std::ssize(fixed) != 2 * width) return {};
+  if (std::ssize(fixed) != 2L * width) return {};
   const signature_ptr parts(ECDSA_SIG_new());
   ECDSA_SIG_set0(parts.get(), BN_bin2bn(raw(fixed), width, nullptr), BN_bin2bn(raw(fixed) + width, width, nullptr));
   unsigned char* der = nullptr;

@@ -83,7 +83,7 @@ void server_core::dispatch(loop& io, request complete, const std::shared_ptr<exc
   bodies->enqueue({bytes, start, [to] { return to->closed(); }});
 }
 
-void server_core::handle(loop& io, request what, responder answer) const {
+void server_core::handle(loop& io, request what, const responder& answer) const {
   if (config.after_burst) io.after_round(config.after_burst);
   try {
     on_request(std::move(what), answer);

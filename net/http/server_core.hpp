@@ -70,12 +70,12 @@ struct server_core {
 
 private:
   /// If the handler throws, the client gets a 500.
-  void handle(loop& io, request what, responder answer) const;
+  void handle(loop& io, request what, const responder& answer) const;
   [[nodiscard]] std::atomic<std::uint64_t>& held(sender whose) noexcept;
 };
 
 /// So much of a head is not counted: usual ones need no room to be there.
-inline constexpr std::size_t free_head_bytes = 8 * 1024;
+inline constexpr std::size_t free_head_bytes = 8UL * 1024;
 
 /// What a request holds of that room. Gives it back at its end.
 class holding {

@@ -36,7 +36,7 @@ private:
 };
 
 class connection;
-class driver;
+class driver; // NOLINT(bugprone-forward-declaration-namespace): CSI has a class of the same name.
 
 /// The shared core of an upgraded connection, used by server and client: commands in, callbacks out.
 class upgraded_stream final : public target, public std::enable_shared_from_this<upgraded_stream> {

@@ -45,7 +45,7 @@ struct command {
   std::vector<std::string> env;
   std::string_view input;
   std::chrono::milliseconds limit{30'000};
-  std::size_t output_limit = 4 * 1024 * 1024; ///< of each stream; what is more is dropped
+  std::size_t output_limit = 4UL * 1024 * 1024; ///< of each stream; what is more is dropped
   bool kills_group = false; ///< The command gets its own session, and a timeout also kills its child processes.
 };
 struct outcome {

@@ -87,7 +87,7 @@ private:
   [[nodiscard]] const json::object& if_complete(const json::object& part) const {
     if (source_.partial) [[unlikely]]
       reject_partial();
-    return part;
+    return part; // NOLINT(bugprone-return-const-ref-from-parameter): Callers pass a member.
   }
   [[noreturn]] void reject_partial() const;
   std::shared_ptr<const std::string> cache_encoding(encoding_slot& slot, std::string text) const;

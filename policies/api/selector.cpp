@@ -286,7 +286,7 @@ label_selector label_selector::nothing() {
 
 result<label_selector> label_selector::parse(std::string_view text) {
   auto requirements = parser(text).all();
-  if (!requirements) return failure(bad_request(std::move(requirements.error().message())));
+  if (!requirements) return failure(bad_request(requirements.error().message()));
   label_selector out;
   for (auto& r : by_key(std::move(*requirements))) out.add(std::move(r));
   return out;
@@ -402,7 +402,7 @@ result<field_selector> field_selector::parse(std::string_view text) {
     auto field = part.substr(0, negated ? at - 1 : at);
     bool twice = !negated && at + 1 < part.size() && part[at + 1] == '=';
     auto value = unescape(part.substr(at + (twice ? 2 : 1)));
-    if (!value) return failure(bad_request(std::move(value.error().message())));
+    if (!value) return failure(bad_request(value.error().message()));
     out.terms_.push_back({std::string(field), negated, std::move(*value)});
   }
   return out;

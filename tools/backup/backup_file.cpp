@@ -22,7 +22,7 @@ error_or<storage::backup::summary> verify(const std::string& path,
     if (!e) return failed(e.error());
     if (!*e) return from.found();
     line.one_more();
-    if (look) look(**e);
+    if (look) look(e->value());
   }
 }
 

@@ -111,7 +111,7 @@ void declare_flag(CLI::App& app, const actors::settings::setting& row) {
     option->check(CLI::IsMember(row.choices));
   if (row.file_must_exist) option->check(CLI::ExistingFile);
   if (!row.excluded.empty()) option->excludes(app.get_option(fmt::format("--{}", row.excluded)));
-  if (row.given) option->each([given = row.given](const std::string&) { *given = true; });
+  if (row.given != nullptr) option->each([given = row.given](const std::string&) { *given = true; });
 }
 
 actors::settings::parsed_field components_field(std::optional<policies::cluster::component_set>& to,

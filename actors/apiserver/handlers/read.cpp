@@ -41,7 +41,7 @@ std::vector<object_handle> decode_objects(const shards::cipher_ptr& cipher, cons
   out.reserve(found.kvs.size());
   for (const auto& kv : found.kvs) {
     auto object = shards::object_of(cipher, *kv);
-    if (!object) throw request_error(make_error(errc::storage_failed, std::move(object.error().message())));
+    if (!object) throw request_error(make_error(errc::storage_failed, object.error().message()));
     out.emplace_back(std::move(*object));
   }
   return out;

@@ -75,7 +75,7 @@ void history::load_page(const std::vector<mvcc::key_value_ptr>& kvs, const histo
     auto object = decode(key, *kv, false);
     if (!object) {
       if (!active(bug::unreadable_write))
-        unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error().message())};
+        unreadable_[std::move(key)] = {kv->mod_revision, object.error().message()};
       continue;
     }
     stored entry{previous.find(key), kv->value->size()};
@@ -179,7 +179,7 @@ void history::apply_one(const mvcc::event& e) {
   if (!decoded) {
     if (active(bug::unreadable_write)) return;
     if (before) erase(at);
-    unreadable_[std::move(key)] = {e.kv->mod_revision, std::move(decoded.error().message())};
+    unreadable_[std::move(key)] = {e.kv->mod_revision, decoded.error().message()};
     return restart_after(e.kv->mod_revision);
   }
   object_handle after{std::move(*decoded)};

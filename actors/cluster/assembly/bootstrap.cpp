@@ -348,10 +348,10 @@ json::object describe(const bootstrap_state& s) {
 
 } // namespace
 
-bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, cluster_config config,
+bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, const cluster_config& config,
                                          directory::directory_actor directory, std::function<void()> done,
                                          environment_ptr env, storage::encryption::cipher_ptr cipher,
-                                         trusted_authorities trusted) {
+                                         const trusted_authorities& trusted) {
   self->state.calls = calls_of(config, trusted);
   self->state.done = std::move(done);
   dependencies(self, directory).watch(roles::api_server, [self](const apiserver::apiserver_actor& provider) {

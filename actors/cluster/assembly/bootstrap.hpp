@@ -41,9 +41,9 @@ struct bootstrap_state {
 };
 
 /// With a cipher it first decides on encryption, if the cluster is new.
-bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, cluster_config config,
+bootstrap_actor::behavior_type bootstrap(bootstrap_state::self_pointer self, const cluster_config& config,
                                          directory::directory_actor directory, std::function<void()> done,
                                          environment_ptr env, storage::encryption::cipher_ptr cipher,
-                                         trusted_authorities trusted);
+                                         const trusted_authorities& trusted);
 
 } // namespace troupe::actors::cluster

@@ -120,7 +120,7 @@ template <class T> T or_reject(api::result<T> result) {
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 template <class T> T or_bad_request(error_or<T> result) {
-  if (!result) reject(api::bad_request(std::move(result.error().message())));
+  if (!result) reject(api::bad_request(result.error().message()));
   return std::move(*result);
 }
 

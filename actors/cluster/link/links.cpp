@@ -129,7 +129,7 @@ void links_state::again(std::uint64_t node) {
   const auto doublings = std::min(d.failures, tunable("link.backoff_doublings", 10U));
   const auto wait = policies::queueing::backoff_delay(config.retry_min, limit, doublings);
   ++d.failures;
-  auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(*random));
+  auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(random.value()));
   self->after("dial", wait / 2 + jitter, [this, node] { dial(node); });
 }
 
@@ -164,10 +164,10 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
     if (dialed != 0) dial_failed(std::string(wrong), dialed);
     return;
   }
-  if (dialed == 0 && link_to(peer->id))
-    start_task(resolve_duplicate(c, *peer));
+  if (dialed == 0 && link_to(peer.value().id))
+    start_task(resolve_duplicate(c, peer.value()));
   else
-    add_link(c, *peer, dialed != 0);
+    add_link(c, peer.value(), dialed != 0);
 }
 
 /// A second connection comes from a copy of the node, or from a node whose first link is dead but still open.

@@ -62,7 +62,7 @@ error_or<> kill_container(const std::string& instance, random_source& chance) {
 
 } // namespace
 
-environment_ptr with_wrong_clock(environment_ptr real, std::shared_ptr<const seams> where) {
+environment_ptr with_wrong_clock(const environment_ptr& real, const std::shared_ptr<const seams>& where) {
   environment::config c;
   c.seed = real->random()();
   c.threads = real->threads();

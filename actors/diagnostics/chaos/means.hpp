@@ -22,7 +22,7 @@ struct seams {
 };
 
 /// The same environment, but for a wall clock that can be wrong.
-[[nodiscard]] environment_ptr with_wrong_clock(environment_ptr real, std::shared_ptr<const seams> where);
+[[nodiscard]] environment_ptr with_wrong_clock(const environment_ptr& real, const std::shared_ptr<const seams>& where);
 
 /// What is done to the process and its machine; tests have others. These block.
 struct means {

@@ -91,7 +91,7 @@ observer_actor::behavior_type observer(observer_state::self_pointer self, direct
   auto& s = self->state;
   s.next = from;
   s.listener = std::move(listener);
-  dependencies(self, directory).bind(roles::store_member(0, node), s.member, [&s] {
+  dependencies(self, std::move(directory)).bind(roles::store_member(0, node), s.member, [&s] {
     ++s.watch;
     if (s.member) s.follow();
   });
@@ -178,12 +178,12 @@ struct follower_state {
 };
 
 follower_actor::behavior_type follower(follower_state::self_pointer self, directory::directory_actor directory,
-                                       std::string type, std::int64_t after,
+                                       const std::string& type, std::int64_t after,
                                        std::weak_ptr<const follower_listener> listener) {
   auto& s = self->state;
   s.after = after;
   s.listener = std::move(listener);
-  dependencies(self, directory).bind(roles::watch_cache_of(type), s.cache, [&s] {
+  dependencies(self, std::move(directory)).bind(roles::watch_cache_of(type), s.cache, [&s] {
     s.open = s.asking = false;
     ++s.watch;
     s.go_on();

@@ -102,7 +102,7 @@ void controller_state::pump() {
     if (!key) break;
     if (auto since = added.extract(*key)) {
       const std::chrono::duration<double> waited = self->clock().now() - since.mapped();
-      meter->waited->observe(waited.count());
+      meter.value().waited->observe(waited.count());
     }
     ++begun;
     begin(*key);
@@ -118,7 +118,7 @@ void controller_state::pump() {
 }
 
 void controller_state::arm_timer() {
-  meter->depth->store(static_cast<std::int64_t>(queue.ready()), std::memory_order_relaxed);
+  meter.value().depth->store(static_cast<std::int64_t>(queue.ready()), std::memory_order_relaxed);
   auto due = queue.next_due();
   if (!due || (armed && *armed <= *due)) return;
   armed = due;
@@ -197,7 +197,7 @@ api::json::object describe(const controller_state& s) {
 } // namespace
 
 caf::behavior controller(controller_state::self_pointer self, binding what, environment_ptr env,
-                         directory::directory_actor directory, controller_config config) {
+                         const directory::directory_actor& directory, controller_config config) {
   auto& s = self->state;
   s.what = std::move(what);
   s.meter.emplace(s.what.name);

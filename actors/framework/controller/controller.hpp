@@ -209,6 +209,6 @@ struct controller_state {
 /// `controller(self, binding, environment, directory, config)`: level-driven; works off a deduplicating queue of keys,
 /// one plan of a key at a time, and plans a key again only when the informers show what it wrote itself.
 caf::behavior controller(controller_state::self_pointer self, binding what, environment_ptr env,
-                         directory::directory_actor directory, controller_config config);
+                         const directory::directory_actor& directory, controller_config config);
 
 } // namespace troupe::actors::controller

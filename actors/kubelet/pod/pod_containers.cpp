@@ -46,7 +46,7 @@ void pod_containers::resume_probes() {
     for (auto each : list) {
       const auto found = context_.record.containers.find(each.name());
       if (found == context_.record.containers.end() || !found->second.running() || !each.state().running()) continue;
-      if (each.container_id() != context_.record.runtime + "://" + found->second.current->id) continue;
+      if (each.container_id() != context_.record.runtime + "://" + found->second.current.value().id) continue;
       found->second.started = each.started().value_or(false);
       found->second.ready = each.ready();
       reported.insert(found->first);
@@ -59,7 +59,7 @@ void pod_containers::resume_probes() {
 
 bool pod_containers::is_running(const std::string& container, const runtime::container_id& id) const {
   const auto& state = context_.record.of(container);
-  return state.running() && state.current->id == id.value;
+  return state.running() && state.current.value().id == id.value;
 }
 
 void pod_containers::on_event(const runtime::container_event& event) {
@@ -75,7 +75,7 @@ void pod_containers::on_event(const runtime::container_event& event) {
 void pod_containers::on_running(const std::string& container, node::container_run run) {
   auto& state = context_.record_of(container);
   if (state.current && state.current->id == run.id && state.current->state != node::run_state::created) return;
-  if (state.exited() && state.current->id != run.id) state.previous = std::move(state.current);
+  if (state.exited() && state.current.value().id != run.id) state.previous = std::move(state.current);
   state.current = std::move(run);
   stopping_.erase(container);
   state.stale = false;
@@ -92,7 +92,7 @@ void pod_containers::on_running(const std::string& container, node::container_ru
 
 void pod_containers::on_exited(const std::string& container, node::container_run run) {
   auto& state = context_.record_of(container);
-  if (state.exited() && state.current->id == run.id) return;
+  if (state.exited() && state.current.value().id == run.id) return;
   if (state.current && state.current->id != run.id) state.stale = false;
   if (state.exited()) state.previous = std::move(state.current);
   prober_.stop_probes(run.id);
@@ -113,8 +113,8 @@ void pod_containers::on_exited(const std::string& container, node::container_run
 void pod_containers::on_sandbox_removed() {
   for (auto& [container, state] : context_.record.containers) {
     if (state.running()) {
-      state.current->mark_lost();
-      state.current->finished = context_.now();
+      state.current.value().mark_lost();
+      state.current.value().finished = context_.now();
       prober_.stop_probes_of(container);
     }
     state.started = state.ready = state.hooked = state.holds_next = false;
@@ -140,7 +140,7 @@ task<> pod_containers::refresh(std::string container, runtime::container_id id) 
   auto& state = context_.record_of(container);
   state.busy = state.holds_next = false;
   if (!is_running(container, id)) co_return context_.sync();
-  auto lost = *state.current;
+  auto lost = state.current.value();
   lost.mark_lost();
   lost.finished = context_.now();
   on_exited(container, std::move(lost));
@@ -151,7 +151,7 @@ task<> pod_containers::run_post_start(std::string container) {
   state.started = state.ready = false;
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().post_start();
-  const runtime::container_id id{state.current->id};
+  const runtime::container_id id{state.current.value().id};
   if (!hook) co_return on_post_start_done(container, id, true);
   if (hook.sleep()) {
     const auto finish = [this, container, id] { on_post_start_done(container, id, true); };
@@ -179,7 +179,7 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   const auto& state = context_.record.of(container);
   if (!state.running() || !stopping_.insert(container).second) return;
   context_.event(false, "Killing", std::move(message), container);
-  const runtime::container_id id{state.current->id};
+  const runtime::container_id id{state.current.value().id};
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().pre_stop();
   if (!hook || grace <= 0) return start_task(kill_container(container, id, std::max<std::int64_t>(0, grace)));

@@ -24,7 +24,7 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 using connection = check_connection;
-constexpr std::size_t answer_max = 64 * 1024, shown_max = 10 * 1024;
+constexpr std::size_t answer_max = 64UL * 1024, shown_max = 10UL * 1024;
 constexpr int redirects_max = 10;
 
 std::string errno_text(int code) { return code == ETIMEDOUT ? "i/o timeout" : text::lower(std::strerror(code)); }

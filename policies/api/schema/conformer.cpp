@@ -366,7 +366,7 @@ api::result<json::value> parse_document(body_format format, std::string_view byt
   document_tree tree;
   std::vector<std::string> duplicates;
   auto read = format == body_format::yaml ? read_yaml(bytes, limits, tree, duplicates) : read_json(bytes, limits, tree);
-  if (!read) return api::failure(api::bad_request(std::move(read.error().message())));
+  if (!read) return api::failure(api::bad_request(read.error().message()));
   return to_json(*tree.root);
 }
 

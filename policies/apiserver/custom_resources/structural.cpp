@@ -218,7 +218,7 @@ private:
     static const auto& type = *schema::registry::builtin().type("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
     auto read = schema::conform(metadata, type);
     if (!read) {
-      error = std::move(read.error().message());
+      error = read.error().message();
       return;
     }
     metadata = std::move(read->body);

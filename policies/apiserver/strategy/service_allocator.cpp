@@ -387,7 +387,8 @@ api::field_errors set_ip_families(json::object& spec, const json::object* old, c
 namespace {
 
 template <class Key> void count_one(std::map<Key, int>& holders, Key key, int by) {
-  if ((holders[key] += by) <= 0) holders.erase(key);
+  const int count = holders[key] += by;
+  if (count <= 0) holders.erase(key);
 }
 
 } // namespace

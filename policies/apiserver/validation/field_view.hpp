@@ -35,8 +35,12 @@ public:
 
   /// Returns the zero value if the field is missing or has another type.
   T operator*() const noexcept { return value_or({}); }
-  /// The optional is never empty. It holds the value until the end of the expression.
-  std::optional<T> operator->() const noexcept { return **this; }
+  /// Holds the value until the end of the expression.
+  struct arrow {
+    T value;
+    const T* operator->() const noexcept { return &value; }
+  };
+  arrow operator->() const noexcept { return {**this}; }
   [[nodiscard]] T value_or(T fallback) const noexcept {
     return api::internal::read_optional<T>(raw()).value_or(fallback);
   }
@@ -75,6 +79,7 @@ public:
   [[nodiscard]] std::size_t size() const noexcept { return if_array() ? if_array()->size() : 0; }
   [[nodiscard]] bool empty() const noexcept { return size() == 0; }
   /// Returns a missing item if `index` is out of range.
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): The item is also that path.
   Item operator[](std::size_t index) const noexcept { return {*this, index}; }
 
 private:

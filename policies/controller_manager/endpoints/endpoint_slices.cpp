@@ -197,7 +197,7 @@ private:
     return out;
   }
 
-  void rewrite(const api::object& slice, json::array list) {
+  void rewrite(const api::object& slice, const json::array& list) {
     auto body = editable(slice);
     discoveryv1::endpoint_slice_editor(body).set_endpoints(list);
     edit_metadata(body).set_labels(labels_of(*service_)).erase_from_annotations(trigger_annotation);

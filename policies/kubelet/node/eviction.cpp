@@ -68,7 +68,7 @@ std::vector<disk_limit> disk_limits(corev1::pod pod, const pod_record& record, c
     if (!is_long_lived(c)) continue;
     auto& r = record.of(c.name());
     std::vector<std::uint32_t> processes;
-    if (r.running() && r.current->pid != 0) processes.push_back(r.current->pid);
+    if (r.running() && r.current.value().pid != 0) processes.push_back(r.current.value().pid);
     whole.processes.insert(whole.processes.end(), processes.begin(), processes.end());
     auto limit = c.spec.resources().limits()[storage];
     if (limit.zero()) continue;

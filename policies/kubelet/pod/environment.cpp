@@ -230,7 +230,7 @@ struct builder {
     if (const auto from = entry.value_from()) {
       auto value = referenced(from);
       if (!value) return tl::unexpected(value.error());
-      return *value ? set(name, std::move(**value)) : error_or<>();
+      return *value ? set(name, std::move(value->value())) : error_or<>();
     }
     auto lookup = [&](std::string_view wanted) -> std::optional<std::string_view> {
       const auto found = positions.find(std::string(wanted));

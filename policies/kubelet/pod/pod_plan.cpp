@@ -16,7 +16,7 @@ bool any_app_was_started(corev1::pod pod, const pod_record& record) {
 /// Whether a container runs with another image than the pod has by now. Others can't change theirs, or run only once.
 bool is_outdated(const container_ref& c, const container_record& r) {
   return r.running() && (c.kind == container_kind::app || c.kind == container_kind::sidecar) &&
-         !r.current->image.empty() && r.current->image != c.spec.image();
+         !r.current.value().image.empty() && r.current.value().image != c.spec.image();
 }
 
 /// Adds the start of a container that has no run or whose run ended, or its wait.
@@ -27,10 +27,10 @@ void start_or_wait(corev1::pod pod, const container_ref& c, const pod_record& re
   if (r.busy) return;
   if (r.hold_until > now) return wake_at(r.hold_until);
   // A new image may be the fix for the crashes, so it starts at once.
-  const bool again =
-      r.exited() && !r.current->replaced && (r.current->image.empty() || r.current->image == c.spec.image());
+  const bool again = r.exited() && !r.current.value().replaced &&
+                     (r.current.value().image.empty() || r.current.value().image == c.spec.image());
   if (again) {
-    auto due = r.crash.due(r.current->ended.value_or(r.current->finished));
+    auto due = r.crash.due(r.current.value().ended.value_or(r.current.value().finished));
     if (due > now) {
       plan.waits.push_back({std::string(c.name()), "CrashLoopBackOff", crash_text(pod, c.name(), r.crash.delay)});
       wake_at(due);
@@ -53,7 +53,7 @@ bool plan_init(corev1::pod pod, const std::vector<container_ref>& all, const pod
       if (!r.running()) start_or_wait(pod, c, record, now, plan);
       if (!apps_started && !(r.running() && r.started)) return false;
     } else if (c.kind == container_kind::init && !apps_started) {
-      if (r.exited() && r.current->exit_code == 0 && !r.stale) continue;
+      if (r.exited() && r.current.value().exit_code == 0 && !r.stale) continue;
       if (!r.running()) start_or_wait(pod, c, record, now, plan);
       return false;
     }
@@ -108,8 +108,8 @@ bool is_finished(corev1::pod pod, const pod_record& record) {
   bool apps_started = any_app_was_started(pod, record);
   for (auto& c : all) {
     auto& r = record.of(c.name());
-    if (c.kind == container_kind::init && !apps_started && r.exited() && r.current->exit_code != 0 &&
-        !restarts(pod, c, *r.current))
+    if (c.kind == container_kind::init && !apps_started && r.exited() && r.current.value().exit_code != 0 &&
+        !restarts(pod, c, r.current.value()))
       return true;
   }
   return std::all_of(all.begin(), all.end(), [&](auto& c) {
@@ -123,7 +123,7 @@ bool is_initialized(corev1::pod pod, const pod_record& record) {
   if (any_app_was_started(pod, record)) return true;
   for (auto& c : containers_of(pod)) {
     auto& r = record.of(c.name());
-    if (c.kind == container_kind::init && !(r.exited() && r.current->exit_code == 0 && !r.stale)) return false;
+    if (c.kind == container_kind::init && !(r.exited() && r.current.value().exit_code == 0 && !r.stale)) return false;
     if (c.kind == container_kind::sidecar && !(r.running() && r.started)) return false;
   }
   return true;
@@ -160,7 +160,7 @@ pod_plan plan_pod(corev1::pod pod, const pod_record& record, api::time_point now
     bool due = c.kind == container_kind::ephemeral || (initialized && app && !held);
     if (!due || r.running()) continue;
     auto before = plan.starts.size();
-    if (!r.exited() || restarts(pod, c, *r.current)) start_or_wait(pod, c, record, now, plan);
+    if (!r.exited() || restarts(pod, c, r.current.value())) start_or_wait(pod, c, record, now, plan);
     held = held || (app && plan.starts.size() > before && plan.starts.back().holds_next);
   }
   return plan;

@@ -95,26 +95,27 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
   const corev1::container_status_editor out(s);
   const container_run* shown = r.current ? &*r.current : nullptr;
   // A container that could not start and will not be restarted has nothing to wait for.
-  const bool gave_up = r.waiting_reason == "RunContainerError" && r.exited() && !restarts(pod, container, *r.current);
+  const bool gave_up =
+      r.waiting_reason == "RunContainerError" && r.exited() && !restarts(pod, container, r.current.value());
   const bool waits = !r.waiting_reason.empty() && !gave_up;
   if (r.running() && !r.hooked) {
-    out.state().running().set_started_at(r.current->started);
+    out.state().running().set_started_at(r.current.value().started);
   } else if (waits) {
     out.state().waiting().set_reason(r.waiting_reason);
     if (!r.waiting_message.empty()) out.state().waiting().set_message(r.waiting_message);
   } else if (r.exited()) {
-    set_terminated(out.state(), *r.current, runtime);
+    set_terminated(out.state(), r.current.value(), runtime);
   } else {
     out.state().waiting().set_reason(default_waiting(pod, container.kind));
   }
   const auto last_state = out.last_state();
   if (r.exited() && waits)
-    set_terminated(last_state, *r.current, runtime);
+    set_terminated(last_state, r.current.value(), runtime);
   else if (r.previous)
     set_terminated(last_state, *r.previous, runtime);
   if (shown && shown->state == run_state::created && r.previous) shown = &*r.previous;
   const bool is_init = container.kind == container_kind::init;
-  const bool ready = is_init ? r.exited() && r.current->exit_code == 0 : r.running() && r.ready;
+  const bool ready = is_init ? r.exited() && r.current.value().exit_code == 0 : r.running() && r.ready;
   out.set_ready(ready).set_restart_count(r.current ? r.current->attempt : 0);
   out.set_image(container.spec.image()).set_image_id(shown ? shown->image_id : std::string());
   if (shown && !shown->id.empty()) out.set_container_id(full_id(runtime, shown->id));
@@ -306,7 +307,7 @@ app_counts count_apps(const std::vector<container_ref>& all, const pod_record& r
       ++n.running;
     } else if (r.exited()) {
       ++n.stopped;
-      n.succeeded += r.waiting_reason.empty() && r.current->exit_code == 0;
+      n.succeeded += r.waiting_reason.empty() && r.current.value().exit_code == 0;
     } else if (r.previous) {
       ++n.stopped;
     } else {
@@ -410,7 +411,8 @@ std::string_view pod_phase(corev1::pod pod, const pod_record& record) {
   if (none_started) {
     for (auto& c : all) {
       auto& r = record.of(c.name());
-      if (c.kind == container_kind::init && r.exited() && r.current->exit_code != 0 && !restarts(pod, c, *r.current))
+      if (c.kind == container_kind::init && r.exited() && r.current.value().exit_code != 0 &&
+          !restarts(pod, c, r.current.value()))
         return anything_runs(record) ? "Pending" : "Failed";
     }
     return "Pending";

@@ -240,7 +240,7 @@ private:
       if (auto priced = budget_.price(wanted, *d, std::move(*consumed)))
         out.free.push_back(std::move(*priced));
       else
-        kept = std::move(priced.error().message());
+        kept = priced.error().message();
     }
     if (wanted.all ? !out.free.empty() && kept.empty() && !unsettled_ : out.free.size() >= wanted.count) return out;
     auto type = wanted.device_class->name();

@@ -186,6 +186,7 @@ shard_map with_group(shard_map map, std::uint32_t id, volatile_group group) {
     if (s.id != id || !s.in_memory || *s.in_memory == group) continue;
     s.in_memory = std::move(group);
     ++map.changes;
+    break;
   }
   return map;
 }

@@ -31,7 +31,7 @@ struct defect_search {
   api::json::array diagnose(const std::string& ns, std::string_view object = {}) {
     auto command = troupe_command({"inspect", "why", "--namespace", ns, "-o", "json"});
     if (!object.empty()) command.emplace_back(object);
-    const auto done = cluster.run(std::move(command));
+    const auto done = cluster.run(command);
     const auto rows = api::parse_or_null(done.out);
     if (!done.ok() || !rows.is_array()) {
       error = fmt::format("the namespace {} could not be diagnosed: {}", ns, error_of(done));
