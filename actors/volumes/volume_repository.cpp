@@ -63,12 +63,12 @@ void volume_repository::list_files() {
   backups_ = backups_of(destination_.index(owner_.claim), owner_.lineage, owner_.source);
   files_ = folder_->list("");
   check_.apply(backups_, files_, destination_.key_hash());
-  // Retention keeps the newest backup without a caveat, so older ones need not be read.
+  bool may_have_expired = false; // Retention can delete older backups while they are read.
   for (auto each = backups_.rbegin(); each != backups_.rend(); ++each) {
     const auto saved = destination_.saved_claim(*each);
     each->caveat = api::string_at(saved, {"caveat"});
-    if (saved.empty()) each->set_damaged("its file in the index is corrupt");
-    if (each->caveat.empty() && !each->is_damaged()) break;
+    if (saved.empty() && !may_have_expired) each->set_damaged("its file in the index is corrupt");
+    if (each->caveat.empty() && !each->is_damaged()) may_have_expired = true;
   }
 }
 

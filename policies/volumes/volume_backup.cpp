@@ -188,7 +188,9 @@ bool job_may_access(std::string_view kind, const repository_access& access) {
 api::json::object backup_notes(const api::json::object& previous, const api::json::value& result) {
   const bool had_hook = api::bool_at(previous, {"hook"});
   auto caveat = text::valid_utf8(api::string_at(result, {"caveat"}).substr(0, 500));
-  if (had_hook && !api::find(result, {"hook"})) caveat = "no pod was running, so the pre hook was skipped";
+  if (had_hook && !api::find(result, {"hook"}))
+    caveat = "the pre hook was skipped, because no running pod has one; if none is needed, set the pod's "
+             "troupe.dev/backup-pre-hook to an empty value";
 
   const auto before = [&](std::string_view key) { return api::int_at(previous, {"origin", key}); };
   const auto now = [&](std::string_view key) { return api::int_at(result, {"origin", key}, before(key)); };

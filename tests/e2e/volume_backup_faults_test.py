@@ -6,7 +6,7 @@ import pathlib
 from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 from long_tests import long_only
-from volume_backups import Lab
+from volume_backups import WRITER, Lab
 
 RUNS = "hosts"
 
@@ -181,3 +181,38 @@ def test_the_last_backup_with_a_hook_outlives_the_pod(c):
         expect_in("the pre hook was skipped", backup.text())
         kept, _ = lab.volume("list", "--backups")
         expect_equal(kept["id"], hooked["id"])
+
+        lab.add_writer("a")
+        lab.k.ready("writer")
+        expect_in("the pre hook was skipped", lab.volume("backup", "a")[0].get("message", ""))
+        lab.annotate(pre_hook="")
+        expect_equal(lab.volume("backup", "a")[0].get("message"), None)
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_a_hook_that_times_out_leaves_no_children(c):
+    with Hosts(1) as hosts:
+        lab = Lab(c, hosts).start(claims="a")
+        lab.annotate(pre_hook="sleep 987; true", hook_timeout="1s")
+        lab.fails("timed out", "backup", "a")
+        expect("sleep 987" not in lab.k.run("exec", "writer", "--", "ps"), "the hook's child still runs")
+
+
+@long_only("volume_backup.lost_data_is_restored_from_s3")
+def test_a_restart_during_the_pre_hook_stays_in_the_list(c):
+    with Hosts(1) as hosts:
+        lab = Lab(c, hosts).start(claims="a")
+        spec = lab.k.json("get", "pod", "writer")["spec"]
+        script = "until rm /a/crash; do usleep 50000; done"
+        spec["containers"].append(spec["containers"][0] | {"name": "db", "command": ["sh", "-c", script], "args": []})
+        lab.k.run("delete", "pod", "writer")
+        lab.k.apply(pod("writer", WRITER) | {"spec": spec})
+        lab.k.ready("writer")
+        lab.annotate(pre_hook="[ -e /a/go ] || touch /a/crash; until [ -e /a/go ]; do usleep 50000; done", hook_timeout="5m")
+        backup = lab.begin("backup", "a")
+        lab.k.run("wait", "--for=jsonpath={.status.containerStatuses[0].restartCount}=1", "pod/writer")
+        (lab.path("a") / "go").touch()
+        expect_equal(backup.wait(180), 0)
+        lab.k.ready("writer")
+        lab.volume("backup", "a")
+        expect_equal(["message" in row for row in lab.volume("list", "--backups")], [True, False])

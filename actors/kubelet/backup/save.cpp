@@ -29,7 +29,7 @@ struct staged_volume {
 struct volume_writer {
   std::string uid{}, name{}, freezer{}, hook_container{};
   policies::node::pod_backup_rules rules{};
-  std::vector<std::string> containers{}; ///< The names of those that run
+  std::map<std::string, std::string> containers{}; ///< The IDs of those that run, by name
 
   [[nodiscard]] backup_hook hook(std::string_view kind, const std::vector<std::string>& command) const {
     if (hook_container.empty())
@@ -51,7 +51,7 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
       if (uid == container.config.labels.end() || uid->second != pod->uid()) continue;
       if (container.state != runtime::container_state::running) continue;
       writer.uid = uid->second;
-      writer.containers.push_back(container.config.name);
+      writer.containers[container.config.name] = container.id;
       if (container.config.name == writer.rules.container) writer.hook_container = container.id;
       const auto groups = runtime::files::read(fmt::format("/proc/{}/cgroup", container.pid));
       if (writer.freezer.empty()) writer.freezer = policies::node::freezer_file(groups.value_or(""), writer.uid);
@@ -65,7 +65,7 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
 std::string replaced_sub_path(const volume_writer& writer, const std::string& directory,
                               const std::vector<std::string>& points) {
   for (const auto& container : writer.containers) {
-    const auto pins = fmt::format("/{}/containers/{}/subpaths/", writer.uid, container);
+    const auto pins = fmt::format("/{}/containers/{}/subpaths/", writer.uid, container.first);
     for (const auto& point : points) {
       if (point.find(pins) == std::string::npos) continue;
       std::error_code error;
@@ -264,13 +264,20 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
     if (std::ranges::find(writers, writer.uid, &volume_writer::uid) == writers.end())
       throw command_error(fmt::format("pod {} started during the backup; try again", writer.name));
   if (caveat.empty()) caveat = check_pod_mounts(job, volumes, afterwards);
+  for (const auto& writer : writers)
+    if (!writer.rules.pre_hook.empty() &&
+        std::ranges::count(afterwards, writer.containers, &volume_writer::containers) == 0)
+      caveat = fmt::format("a container of pod {} stopped or started after its pre hook began", writer.name);
   const auto resumed = co_await job.resume_pods();
   job.save_journal();
   unwrap(resumed);
   auto results = upload_staged_copies(job, staged, caveat);
-  // Without a running pod, only the previous backup shows whether the volume needs a hook.
+  // A debug pod has no hook, so a volume needs its hook until a pod sets the annotation to an empty value.
   const bool has_hook = std::ranges::any_of(writers, [](const auto& each) { return !each.rules.pre_hook.empty(); });
-  if (!writers.empty())
+  const bool waives_hook = std::ranges::any_of(pods, [](const auto& pod) {
+    return api::string_at(pod->annotations(), {"troupe.dev/backup-pre-hook"}, "unset").empty();
+  });
+  if (has_hook || waives_hook)
     for (auto& each : results)
       each.as_object()["hook"] = has_hook;
   co_return results;

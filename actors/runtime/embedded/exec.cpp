@@ -113,13 +113,25 @@ private:
            files::has_bytes(err_.native_handle());
   }
 
+  [[nodiscard]] std::vector<int> members_of_group(int leader) const {
+    std::vector<int> members;
+    for (const auto& name : files::names("/proc"))
+      if (const int pid = text::leading_number<int>(name); pid > 0 && ::getpgid(pid) == leader && in_container_(pid))
+        members.push_back(pid);
+    return members;
+  }
+
   void expired() {
     result_.timed_out = true;
     auto text = files::read(process_ + ".pid", 32).value_or("");
     auto pid = text::leading_number<int>(text);
     // The runtime writes the PID after it has started the command, which would survive the runtime's death.
     if (pid == 0 && --pid_polls_left_ > 0) return expire_after(std::chrono::milliseconds(10));
-    if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) command->signal(SIGKILL);
+    if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) {
+      command->signal(SIGKILL);
+      // The children of a hook would otherwise continue, and interfere with the next hook.
+      net::owned::process::for_each([&] { return members_of_group(pid); }, [](auto& each) { each.signal(SIGKILL); });
+    }
     net::owned::signal_child(child_, SIGKILL);
   }
 
