@@ -18,6 +18,14 @@ struct listed_place {
   std::function<void(const backup_entry&)> remove;
 };
 
+task<> add_unrecorded_damage(const volume_operation& operation, const object_store& place, backup_list& backups) {
+  const auto known = destinations_of(operation);
+  const auto names = co_await known.unrecorded_damage();
+  for (auto& each : backups)
+    if (std::ranges::count(names, each.claim.name.empty() ? place.location() + each.id : each.id) > 0)
+      each.set_damaged("the destination could not record the failed check; fix it, and run 'troupe backup verify'");
+}
+
 task<> list_volume_place(const volume_operation& operation, api::object_key scope, operation_report& report,
                          std::vector<listed_place>& places) {
   const auto destination = co_await open_volume_destination(operation, destination_use::read);
@@ -37,6 +45,8 @@ task<std::vector<listed_place>> list_places(const volume_operation& operation, a
     }
   }
   co_await report.attempt("", list_volume_place(operation, scope, report, places));
+  for (auto& place : places)
+    co_await add_unrecorded_damage(operation, *place.store, place.backups);
   co_return places;
 }
 
@@ -72,7 +82,8 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
   std::map<std::string, backup_list> by_uid;
   try {
     const auto destination = co_await open_volume_destination(operation, destination_use::read);
-    const auto index = destination.list({}, &report.warnings);
+    auto index = destination.list({}, &report.warnings);
+    co_await add_unrecorded_damage(operation, *destination.store, index);
     for (const auto& each : index)
       by_uid[each.source].push_back(each);
     warn_of_damaged_leftovers(by_uid, claims, facts.lineage, report);
@@ -129,8 +140,10 @@ bool retire_backups(const volume_operation& operation, const listed_place& place
   for (const auto& backup : backups) {
     const auto subject = backup.claim.name.empty() ? "the cluster" : backup.claim.text();
     if (!is_superseded(backup, place.backups, own)) {
-      kept.insert(fmt::format(
-          "kept backups of {}, because this lineage has no newer verified backup of the same object", subject));
+      kept.insert(
+          fmt::format("kept backups of {}, because this lineage has no newer verified backup of the same object "
+                      "with data and without a warning",
+                      subject));
     } else if (keeps_newest && backup.id == newest) {
       kept.insert(fmt::format("kept {}, which has the key of the remaining volume backups", backup.id));
     } else {
@@ -170,6 +183,7 @@ task<api::json::object> report_protection(volume_operation& operation, api::json
     const auto place = co_await known.open_primary(destination_use::read);
     location = place->location();
     facts.backups = cluster_backups(*place, settings.cluster_id).list();
+    co_await add_unrecorded_damage(operation, *place, facts.backups);
     facts.survives = settings.host->survives("store", {});
     const auto key = co_await read_backup_key(operation);
     facts.needs_key = !key.empty();

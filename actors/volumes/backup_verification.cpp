@@ -130,6 +130,35 @@ task<> backup_verifier::verify_volumes(api::object_key scope) {
       report.warnings.emplace_back(name + " gets no scheduled backups; see 'troupe backup status'");
 }
 
+std::string damage_name_of(const api::json::value& row) {
+  return std::string(api::string_at(row, {"location"}, api::string_at(row, {"id"})));
+}
+
+bool is_damaged_row(const api::json::value& row) { return api::string_at(row, {"state"}) == "Damaged"; }
+
+/// A failing disk often corrupts files and then becomes read-only, so its own record still shows them as verified.
+task<> remember_unrecorded_damage(volume_operation& operation, api::json::object request,
+                                  const operation_report& report) {
+  const auto known = destinations_of(operation);
+  auto names = co_await known.unrecorded_damage();
+  std::size_t checked_again = 0;
+  std::set<std::string> damaged;
+  for (const auto& row : report.items) {
+    // After an error, a row may only repeat the outdated record.
+    if (report.errors.empty() || is_damaged_row(row)) checked_again += std::erase(names, damage_name_of(row));
+    if (is_damaged_row(row)) damaged.insert(damage_name_of(row));
+  }
+  if (checked_again > 0) co_await known.set_unrecorded_damage(names);
+  if (damaged.empty()) co_return;
+
+  const auto listing = co_await list_backups(operation, request);
+  const auto listed_rows = api::list_at(listing, {"items"});
+  const auto before = names.size();
+  for (const auto& row : listed_rows)
+    if (!is_damaged_row(row) && damaged.contains(damage_name_of(row))) names.push_back(damage_name_of(row));
+  if (names.size() > before) co_await known.set_unrecorded_damage(names);
+}
+
 } // namespace
 
 task<api::json::object> verify_backups(volume_operation& operation, api::json::object request) {
@@ -144,6 +173,7 @@ task<api::json::object> verify_backups(volume_operation& operation, api::json::o
       co_await report.attempt("cluster", verifier.verify_cluster(*place));
   }
   co_await report.attempt("", verifier.verify_volumes(scope));
+  co_await report.attempt("", remember_unrecorded_damage(operation, request, report));
   if (report.items.empty() && report.errors.empty())
     throw command_error("there is no such backup; see 'troupe backup list'");
   co_return report.result();

@@ -317,7 +317,11 @@ void volume_repository::commit_backup(api::time_point taken, const api::json::va
   backup.sequence = next_sequence(destination_.index(owner_.claim), taken);
   if (!policies::cluster::parse_index_file(index_file(backup))) throw command_error("restic did not report a snapshot");
   if (!folder_->read("config", 0, 0)) throw command_error(folder_->location() + " disappeared during the backup");
-  const auto previous = backups_.empty() ? api::json::object() : destination_.saved_claim(backups_.back());
+  // A restored cluster or PVC starts a repository, but still needs its hook.
+  const auto last =
+      default_backup(backups_.empty() ? destination_.index(owner_.claim) : backups_, destination_.lineage);
+  auto previous = last ? destination_.saved_claim(*last) : api::json::object();
+  if (backups_.empty()) previous.erase("origin");
   auto saved = claim;
   for (const auto& note : policies::cluster::backup_notes(previous, result))
     saved[note.key()] = note.value();

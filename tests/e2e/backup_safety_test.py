@@ -282,3 +282,20 @@ def test_an_archived_object_and_a_rolled_back_bucket_are_reported(c):
         bucket.server.objects = earlier
         site.backup("create", "copy")
         expect_in("the last backup of default/files went to", site.run("backup", "status", ok=(0, 1))["stderr"])
+
+
+@long_variant
+def test_damage_in_a_read_only_destination_is_remembered(c):
+    with site_with_share(c) as (site, share):
+        site.add_claim("files")
+        site.backup("create")
+        intact = {name: content for name, content in share.files().items() if name.endswith(".backup") or "/data/" in name}
+        for name, content in intact.items():
+            share.write(name, with_flipped_bit(content))
+        with share.read_only():
+            site.fails("damaged", "verify")
+        expect_equal(site.states(), {"cluster": "Damaged", "files": "Damaged"})
+        for name, content in intact.items():
+            share.write(name, content)
+        site.backup("verify")
+        expect_equal(set(site.states().values()) - FRESH, set())

@@ -182,6 +182,8 @@ def test_the_last_backup_with_a_hook_outlives_the_pod(c):
         kept, _ = lab.volume("list", "--backups")
         expect_equal(kept["id"], hooked["id"])
 
+        lab.k.run("delete", "pvc", "a")
+        lab.volume("restore", "a")
         lab.add_writer("a")
         lab.k.ready("writer")
         expect_in("the pre hook was skipped", lab.volume("backup", "a")[0].get("message", ""))

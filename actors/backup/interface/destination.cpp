@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
 
+constexpr const char* unrecorded_damage_key = "/troupe/backup/damage";
+
 std::string last_backup_key(const api::object_key& claim) { return "/troupe/backup/last/" + claim.text(); }
 
 std::string destination_key(const std::string& owner, const object_store& place) {
@@ -171,6 +173,20 @@ task<std::string> destinations::check_last_backup(api::object_key claim,
   if (last.empty() || std::ranges::any_of(index, is_as_new)) co_return "";
   co_return fmt::format("the last backup of {} went to {} at {}, but is not in this destination", claim.text(),
                         api::string_at(last, {"location"}), api::string_at(last, {"time"}));
+}
+
+task<std::vector<std::string>> destinations::unrecorded_damage() const {
+  const auto encoded = co_await read_backup_record(*this, unrecorded_damage_key);
+  const auto record = api::parse_or_empty(encoded);
+  auto backups = api::strings_at(record, {"backups"});
+  co_return backups;
+}
+
+task<> destinations::set_unrecorded_damage(const std::vector<std::string>& backups) const {
+  constexpr std::ptrdiff_t backups_max = 1000;
+  api::json::object record;
+  record["backups"] = api::json::array(backups.end() - std::min(std::ssize(backups), backups_max), backups.end());
+  return write_backup_record(*this, unrecorded_damage_key, api::json::serialize(record));
 }
 
 } // namespace troupe::actors::backup

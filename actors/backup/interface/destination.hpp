@@ -44,6 +44,10 @@ struct destinations {
   task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup) const;
   /// Returns a warning if `index` has neither that backup nor a later one of the PVC.
   task<std::string> check_last_backup(api::object_key claim, const policies::cluster::backup_list& index) const;
+  /// The store also lists the damaged backups that a read-only destination could not record: a cluster backup by its
+  /// location, and a volume backup by its ID.
+  task<std::vector<std::string>> unrecorded_damage() const;
+  task<> set_unrecorded_damage(const std::vector<std::string>& backups) const;
 
   actor_core& core;
   environment& env;

@@ -92,7 +92,7 @@ bool is_backup_due(const backup_list& history, api::duration interval, api::time
 backup_list expired_backups(const backup_list& history, std::size_t retention) {
   backup_list expired;
   std::size_t usable = 0;
-  bool has_verified = false, has_data = false, has_complete = false;
+  bool has_verified = false, has_data = false, has_complete = false, has_complete_data = false;
   std::set<std::int64_t> keys{0};
   // A backup that skipped a hook may lack a dump, so the newest one without a caveat also stays.
   for (auto each = history.rbegin(); each != history.rend(); ++each) {
@@ -102,6 +102,7 @@ backup_list expired_backups(const backup_list& history, std::size_t retention) {
       if (each->is_verified() && !std::exchange(has_verified, true)) stays = true;
       if (each->bytes > 0 && !std::exchange(has_data, true)) stays = true;
       if (each->caveat.empty() && !std::exchange(has_complete, true)) stays = true;
+      if (each->caveat.empty() && each->bytes > 0 && !std::exchange(has_complete_data, true)) stays = true;
       if (keys.insert(each->key_revision).second) stays = true;
     }
     if (!stays) expired.push_back(*each);
@@ -135,7 +136,7 @@ bool is_superseded(const backup_entry& backup, const backup_list& all, std::stri
   const auto last = backup.claim.name.empty() ? backup : backups_of(all, backup.lineage, backup.source).back();
   return std::ranges::any_of(all, [&](const backup_entry& each) {
     return each.lineage == own && each.sequence >= last.sequence && (each.bytes > 0 || last.bytes == 0) &&
-           each.is_verified() && each.claim == backup.claim &&
+           each.is_verified() && each.caveat.empty() && each.claim == backup.claim &&
            (backup.claim.name.empty() || each.source == backup.source);
   });
 }

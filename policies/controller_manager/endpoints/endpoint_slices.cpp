@@ -179,7 +179,7 @@ private:
       if (kept[i].empty() && (any || i > 0))
         removals_.push_back(remove(slices_type, *slices[i]));
       else
-        rewrite(*slices[i], std::move(kept[i]));
+        rewrite(*slices[i], kept[i]);
     }
     while (next != wanted.end() || (slices.empty() && !any)) {
       json::array list;

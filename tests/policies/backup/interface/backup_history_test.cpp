@@ -22,6 +22,17 @@ std::string expired_ids(const backup_list& history, std::size_t retention) {
   return ids;
 }
 
+TEST(backup_history_test, a_backup_with_a_caveat_does_not_replace_complete_data) {
+  auto history = history_with("vvvv");
+  history[2].bytes = 0;
+  history[3].caveat = "the pre hook was skipped";
+  EXPECT_EQ(expired_ids(history, 1), "0");
+  history[3].lineage = "restored";
+  EXPECT_FALSE(is_superseded(history[1], history, "restored"));
+  history[3].caveat.clear();
+  EXPECT_TRUE(is_superseded(history[1], history, "restored"));
+}
+
 TEST(backup_history_test, damaged_and_unverified_backups_do_not_displace_the_last_good_one) {
   EXPECT_EQ(expired_ids(history_with("vdvv"), 2), "01");
   EXPECT_EQ(expired_ids(history_with("vvdd"), 1), "0");
