@@ -5,12 +5,12 @@
 #include "actors/apiserver/sessions/list_session.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/schema/protobuf.hpp"
-#include "policies/apiserver/authorization/product_path.hpp"
+#include "policies/apiserver/authorization/attributes.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
-#include "policies/apiserver/interface/response_text.hpp"
+#include "policies/apiserver/interface/negotiation.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
 #include "policies/framework/settings_objects.hpp"
 #include <algorithm>
@@ -305,7 +305,7 @@ std::shared_ptr<const std::string> filter_chain::release_when_sent(const std::sh
                                                                    const callback& release_seats) {
   const auto timer = env_.start_timer(send_timeout, release_seats);
   return {body.get(), [body, worker = weak_handle<worker_actor>(env_.self()), timer](const std::string*) {
-            worker.notify(retry_atom::value, timer);
+            worker.notify(body_sent_atom::value, timer);
           }};
 }
 

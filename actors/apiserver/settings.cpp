@@ -1,71 +1,78 @@
 #include "actors/apiserver/settings.hpp"
 #include "actors/apiserver/context.hpp"
-#include "actors/apiserver/settings_files.hpp"
+#include "net/tls/context.hpp"
+#include "policies/api/documents/document.hpp"
 #include "policies/api/hardening.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
+#include "policies/apiserver/admission_policy/static_manifests.hpp"
+#include "policies/apiserver/audit/policy.hpp"
+#include "policies/apiserver/authentication/issuer.hpp"
+#include "policies/framework/settings_objects.hpp"
 #include "policies/text/address_span.hpp"
+#include "policies/text/base64.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
+#include <filesystem>
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
 
 namespace {
 
-std::string tls_sans_error(const std::string& list) {
+error_or<> validate_tls_sans(const std::string& list) {
   namespace formats = policies::validation;
   const auto lowercase = text::lower(list);
   for (const auto name : policies::services::comma_separated(lowercase))
     if (!name.empty() && !formats::parse_ip(name) && !formats::is_dns_subdomain(name).empty() &&
         !formats::is_wildcard_subdomain(name).empty())
-      return fmt::format("\"{}\" is not a DNS name or an IP address", name);
+      return failure(fmt::format("\"{}\" is not a DNS name or an IP address", name));
   return {};
 }
 
-std::string normalize_unicast_address(std::string& value) {
-  auto error = settings::unicast_address_error(value);
-  if (error.empty()) value = policies::validation::canonical_ip(value);
-  return error;
+error_or<> normalize_unicast_address(std::string& value) {
+  auto valid = settings::validate_unicast_address(value);
+  if (valid) value = policies::validation::canonical_ip(value);
+  return valid;
 }
 
 /// k3s passes the flag of kube-apiserver as --kube-apiserver-arg=enable-admission-plugins=NAMES.
-std::string strip_k3s_prefix(std::string& value) {
+error_or<> strip_k3s_prefix(std::string& value) {
   constexpr std::string_view prefix = "enable-admission-plugins=";
-  if (!value.starts_with(prefix)) return fmt::format("only {}NAMES is supported", prefix);
+  if (!value.starts_with(prefix)) return failure(fmt::format("only {}NAMES is supported", prefix));
   value.erase(0, prefix.size());
   return {};
 }
 
 settings::parsed_field admission_plugins_field(std::vector<std::string>& enabled) {
-  const auto add = [&enabled](const std::string& list) {
+  const auto add = [&enabled](const std::string& list) -> error_or<> {
     for (const auto name : policies::services::comma_separated(list)) {
       if (name.empty()) continue;
-      if (auto error = policies::admission::plugin_name_error(name); !error.empty()) return error;
+      if (auto valid = policies::admission::check_enabled_plugin(name); !valid) return valid;
       enabled.emplace_back(name);
     }
-    return std::string();
+    return {};
   };
   return {.set = add, .get = [&enabled] { return text::join(enabled, ","); }, .repeats = true};
 }
 
-std::string cache_ttl_error(const std::string& value) {
-  return value.empty() || settings::parse_duration(value) ? "" : value + " is not a duration such as 30s";
+error_or<> validate_cache_ttl(const std::string& value) {
+  return settings::require(value.empty() || settings::parse_duration(value), value + " is not a duration such as 30s");
 }
 
-std::string oidc_conflict(const access_options& c) {
+error_or<> validate_oidc(const access_options& c) {
   if (c.issuer_url.empty() && c.client_id.empty()) return {};
-  if (!c.configuration_file.empty()) return "authentication-config cannot be used with the oidc settings";
+  if (!c.configuration_file.empty()) return failure("authentication-config cannot be used with the oidc settings");
   const auto issuer =
       policies::authentication::issuer_of({c.issuer_url, c.client_id, c.username_claim, c.username_prefix,
                                            c.groups_claim, c.groups_prefix, c.required_claims},
                                           "");
-  return issuer ? "" : issuer.error();
+  return settings::without_value(issuer);
 }
 
-std::string namespace_list_error(std::string_view list) {
+error_or<> validate_namespace_list(std::string_view list) {
   for (const auto name : text::split(list, ','))
     if (!name.empty() && !policies::validation::is_dns_label(name).empty())
-      return fmt::format("\"{}\" is not a namespace name; separate the names with commas and no spaces", name);
+      return failure(fmt::format("\"{}\" is not a namespace name; separate the names with commas and no spaces", name));
   return {};
 }
 
@@ -75,7 +82,7 @@ void declare_profile(settings::table& table) {
   table
       .add("pod-security-exempt-namespaces", "NAME", &hardening.exempt_namespaces,
            "Namespaces that the hardened profile does not restrict, in addition to kube-system")
-      .check(namespace_list_error);
+      .check(validate_namespace_list);
   table
       .add("profile", "PROFILE", &hardening.profile,
            "With hardened, restrict pods, deny external IPs and names, and write an audit log")
@@ -85,7 +92,7 @@ void declare_profile(settings::table& table) {
 
 void declare_access(settings::table& table) {
   auto& access = table.edit<access_options>();
-  table.constrain([&access] { return oidc_conflict(access); });
+  table.constrain([&access] { return validate_oidc(access); });
   table.section(settings::help_group::oidc, settings::scope::cluster, {policies::cluster::component::apiserver});
   table
       .add("authentication-config", "FILE", &access.configuration_file,
@@ -118,7 +125,7 @@ void declare_access(settings::table& table) {
   table
       .add("authentication-token-webhook-cache-ttl", "DURATION", &access.authentication.allowed_ttl,
            "How long to cache authentication responses")
-      .check(cache_ttl_error);
+      .check(validate_cache_ttl);
   table
       .add("authorization-webhook-config-file", "FILE", &access.authorization.file,
            "Kubeconfig of a webhook that authorizes requests that RBAC does not allow")
@@ -131,11 +138,11 @@ void declare_access(settings::table& table) {
   table
       .add("authorization-webhook-cache-authorized-ttl", "DURATION", &access.authorization.allowed_ttl,
            "How long to cache \"allowed\" responses")
-      .check(cache_ttl_error);
+      .check(validate_cache_ttl);
   table
       .add("authorization-webhook-cache-unauthorized-ttl", "DURATION", &access.authorization.denied_ttl,
            "How long to cache \"denied\" responses")
-      .check(cache_ttl_error);
+      .check(validate_cache_ttl);
 }
 
 } // namespace
@@ -144,7 +151,7 @@ void declare_settings(settings::table& table) {
   auto& listener = table.edit<listener_options>();
   table.section(settings::help_group::node, settings::scope::cluster, {policies::cluster::component::apiserver});
   table.add("tls-san", "NAME", &listener.tls_sans, "Additional DNS name or IP address for the API server's certificate")
-      .check(tls_sans_error)
+      .check(validate_tls_sans)
       .persist(settings::persistence::saved, "tlsSANs");
   table.section(settings::help_group::ports, settings::scope::host);
   table.add("api-port", "PORT", &table.config().api_port, "Port of the Kubernetes API; 0 picks a free port")
@@ -156,9 +163,8 @@ void declare_settings(settings::table& table) {
 
   auto& log = table.edit<audit_options>();
   table.constrain([&log] {
-    return log.policy_file.empty() == log.log_path.empty()
-               ? ""
-               : "audit-policy-file and audit-log-path must be set together";
+    return settings::require(log.policy_file.empty() == log.log_path.empty(),
+                             "audit-policy-file and audit-log-path must be set together");
   });
   table.section(settings::help_group::audit, settings::scope::cluster, {policies::cluster::component::apiserver});
   table
@@ -191,5 +197,136 @@ void declare_settings(settings::table& table) {
   declare_profile(table);
   declare_access(table);
 }
+
+namespace {
+
+/// The fields of a kubeconfig that name a file, each with the field that embeds it.
+constexpr std::pair<std::string_view, std::string_view> kubeconfig_file_fields[] = {
+    {"certificate-authority", "certificate-authority-data"},
+    {"client-certificate", "client-certificate-data"},
+    {"client-key", "client-key-data"},
+    {"tokenFile", "token"}};
+
+struct kubeconfig_context {
+  api::json::object cluster, user;
+};
+
+api::json::object kubeconfig_entry(const api::json::value& config, const std::string& kind, std::string_view name) {
+  if (const auto* list = api::array_at(config, {kind + "s"}))
+    for (const auto& entry : *list)
+      if (const auto* found = api::object_at(entry, {kind}); found && api::string_at(entry, {"name"}) == name)
+        return *found;
+  return {};
+}
+
+/// The parser's own errors can quote a credential, so an invalid document only gives an empty result.
+kubeconfig_context current_kubeconfig_context(const std::string& content) {
+  const auto document = policies::documents::document::read(content, {.lenient = true});
+  if (!document) return {};
+  const auto& config = document->value();
+  const auto context = kubeconfig_entry(config, "context", api::string_at(config, {"current-context"}));
+  return {kubeconfig_entry(config, "cluster", api::string_at(context, {"cluster"})),
+          kubeconfig_entry(config, "user", api::string_at(context, {"user"}))};
+}
+
+/// Keeps only the current context, so that other credentials in the file stay on this host.
+error_or<std::string> flatten_kubeconfig(const std::string& path) {
+  auto content = settings::read_setting_file(path);
+  if (!content) return content;
+  auto current = current_kubeconfig_context(*content);
+  for (auto* entry : {&current.cluster, &current.user})
+    for (const auto& [field, embedded] : kubeconfig_file_fields) {
+      const std::string file(api::string_at(*entry, {field}));
+      entry->erase(field);
+      if (file.empty() || !api::string_at(*entry, {embedded}).empty()) continue;
+      auto data = settings::read_setting_file(std::filesystem::path(path).parent_path() / file);
+      if (!data) return data;
+      (*entry)[embedded] = embedded == "token" ? std::string(text::trim(*data)) : text::encode_base64(*data);
+    }
+  api::json::object out{{"apiVersion", "v1"}, {"kind", "Config"}, {"current-context", "webhook"}};
+  const auto add = [&out](const std::string& kind, const api::json::object& entry) {
+    out[kind + "s"].emplace_array().push_back(api::json::object{{"name", "webhook"}, {kind, entry}});
+  };
+  add("cluster", current.cluster);
+  add("user", current.user);
+  add("context", {{"cluster", "webhook"}, {"user", "webhook"}});
+  return api::json::serialize(out);
+}
+
+error_or<> validate_webhook_kubeconfig(const std::string& content) {
+  const auto current = current_kubeconfig_context(content);
+  if (!api::string_at(current.cluster, {"server"}).starts_with("https://"))
+    return failure("the value must be a kubeconfig whose current context has an https:// server");
+  if (api::object_at(current.user, {"exec"})) return failure("a webhook cannot use a credential plugin");
+  for (const auto* entry : {&current.cluster, &current.user})
+    for (const auto& [field, embedded] : kubeconfig_file_fields)
+      if (!api::string_at(*entry, {field}).empty())
+        return failure(
+            fmt::format("{} names a file that other hosts lack; use {}, or 'troupe config set'", field, embedded));
+  const auto ca = text::decode_base64(api::string_at(current.cluster, {"certificate-authority-data"}));
+  const auto certificate = text::decode_base64(api::string_at(current.user, {"client-certificate-data"}));
+  const auto key = text::decode_base64(api::string_at(current.user, {"client-key-data"}));
+  if (!ca || !certificate || !key) return failure("a certificate or key is not valid base64");
+  net::tls::client_options options;
+  options.ca_pem = *ca;
+  options.certificate_pem = *certificate;
+  options.key_pem = *key;
+  return settings::without_value(net::tls::context::client(options));
+}
+
+error_or<std::set<std::string>> manifest_files(const std::vector<std::string>& directories) {
+  std::set<std::string> out;
+  for (const auto& directory : directories) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error))
+      if (const auto suffix = text::lower(at->path().extension().string());
+          suffix == ".yaml" || suffix == ".yml" || suffix == ".json")
+        out.insert(at->path().string());
+    if (error) return failure(fmt::format("{}: {}", directory, error.message()));
+  }
+  return out;
+}
+
+/// Replaces an AdmissionConfiguration by the manifests in its directories, which other hosts lack.
+error_or<std::string> flatten_admission_config(const std::string& path) {
+  using policies::admission_policy::manifest_documents;
+  auto content = settings::read_setting_file(path);
+  const auto parsed = content.and_then(manifest_documents);
+  // An empty value would turn the setting off.
+  if (parsed && parsed->empty()) return tl::unexpected(path + ": found no policy or webhook configuration");
+  if (!parsed || parsed->size() != 1 || api::string_at(parsed->front(), {"kind"}) != "AdmissionConfiguration")
+    return content;
+  const auto files = policies::admission_policy::manifest_directories(parsed->front()).and_then(manifest_files);
+  if (!files) return tl::unexpected(files.error());
+  constexpr auto bytes_max = policies::stored_settings::value_bytes_max;
+  std::string out;
+  for (const auto& file : *files) {
+    auto manifest = settings::read_setting_file(file);
+    if (!manifest) return manifest;
+    const auto documents = manifest_documents(*manifest);
+    if (!documents) return failure(fmt::format("{}", file), documents.error());
+    for (const auto& document : *documents)
+      out.append(api::json::serialize(document)).push_back('\n');
+    if (out.size() > bytes_max) return failure(fmt::format("the manifests are larger than {} KiB", bytes_max >> 10));
+  }
+  if (out.empty()) return tl::unexpected(path + ": its directories contain no manifests");
+  return out;
+}
+
+} // namespace
+
+error_or<std::vector<api::object_ptr>> read_admission_manifests(const std::string& path) {
+  if (path.empty()) return {};
+  auto objects = flatten_admission_config(path).and_then(policies::admission_policy::read_static_manifests);
+  if (!objects) return failure("--admission-control-config-file", objects.error());
+  return objects;
+}
+
+const settings::file_format admission_config_format{
+    settings::validate_with<policies::admission_policy::read_static_manifests>, flatten_admission_config};
+const settings::file_format audit_policy_format{settings::validate_with<policies::audit::read_policy>};
+const settings::file_format authentication_config_format{
+    settings::validate_with<policies::authentication::read_issuers>};
+const settings::file_format webhook_kubeconfig_format{validate_webhook_kubeconfig, flatten_kubeconfig};
 
 } // namespace troupe::actors::apiserver

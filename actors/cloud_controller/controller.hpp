@@ -8,8 +8,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/cloud_controller/pod_routes.hpp"
-#include "policies/framework/queueing/loop_backoff.hpp"
-#include "policies/framework/queueing/retry_queue.hpp"
+#include "policies/framework/queueing/backoff.hpp"
+#include "policies/framework/queueing/work_queue.hpp"
 #include <set>
 
 namespace troupe::actors::cloud {
@@ -36,9 +36,14 @@ struct work_item {
   [[nodiscard]] std::string subject() const;
 };
 
+/// Follows Services and Nodes, and EndpointSlices if the provider needs them.
+using controller_actor = informer::follower_actor::extend<
+    /// The provider has a new result for the Service with this namespace and name.
+    caf::reacts_to<refresh_atom, std::string, std::string>>;
+
 struct controller_state {
   static inline const char* name = "cloud_controller";
-  using self_pointer = stateful<controller_state>*;
+  using self_pointer = stateful<controller_state, controller_actor::base>*;
   explicit controller_state(self_pointer s) : self(s) {}
 
   /// A load balancer that the provider has been asked for.
@@ -81,7 +86,6 @@ struct controller_state {
                                       std::optional<api::json::object> patch, std::string_view subresource);
   task<> compare_balancers(work_item t);
 
-  // instances.cpp
   task<> sync_instance(work_item t);
   task<> sync_routes(work_item t);
 
@@ -111,7 +115,7 @@ struct controller_state {
 /// Does for Services, nodes and routes what the player of `cloud_provider` can do. Every request may be repeated, so
 /// that it needs no memory of what was under way. With a provider that wants no comparisons it has no timer while all
 /// is in order.
-caf::behavior controller(controller_state::self_pointer self, environment_ptr env,
-                         const directory::directory_actor& directory, controller_config config);
+controller_actor::behavior_type controller(controller_state::self_pointer self, environment_ptr env,
+                                           const directory::directory_actor& directory, controller_config config);
 
 } // namespace troupe::actors::cloud

@@ -3,6 +3,7 @@
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/controller/steps.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -12,7 +13,6 @@ namespace {
 
 constexpr std::chrono::seconds remote_poll_period{30}, remote_first_retry{1}, remote_call_timeout{15};
 constexpr std::size_t remote_pages_max = 2000, remote_bytes_max = 32 << 20;
-constexpr auto remote_list_problem = "APIServiceListFailing";
 
 apiserver::user collector_user() { return apiserver::component("system:kube-controller-manager"); }
 
@@ -57,7 +57,7 @@ void remote_objects::set_types(const policies::schema::registry& types) {
     const auto from = sources_.extract(name).mapped();
     replace(*from, {});
     from->removed = true;
-    problems_.clear(remote_list_problem, name.text());
+    problems_.clear(health::api_service_list_failing, name.text());
   }
   for (const auto& [name, type] : wanted) {
     if (sources_.contains(name)) continue;
@@ -91,7 +91,7 @@ void remote_objects::put(source& from, const api::object_ptr& object) const {
   // Some API services present another object under its UID. That object keeps its place in the graph.
   const auto* node = graph_.find(object->uid());
   if (node && (node->type != from.type.resource || node->object->key() != object->key())) return;
-  if (node && node->object->metadata() == object->metadata()) return;
+  if (node && text::equal_json(node->object->metadata(), object->metadata())) return;
   from.objects.put(object);
   collector_.put(from.type.resource, object);
 }
@@ -113,7 +113,7 @@ void remote_objects::replace(source& from, const api::object_table& objects) con
 
 task<> remote_objects::poll(source_ptr from) {
   const auto subject = from->type.resource.text();
-  auto retry_delay = remote_first_retry;
+  policies::queueing::backoff retries(remote_first_retry, remote_poll_period);
   while (!from->removed) {
     const bool was_available = from->available;
     try {
@@ -121,17 +121,16 @@ task<> remote_objects::poll(source_ptr from) {
       if (from->removed) co_return;
       replace(*from, objects);
       from->available = true;
-      problems_.clear(remote_list_problem, subject);
+      problems_.clear(health::api_service_list_failing, subject);
     } catch (const request_error& error) {
       if (from->removed) co_return;
       from->available = false;
-      problems_.raise({remote_list_problem, subject, "the garbage collector cannot list " + user_text(error.cause()),
-                       "Check the server that the APIService refers to, or delete the APIService.", true},
-                      failure_grace);
+      problems_.raise(health::api_service_list_failing, subject,
+                      "the garbage collector cannot list " + user_text(error.cause()), failure_grace);
     }
     if (from->available) collector_.listed(!was_available);
-    const auto delay = from->available ? remote_poll_period : retry_delay;
-    retry_delay = from->available ? remote_first_retry : std::min(retry_delay * 2, remote_poll_period);
+    if (from->available) retries.reset();
+    const auto delay = from->available ? policies::queueing::duration(remote_poll_period) : retries.next();
     co_await wait_for(self_, delay);
   }
 }
@@ -216,7 +215,7 @@ task<> remote_objects::execute(policies::schema::registry_ptr types, controllers
     const auto planned = from->objects.find(step.key);
     const auto current = co_await refresh(from, step.key);
     if (!current) co_return;
-    if (!planned || current->uid() != step.uid || current->metadata() != planned->metadata())
+    if (!planned || current->uid() != step.uid || !text::equal_json(current->metadata(), planned->metadata()))
       throw remote_error(step.type, "the object has changed since it was listed");
     step.resource_version = api::string_at(current->metadata(), {"resourceVersion"});
   }

@@ -4,7 +4,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/controller_manager/storage_migration/storage_migration.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -22,18 +23,18 @@ namespace migrations = policies::storage_migration;
 const apiserver::resource_path migrations_path{"storagemigration.k8s.io", "v1", "storageversionmigrations"};
 const apiserver::resource_path crds_path{"apiextensions.k8s.io", "v1", "customresourcedefinitions"};
 
-constexpr health::problem_kind migration_stalled{
-    "StorageMigrationStalled", "Fix the cause, or delete the StorageVersionMigration.", std::chrono::minutes(2), true};
-
 /// An API server of an earlier release also responds with 404 if it does not know the resource type.
 bool says_object_is_missing(const apiserver::reply& reply, std::string_view name) {
   return reply.code == 404 && reply.object && api::string_at(reply.object->body(), {"details", "name"}) == name;
 }
 
+/// Follows StorageVersionMigrations.
+using migrator_actor = informer::follower_actor;
+
 class storage_migrator_state {
 public:
   static inline const char* name = "storage_migrator";
-  explicit storage_migrator_state(stateful<storage_migrator_state>* self) : self_(self) {}
+  explicit storage_migrator_state(stateful<storage_migrator_state, migrator_actor::base>* self) : self_(self) {}
 
   void start(environment_ptr env, directory::directory_actor directory);
   void changed(const informer::update& update);
@@ -63,13 +64,13 @@ private:
                const char* subresource);
   task<shared<apiserver::reply>> send(apiserver::call_ptr request);
 
-  stateful<storage_migrator_state>* self_;
+  stateful<storage_migrator_state, migrator_actor::base>* self_;
   environment_ptr env_;
   apiserver::apiserver_actor server_;
   apiserver::user identity_ = apiserver::component(policies::pipeline::migrator_user);
   /// By UID. Only the one running task erases entries, so its references stay valid.
   std::map<std::string, pending_migration> pending_;
-  policies::queueing::backoff<std::string> backoff_{std::chrono::milliseconds(250), std::chrono::seconds(32)};
+  policies::queueing::keyed_backoff<std::string> backoff_{std::chrono::milliseconds(250), std::chrono::seconds(32)};
   bool running_ = false;
 };
 
@@ -122,7 +123,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   migrations::failure failure;
   try {
     const bool done = co_await step(work);
-    migration_stalled.set(*self_, subject, "");
+    health::reporter(*self_).set(health::storage_migration_stalled, subject, "");
     backoff_.forget(uid);
     if (done) pending_.erase(uid);
     co_return;
@@ -141,7 +142,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   } catch (const migrations::failure& error) {
     failure.message += "; " + error.message;
   }
-  migration_stalled.set(*self_, subject, failure.message);
+  health::reporter(*self_).set(health::storage_migration_stalled, subject, failure.message);
 }
 
 task<bool> storage_migrator_state::step(pending_migration& work) {
@@ -260,8 +261,8 @@ task<shared<apiserver::reply>> storage_migrator_state::send(apiserver::call_ptr 
   co_return *reply;
 }
 
-caf::behavior storage_migrator(stateful<storage_migrator_state>* self, environment_ptr env,
-                               directory::directory_actor directory) {
+migrator_actor::behavior_type storage_migrator(stateful<storage_migrator_state, migrator_actor::base>* self,
+                                               environment_ptr env, directory::directory_actor directory) {
   self->state.start(std::move(env), std::move(directory));
   return {[self](changed_atom, const shared<informer::update>& update) { self->state.changed(*update); }};
 }

@@ -7,17 +7,14 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/cron_job/cron_job.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_index.hpp"
-#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/controller_manager/disruption/disruption.hpp"
 #include "policies/controller_manager/job/job.hpp"
 #include "policies/controller_manager/job/job_census.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
-#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 #include <set>
 
@@ -37,8 +34,8 @@ std::optional<api::object_key> owner_of(const object_handle& object, std::string
 
 /// Nodes tell that they are alive all the time. Only what decides about pods matters here.
 bool offers_the_same_place(const api::object& a, const api::object& b) {
-  return a.labels() == b.labels() &&
-         corev1::node(a).spec().taints().document() == corev1::node(b).spec().taints().document();
+  return text::equal_json(a.labels(), b.labels()) &&
+         text::equal_json(corev1::node(a).spec().taints().document(), corev1::node(b).spec().taints().document());
 }
 
 void sets_of_node(const informer::change& c, const api::object_table& sets, controllers::daemon_index& index,

@@ -2,7 +2,7 @@
 #include "actors/dns/standby.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/asio/guard.hpp"
@@ -16,13 +16,6 @@
 namespace troupe::actors::dns {
 
 namespace {
-
-constexpr health::problem_kind dns_not_listening{
-    "DNSNotListening", "Check that the node may add the address and listen on it.", std::chrono::seconds(30)};
-constexpr health::problem_kind external_name_not_resolved{
-    "ExternalNameNotResolved", "Check that the node reaches its upstream DNS servers, and that they resolve the name."};
-constexpr health::problem_kind dns_handover_failed{
-    "DNSHandoverFailed", "DNS queries may have failed during a restart. End any process named troupe-dns.", {}, true};
 
 constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
 
@@ -57,9 +50,7 @@ void dns_state::changed(const informer::update& u) {
     informer::apply(kind == "services" ? services : kind == "namespaces" ? namespaces : slices, u);
     synced.insert(kind);
   }
-  if (armed || !is_synced()) return;
-  armed = true;
-  self->delayed_send(self, config.settle, tick_atom::value);
+  if (is_synced()) rebuild_timer.start(config.settle);
 }
 
 void dns_state::members_changed(const node_list& now) {
@@ -76,7 +67,7 @@ void dns_state::admit_clients() {
 void dns_state::place(dns_placement next) {
   config.placement = next;
   if (next.assigned) {
-    ++drain;
+    drain_timer.cancel();
     if (std::exchange(phase, dns_phase::serving) == dns_phase::off) {
       const dependencies needs(self, directory);
       for (const auto type : record_types) needs.follow(type);
@@ -88,11 +79,11 @@ void dns_state::place(dns_placement next) {
     spdlog::info("dns: draining");
     phase = dns_phase::draining;
     if (proxy) self->send(proxy, open_atom::value, std::uint16_t{0});
-    self->delayed_send(self, config.drain, stop_atom::value, ++drain);
+    drain_timer.restart(config.drain);
   } else if (phase == dns_phase::off && config.has_standby) {
     // The server was removed together with a restart, and its clients still need time to move.
     announce();
-    self->delayed_send(self, config.linger, stop_atom::value, ++drain);
+    drain_timer.restart(config.linger);
   } else if (phase == dns_phase::off) {
     close();
   }
@@ -106,7 +97,7 @@ void dns_state::continue_drain() {
   }
   phase = dns_phase::withdrawn;
   announce();
-  self->delayed_send(self, config.linger, stop_atom::value, drain);
+  drain_timer.restart(config.linger);
 }
 
 void dns_state::close() {
@@ -121,12 +112,11 @@ void dns_state::close() {
   server = {};
   if (config.release_address) config.release_address(0);
   unavailable.clear();
-  dns_not_listening.set(*self, config.address, "");
+  health::reporter(*self).set(health::dns_not_listening, config.address, "");
   announce();
 }
 
 void dns_state::rebuild() {
-  armed = false;
   if (!is_synced()) return;
   const bool first = !index;
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces,
@@ -137,7 +127,7 @@ void dns_state::rebuild() {
 
 void dns_state::open() {
   if (phase != dns_phase::serving) return;
-  tl::expected<void, std::string> result;
+  error_or<> result;
   const bool starting = !server.publish;
   if (starting) result = start().map([this](running_server started) { server = std::move(started); });
   if (config.placement.with_proxy && server.restore_address) result = server.restore_address();
@@ -146,15 +136,14 @@ void dns_state::open() {
     if (index) server.publish(index);
     announce();
   }
-  dns_not_listening.set(*self, config.address, result ? "" : result.error());
+  health::reporter(*self).set(health::dns_not_listening, config.address, result ? "" : result.error().message());
   if (result) {
     unavailable.clear();
   } else {
     spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, result.error());
     unavailable.set("ListenFailed", fmt::format("the cluster DNS cannot use {}: {}", config.address, result.error()));
   }
-  if ((!result || server.restore_address) && !std::exchange(checking, true))
-    self->delayed_send(self, config.retry, retry_atom::value);
+  if (!result || server.restore_address) listen_timer.start(config.retry);
 }
 
 /// Queries go to a server only when it or its standby has records. Until then, the previous report stays.
@@ -203,25 +192,24 @@ void record_lookup(const pod_failures::recorder& failures, const text::ip_addres
   failures.with_log([&](auto& log, auto now) { log.add_lookup(client, query.name, family, error, now); });
 }
 
-tl::expected<running_server, std::string> start_server(const dns_config& config, std::uint64_t seed,
-                                                       const health::reporter& problems,
-                                                       const pod_failures::recorder& failures) {
+error_or<running_server> start_server(const dns_config& config, std::uint64_t seed, const health::reporter& problems,
+                                      const pod_failures::recorder& failures) {
   auto address = policies::services::parse_address(config.address);
-  if (!address) return tl::unexpected("invalid IP address: " + config.address);
+  if (!address) return failure("invalid IP address: " + config.address);
   service_config how{.address = *address, .port = 0, .own_address = false};
   how.node_address = policies::services::parse_address(config.node_ip).value_or(text::ip_address());
   how.cluster_port = policies::services::cluster_dns_port;
   how.external_network = config.external_network;
   how.on_response = std::bind_front(record_lookup, failures);
   how.on_lookup_failure = [problems](const std::string& name) {
-    problems.record(external_name_not_resolved.about(name, "the upstream DNS servers failed or did not respond"));
+    problems.record(health::external_name_not_resolved, name, "the upstream DNS servers failed or did not respond");
   };
   if (config.resolv_conf) {
     how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
     how.upstreams = how.look();
   }
   const auto report = [problems, subject = config.address](const auto& result) {
-    if (!result) problems.record(dns_handover_failed.about(subject, result.error()));
+    if (!result) problems.record(health::dns_handover_failed, subject, result.error().message());
   };
   const auto inherited = net::dns::request_sockets(standby_socket(config.run_dir));
   report(inherited);
@@ -248,8 +236,8 @@ tl::expected<running_server, std::string> start_server(const dns_config& config,
 
 } // namespace
 
-caf::behavior dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config,
-                  starter start) {
+dns_actor::behavior_type dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config,
+                             starter start) {
   auto& s = self->state;
   s.config = std::move(config);
   s.start = std::move(start);
@@ -267,26 +255,18 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
   return {
       [&s](changed_atom, const shared<informer::update>& u) { s.changed(*u); },
       [&s](nodes_atom, const shared<node_list>& members) { s.members_changed(*members); },
-      [&s](tick_atom) { s.rebuild(); },
-      [&s](retry_atom) {
-        s.checking = false;
-        s.open();
-      },
-      [&s](stop_atom, std::uint64_t drain) {
-        if (drain == s.drain) s.continue_drain();
-      },
   };
 }
 
-caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
-                     dns_config config) {
+dns_actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
+                    dns_config config) {
   const auto standby = standby_socket(config.run_dir);
   config.has_standby = ::access(standby.c_str(), F_OK) == 0;
   if (const auto address = policies::services::parse_address(config.address))
     config.release_address = [own = *address, standby, problems = health::reporter(parent)](std::uint16_t port) {
       if (port == 0)
         if (const auto ended = net::dns::end_handover(standby, true); !ended)
-          problems.record(dns_handover_failed.about(own.to_string(), ended.error()));
+          problems.record(health::dns_handover_failed, own.to_string(), ended.error().message());
       if (auto done = net::dns::release_loopback_address(own, port); !done)
         spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());
     };

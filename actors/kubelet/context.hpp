@@ -9,24 +9,20 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/kubelet/images/puller.hpp"
+#include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/manifests.hpp"
 #include "actors/kubelet/meter.hpp"
-#include "actors/kubelet/pod/lifecycle_counts.hpp"
-#include "actors/kubelet/probes/probe_counts.hpp"
-#include "actors/kubelet/probes/probe_pauses.hpp"
+#include "actors/kubelet/probes/probe_state.hpp"
 #include "actors/kubelet/probes/prober.hpp"
-#include "actors/kubelet/resource_claims.hpp"
 #include "actors/kubelet/shutdown_manager.hpp"
 #include "actors/kubelet/sources.hpp"
-#include "actors/kubelet/user_ranges.hpp"
-#include "actors/kubelet/volumes/claim_places.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/runtime/interface/interface.hpp"
 #include "policies/framework/health/problem.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
-#include "policies/runtime/interface/machine_usage.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include <atomic>
 #include <functional>
 #include <string>
@@ -101,11 +97,8 @@ struct node_context {
   meter_actor meter;
   api::json::object allocatable; ///< of the node's status
   pods_api_actor pods_api{};
-  std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
   std::shared_ptr<probe_pauses> paused_probes = std::make_shared<probe_pauses>();
-  std::shared_ptr<lifecycle_counts> lifecycle = std::make_shared<lifecycle_counts>();
-  std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
   /// The volume content that pods have sent to the disk actor and that is not written yet
   std::shared_ptr<std::atomic<std::size_t>> unwritten_bytes = std::make_shared<std::atomic<std::size_t>>(0);
   std::shared_ptr<ingress_port_guard> ingress_ports = std::make_shared<ingress_port_guard>();

@@ -1,27 +1,32 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/machine.hpp"
-#include "actors/kubelet/node_logs.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/standard_directory.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
+#include "policies/text/directory_index.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
+#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
+#include <linux/openat2.h>
 #include <stdexcept>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 namespace troupe::actors::kubelet {
 
 namespace fs = std::filesystem;
 
 namespace {
-
-constexpr health::problem_kind log_not_removed{"LogNotRemoved", "Check the node's disk, and remove the path."};
 
 bool is_host_path(const volume_order& volume) { return volume.place.kind == policies::node::volume_kind::host_path; }
 
@@ -54,18 +59,30 @@ caf::result<shared<resolved_mounts>> make_container(const volume_workers& worker
   // Each run of a container replaces the mounts of the previous one.
   const std::string pins =
       order->termination_file.empty() ? fs::path() : fs::path(order->termination_file).replace_filename("subpaths");
-  const auto resolve = [order, pins] { return share(resolve_mounts(order->mounts, pins)); };
   const bool reads_volumes = std::ranges::any_of(order->mounts, [](auto& each) {
     return !each.sub_path.empty() || each.mount.spread == policies::oci::propagation::bidirectional;
   });
-  if (!reads_volumes && policies::node::nested_mounts(order->mounts).empty()) return respond_with(resolve);
-  return workers.run(pins, resolve, 1);
+  if (!reads_volumes && policies::node::nested_mounts(order->mounts).empty())
+    return respond_with([&] { return share(resolve_mounts(order->mounts, pins).mounts); });
+  const auto resolve = [order, pins](const response_promise<shared<resolved_mounts>>& response) {
+    return [response, resolved = resolve_mounts(order->mounts, pins)] {
+      // Only the actor writes to content volumes, so this cannot overlap with an update.
+      try {
+        for (const auto& each : resolved.nested)
+          create_content_mount_point(each.root, each.path, each.is_directory);
+        response.deliver(share(resolved_mounts(resolved.mounts)));
+      } catch (const std::exception& e) {
+        response.deliver(make_error(errc::runtime_failed, e.what()));
+      }
+    };
+  };
+  return workers.submit<shared<resolved_mounts>>(pins, 1, resolve);
 }
 
 /// Includes deleted logs, which the runtime must reopen.
 std::vector<std::string> large_logs(const log_order& order) {
   std::vector<std::string> out;
-  struct stat s {};
+  struct stat s{};
   for (auto& [id, path] : order.logs)
     if (::stat(path.c_str(), &s) == 0 ? static_cast<std::uint64_t>(s.st_size) > order.bytes_max
                                       : errno == ENOENT && !path.empty())
@@ -80,7 +97,8 @@ std::int64_t use_of(const policies::node::disk_limit& limit) {
     if (!directory.empty() && used <= limit.bytes_max)
       used += disk_use(directory, limit.bytes_max - used, limit.counts_inodes);
   };
-  for (auto& directory : limit.directories) add(directory);
+  for (auto& directory : limit.directories)
+    add(directory);
   for (auto process : limit.processes) {
     const auto layer = writable_layer(process);
     add(layer);
@@ -89,10 +107,9 @@ std::int64_t use_of(const policies::node::disk_limit& limit) {
   return used;
 }
 
-std::string first_exceeded(const disk_limits& all) {
-  for (auto& limit : all)
-    if (use_of(limit) > limit.bytes_max) return limit.exceeded;
-  return {};
+std::uint64_t first_exceeded(const disk_limits& all) {
+  const auto found = std::ranges::find_if(all, [](const auto& limit) { return use_of(limit) > limit.bytes_max; });
+  return static_cast<std::uint64_t>(found - all.begin());
 }
 
 /// The part of `path` below `root`. Throws if the path is elsewhere.
@@ -107,7 +124,7 @@ void remove_pod_directory(const fs::path& pods_dir, std::string_view uid) {
   const auto done = pods.unmount(uid)
                         .and_then([&] { return standard_directory(pods_dir.parent_path()).unmount_pod(uid); })
                         .and_then([&] { return pods.remove(uid); });
-  if (!done) throw std::runtime_error(done.error());
+  if (!done) throw std::runtime_error(done.error().message());
 }
 
 } // namespace
@@ -125,24 +142,24 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
           if (logs.empty()) return;
           // Leftover logs must not keep the pod from being deleted.
           if (const auto done = runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs)); !done)
-            log_not_removed.record(*self, logs, done.error());
+            health::reporter(*self).record(health::log_not_removed, logs, done.error().message());
         });
       },
       [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },
-      [](read_atom, const shared<disk_limits>& all) {
+      [](measure_atom, const shared<disk_limits>& all) {
         std::vector<std::int64_t> out;
         for (auto& place : *all)
           out.push_back(use_of(place));
         return out;
       },
-      [](read_atom, const shared<env_file_places>& places) {
+      [](env_files_atom, const shared<env_file_places>& places) {
         return respond_with([&] { return share(read_env_files(*places)); });
       },
-      [](stats_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
+      [](check_limits_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
       [=](stats_atom, const std::string& path) {
         return workers.run(path, [path] { return file_system_of(path); }, 1);
       },
-      [](logs_atom, const std::string& root,
+      [](node_log_atom, const std::string& root,
          const std::string& path) -> caf::result<std::uint32_t, std::string, std::string> {
         auto page = read_node_log(root, path);
         return {page.code, std::move(page.content_type), std::move(page.body)};
@@ -162,6 +179,54 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
       },
       workers.on_done(),
   };
+}
+
+namespace {
+
+constexpr const char* plain_text = "text/plain; charset=utf-8";
+
+/// O_PATH opens a device or a FIFO without side effects.
+net::process::fd open_beneath(const std::string& root, const std::string& path) {
+  const net::process::fd base(::open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  open_how how{};
+  how.flags = O_PATH | O_CLOEXEC;
+  how.resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS;
+  return net::process::fd(static_cast<int>(::syscall(SYS_openat2, base.number(), path.c_str(), &how, sizeof how)));
+}
+
+node_log_page index_of(const std::string& directory) {
+  auto names = runtime::files::names(directory);
+  for (auto& name : names)
+    if (struct stat status{};
+        ::lstat(fmt::format("{}/{}", directory, name).c_str(), &status) == 0 && S_ISDIR(status.st_mode))
+      name += '/';
+  return {200, "text/html; charset=utf-8", text::directory_index(names)};
+}
+
+node_log_page end_of(const std::string& file, std::size_t size, std::size_t bytes_max) {
+  std::ifstream in(file, std::ios::binary);
+  if (!in) return {403, plain_text, "403 Forbidden\n"};
+  const auto wanted = std::min(size, bytes_max);
+  auto body = wanted < size ? fmt::format("[the first {} bytes are omitted]\n", size - wanted) : std::string();
+  const auto start = body.size();
+  body.resize(start + wanted);
+  in.seekg(static_cast<std::streamoff>(size - wanted)).read(body.data() + start, static_cast<std::streamsize>(wanted));
+  body.resize(start + static_cast<std::size_t>(in.gcount()));
+  return {200, plain_text, std::move(body)};
+}
+
+} // namespace
+
+node_log_page read_node_log(const std::string& root, std::string_view path, std::size_t bytes_max) {
+  const auto decoded = text::percent_decode(path);
+  if (!decoded || decoded->find('\0') != std::string::npos) return {400, plain_text, "invalid URL path\n"};
+  const auto file = open_beneath(root, "./" + *decoded);
+  if (struct stat status{}; file && ::fstat(file.number(), &status) == 0) {
+    const auto opened = fmt::format("/proc/self/fd/{}", file.number());
+    if (S_ISDIR(status.st_mode)) return index_of(opened);
+    if (S_ISREG(status.st_mode)) return end_of(opened, static_cast<std::size_t>(status.st_size), bytes_max);
+  }
+  return {404, plain_text, "404 page not found\n"};
 }
 
 } // namespace troupe::actors::kubelet

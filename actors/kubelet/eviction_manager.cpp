@@ -1,8 +1,9 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/image_reference.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -14,8 +15,6 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-constexpr health::problem_kind pressure_not_relieved{
-    "PressureNotRelieved", "Check the container runtime, and free memory or disk space on the node."};
 /// An evicted pod has this long to free its resources before the next pod is evicted.
 constexpr std::chrono::seconds victim_timeout{30};
 } // namespace
@@ -25,7 +24,7 @@ task<> eviction_manager_state::relieve(task<> steps) {
   try {
     co_await steps;
   } catch (const request_error& error) {
-    pressure_not_relieved.record(*self, "", error.what());
+    health::reporter(*self).record(health::pressure_not_relieved, "", error.what());
   }
   busy = false;
 }
@@ -36,7 +35,7 @@ void eviction_manager_state::look() {
   auto now_short = node::shortages(config.thresholds, machine);
   auto before = pressure;
   pressure.see(now_short, env->now());
-  if (!(pressure == before)) actors::notify(kubelet, status_atom::value, pressure);
+  if (!(pressure == before)) actors::notify(kubelet, pressure_atom::value, pressure);
 
   const auto capacity = machine.disk.capacity_bytes / 100;
   auto used = machine.disk.capacity_bytes - std::min(machine.disk.available_bytes, machine.disk.capacity_bytes);
@@ -93,7 +92,7 @@ task<> eviction_manager_state::track_images(std::set<std::string> pinned) {
 task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
   const auto pinned = config.pinned_images ? config.pinned_images() : std::set<std::string>();
   if (!pinned) {
-    pressure_not_relieved.record(*self, "", pinned.error());
+    health::reporter(*self).record(health::pressure_not_relieved, "", pinned.error().message());
     co_return;
   }
   co_await track_images(*pinned);
@@ -104,7 +103,7 @@ task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
       spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
       ++images_removed;
     } catch (const request_error& error) {
-      pressure_not_relieved.record(*self, i.id, error.what());
+      health::reporter(*self).record(health::pressure_not_relieved, i.id, error.what());
     }
   }
 }
@@ -184,17 +183,17 @@ task<> eviction_manager_state::evict_for(node::shortage s) {
   ++pods_evicted;
   kubelet_metrics::instance().count_eviction(s.what);
   spdlog::warn("kubelet: pod_evicted pod={} why=\"{}\"", victim->pod->key().text(), victim->message);
-  actors::notify(kubelet, stop_atom::value, std::string(victim->pod->uid()), victim->message);
+  actors::notify(kubelet, evict_atom::value, std::string(victim->pod->uid()), victim->message);
 }
 
-eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
-                                                       pod_control_actor kubelet, eviction_config config) {
+task_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,
+                                           pod_control_actor kubelet, eviction_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.kubelet = std::move(kubelet);
   s.config = std::move(config);
   start_task(s.track_images_in_background());
-  self->delayed_send(self, s.config.interval, tick_atom::value);
+  periodic_call{self->core(), "check_pressure", s.config.interval, [&s] { s.look(); }}.start();
   tell_state(self, [self] {
     auto& now = self->state;
     return api::json::object{{"memoryPressure", now.pressure.memory()},
@@ -203,12 +202,7 @@ eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::s
                              {"imagesRemoved", now.images_removed},
                              {"podsEvicted", now.pods_evicted}};
   });
-  return {
-      [=](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.look();
-      },
-  };
+  return no_messages();
 }
 
 } // namespace troupe::actors::kubelet

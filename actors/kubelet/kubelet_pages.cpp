@@ -5,7 +5,6 @@
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_session.hpp"
 #include "policies/framework/metrics/exposition.hpp"
-#include "policies/framework/metrics/health_slis.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/volume_counts.hpp"
@@ -70,8 +69,8 @@ void add_certificate_lifetime(policies::metrics::exposition& out, api::time_poin
   if (expiration.count() == 0) return;
   for (const auto* name :
        {"kubelet_certificate_manager_client_ttl_seconds", "kubelet_certificate_manager_server_ttl_seconds"}) {
-    out.family(name, "gauge", "[ALPHA] Seconds until the node's certificate expires.");
-    out.add({}, std::chrono::duration<double>(expiration - now.time_since_epoch()).count());
+    out.scalar(name, "gauge", "[ALPHA] Seconds until the node's certificate expires.",
+               std::chrono::duration<double>(expiration - now.time_since_epoch()).count());
   }
 }
 
@@ -118,12 +117,10 @@ api::json::object configuration(const kubelet_config& c) {
 
 } // namespace
 
-/// The meter is asked only where there are volumes to look at.
 caf::result<std::uint32_t, std::string, std::string> kubelet_state::metrics_with_volumes() {
   auto text = own_page(*context_.ctx, pods_, logs_.containers()) + metrics::process_page();
   for (const auto* prefix : {"kubelet_", "kubeproxy_", "rest_client_", "storage_operation_"})
     text += metrics::instruments::instance().page(prefix);
-  if (context_.ctx->claims->all().empty()) return metrics_page(std::move(text));
   auto answer = context_.self->make_promise<std::uint32_t, std::string, std::string>();
   const std::string type(policies::metrics::exposition_type);
   context_.self
@@ -156,7 +153,7 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
   if (path == "/metrics/probes") return metrics_page(probes_page(*context_.ctx->probes));
   if (auto& c = context_.config();
       (path == "/logs" || path.starts_with("/logs/")) && c.disk && !c.node_logs_dir.empty())
-    return context_.self->delegate(c.disk, logs_atom::value, c.node_logs_dir,
+    return context_.self->delegate(c.disk, node_log_atom::value, c.node_logs_dir,
                                    std::string(path.substr(sizeof "/logs" - 1)));
   if (path == "/configz") return json_page(configuration(context_.config()));
   if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners")

@@ -1,10 +1,12 @@
 #include "actors/kubelet/manifests.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -16,12 +18,6 @@ namespace troupe::actors::kubelet {
 namespace fs = std::filesystem;
 
 namespace {
-
-constexpr health::problem_kind static_pods_unreadable{
-    "StaticPodsUnreadable", "Make the path readable. Until then, changes to static pods are ignored.",
-    std::chrono::seconds(2)};
-constexpr health::problem_kind static_pod_invalid{"StaticPodInvalid", "Correct or remove the file.",
-                                                  std::chrono::seconds(2)};
 
 /// The files there, each with what changes when it does. Names that begin with a dot are those of editors.
 /// Throws if a file may exist but cannot be examined.
@@ -44,11 +40,11 @@ std::map<std::string, std::string> files_at(const std::string& path) {
   return out;
 }
 
-tl::expected<api::object_ptr, std::string> read_manifest(const std::string& file, const std::string& node) {
+error_or<api::object_ptr> read_manifest(const std::string& file, const std::string& node) {
   auto document = policies::documents::document::read(text_of_file(file));
   if (!document) return tl::unexpected(document.error().text(file));
   auto pod = policies::static_pods::read(document->value(), file, node);
-  if (!pod) return tl::unexpected(file + ": " + pod.error());
+  if (!pod) return tl::unexpected(file + ": " + pod.error().message());
   return pod;
 }
 
@@ -67,19 +63,19 @@ bool manifests_state::look() {
   try {
     there = files_at(config.path);
   } catch (const std::system_error& error) {
-    static_pods_unreadable.set(*self, config.path, error.what());
+    health::reporter(*self).set(health::static_pods_unreadable, config.path, error.what());
     return false; // The pods keep running.
   }
-  static_pods_unreadable.set(*self, config.path, "");
+  health::reporter(*self).set(health::static_pods_unreadable, config.path, "");
   const auto is_removed = [&](const auto& each) { return !there.contains(each.first); };
   for (const auto& each : files)
-    if (is_removed(each)) static_pod_invalid.set(*self, each.first, "");
+    if (is_removed(each)) health::reporter(*self).set(health::static_pod_invalid, each.first, "");
   bool changed = std::erase_if(files, is_removed) != 0;
   for (auto& [file, identity] : there) {
     auto& known = files[file];
     if (known.identity == identity) continue;
     auto pod = read_manifest(file, config.node);
-    static_pod_invalid.set(*self, file, pod ? "" : pod.error());
+    health::reporter(*self).set(health::static_pod_invalid, file, pod ? "" : pod.error().message());
     if (!pod) continue; // The file may be half written, so its previous pod stays.
     known.identity = identity;
     changed = changed || !known.pod || !policies::static_pods::same(*known.pod, **pod);
@@ -100,16 +96,15 @@ manifests_actor::behavior_type manifests(manifests_state::self_pointer self, man
   auto& s = self->state;
   s.config = std::move(config);
   (void)s.look();
-  self->delayed_send(self, s.config.interval, tick_atom::value);
+  const auto scan = [&s] {
+    if (s.look()) s.tell();
+  };
+  periodic_call{self->core(), "scan_manifests", s.config.interval, scan}.start();
   tell_state(self, [self] { return describe_manifests(self->state); });
   return {
       [self](watch_atom, const caf::actor& who) {
         self->state.subscriber = who;
         self->state.tell();
-      },
-      [self](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        if (self->state.look()) self->state.tell();
       },
   };
 }

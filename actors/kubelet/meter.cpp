@@ -1,7 +1,8 @@
 #include "actors/kubelet/meter.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/node_pages.hpp"
@@ -20,8 +21,6 @@ namespace {
 constexpr std::int64_t remembered_us = 120'000'000;
 constexpr std::string_view node_id = "/";
 constexpr std::chrono::seconds volume_stats_timeout{2};
-constexpr health::problem_kind volume_unresponsive{"VolumeUnresponsive", "Check the volume's server and driver.",
-                                                   std::chrono::seconds(10), true};
 
 /// Where the machine itself is not measured: the sum of its pods.
 void add_up(measures::machine_usage& m, const measures::usage& u) {
@@ -88,9 +87,9 @@ task<> meter_state::add_images(measures::node_stats& result) {
 }
 
 task<> meter_state::add_volumes(measures::node_stats& result) {
-  if (!config.claims || !config.disk) co_return;
+  if (!config.disk) co_return;
   const disk_client files(self->core(), config.disk, volume_stats_timeout);
-  auto places = config.claims->all();
+  auto places = claims; // They can change while this task waits.
   std::set<std::string> failed;
   for (auto& pod : result.pods) {
     for (const auto& each : places[pod.uid]) {
@@ -101,13 +100,13 @@ task<> meter_state::add_volumes(measures::node_stats& result) {
       } catch (const request_error& error) {
         const auto subject = fmt::format("pods/{}/{}", pod.ns, pod.name);
         const auto cause = fmt::format("cannot measure volume {}: {}", place.volume, error.what());
-        volume_unresponsive.set(*self, subject, cause);
+        health::reporter(*self).set(health::volume_unresponsive, subject, cause);
         failed.insert(subject);
       }
     }
   }
   for (const auto& subject : std::exchange(unresponsive, failed))
-    if (!failed.contains(subject)) volume_unresponsive.set(*self, subject, "");
+    if (!failed.contains(subject)) health::reporter(*self).set(health::volume_unresponsive, subject, "");
 }
 
 /// Questions that came meanwhile and want more are asked next.
@@ -220,6 +219,7 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
     write = listeners_page;
     wanted = detail::listeners;
   } else if (path == "/metrics") {
+    if (claims.empty()) return {std::uint32_t{200}, std::move(type), std::string()};
     write = measures::volumes_page;
   } else {
     write = measures::cadvisor_page;
@@ -261,14 +261,18 @@ meter_actor::behavior_type meter(meter_state::self_pointer self, environment_ptr
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
-  if (s.config.interval.count() > 0) self->send(self, tick_atom::value); // Rates need a first reading.
+  const auto sample = [&s] { s.measure(s.unresponsive.empty() ? detail::cpu : detail::all, [](auto&) {}); };
+  // Rates need a first reading.
+  if (s.config.interval.count() > 0) periodic_call{self->core(), "measure", s.config.interval, sample}.start_now();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](read_atom, const std::string& target) { return self->state.page(target); },
       [=](stats_atom) { return self->state.objects(); },
-      [=](tick_atom) {
-        self->delayed_send(self, self->state.config.interval, tick_atom::value);
-        self->state.measure(self->state.unresponsive.empty() ? detail::cpu : detail::all, [](auto&) {});
+      [&s](add_volume_atom, const std::string& uid, const std::string& volume, const std::string& claim,
+           const std::string& path) { s.claims[uid][volume] = {volume, claim, path}; },
+      [&s](remove_volume_atom, const std::string& uid, const std::string& volume) {
+        s.claims[uid].erase(volume);
+        if (s.claims[uid].empty()) s.claims.erase(uid);
       },
   };
 }

@@ -2,19 +2,23 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/disk.hpp"
-#include "actors/kubelet/volumes/claim_places.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
 #include "policies/kubelet/stats/wall_clock.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::actors::kubelet {
+
+using add_volume_atom = caf::atom_constant<caf::atom("add_volume")>;
+using remove_volume_atom = caf::atom_constant<caf::atom("rm_volume")>;
 
 /// Measures a node and its pods: CPU time now and then, so that it knows rates, and the rest when somebody asks.
 using meter_actor = caf::typed_actor<
@@ -22,8 +26,10 @@ using meter_actor = caf::typed_actor<
     caf::replies_to<read_atom, std::string>::with<std::uint32_t, std::string, std::string>,
     /// The figures as objects of metrics.k8s.io.
     caf::replies_to<stats_atom>::with<std::string>,
-    /// Its own timer.
-    caf::reacts_to<tick_atom>>;
+    /// A pod has mounted a PVC: the pod's UID, the volume's name, the PVC's name and the path.
+    caf::reacts_to<add_volume_atom, std::string, std::string, std::string, std::string>,
+    /// The pod with this UID has unmounted the volume with this name.
+    caf::reacts_to<remove_volume_atom, std::string, std::string>>;
 
 struct meter_config {
   std::string node;
@@ -31,7 +37,6 @@ struct meter_config {
   runtime::handles runtime;
   std::function<policies::metrics::machine_usage()> machine; ///< null: the machine uses what its pods use
   disk_actor disk;                                           ///< null: the volumes of claims are not looked at
-  std::shared_ptr<claim_places> claims;                      ///< null: there are none
   caf::timespan interval{0};                                 ///< 0: it measures only when it is asked
   caf::timespan runtime_timeout = std::chrono::seconds(10);
   caf::timespan fresh = std::chrono::seconds(1); ///< so long a measurement serves the next question
@@ -58,6 +63,9 @@ struct meter_state {
   caf::result<std::uint32_t, std::string, std::string> page(const std::string& target);
   caf::result<std::string> objects();
 
+  struct mounted_claim {
+    std::string volume, claim, path;
+  };
   struct question {
     runtime::detail wanted;
     on_measured then;
@@ -65,6 +73,7 @@ struct meter_state {
   self_pointer self;
   environment_ptr env;
   meter_config config;
+  std::map<std::string, std::map<std::string, mounted_claim>> claims; ///< By pod UID and volume name
   std::set<std::string> unresponsive; ///< The subjects of pods with a volume that could not be measured.
   policies::metrics::cpu_rates rates; ///< by the steady clock
   policies::metrics::wall_clock wall;

@@ -31,18 +31,15 @@ std::string_view token_of(const net::http::request& r) {
 
 } // namespace
 
-void entrance::lead_to(caf::actor whom) {
-  std::lock_guard guard(mutex_);
-  to_ = std::move(whom);
+void entrance::lead_to(port_actor whom) {
+  to_.store(whom ? std::make_shared<const port_actor>(std::move(whom)) : nullptr);
 }
 
 void entrance::accept(net::http::request r, net::http::responder to) const {
   auto x = std::make_shared<exchange>(exchange{std::move(r), std::move(to)});
-  std::unique_lock guard(mutex_);
-  auto whom = to_;
-  guard.unlock();
+  const auto whom = to_.load();
   if (!whom) return refuse(*x, 503, "the kubelet is starting\n");
-  actors::notify(whom, http_atom::value, std::move(x));
+  actors::notify(*whom, http_atom::value, std::move(x));
 }
 
 const port_state::verdict* port_state::recall(const std::string& key) {
@@ -153,8 +150,8 @@ api::json::object describe(const port_state& s) {
 
 } // namespace
 
-caf::behavior port(port_state::self_pointer self, environment_ptr env, const directory::directory_actor& directory,
-                   port_config config) {
+port_actor::behavior_type port(port_state::self_pointer self, environment_ptr env,
+                               const directory::directory_actor& directory, port_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);

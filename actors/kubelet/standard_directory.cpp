@@ -34,7 +34,7 @@ bool standard_directory::owns(const std::string& name) const {
   return fs::equivalent(fs::path(path_) / name, fs::path(data_dir_) / name, missing);
 }
 
-net::owned::outcome standard_directory::check_unused(const std::string& name) const {
+error_or<> standard_directory::check_unused(const std::string& name) const {
   const auto target = fs::path(path_) / name;
   // A node whose data directory was deleted has left its mount behind.
   if (struct stat status{}; ::lstat(target.c_str(), &status) == 0 && status.st_nlink == 0)
@@ -45,11 +45,11 @@ net::owned::outcome standard_directory::check_unused(const std::string& name) co
   // A driver whose manifest was adapted only in part can be serving in plugins/. Other sockets have had no client.
   for (const auto& entry : fs::recursive_directory_iterator(target))
     if (is_mounted_at(entry) || (!entry.is_directory() && (!entry.is_socket() || name == "plugins")))
-      return tl::unexpected(fmt::format("{} belongs to another program; move it away", entry.path().string()));
+      return failure(fmt::format("{} belongs to another program; move it away", entry.path().string()));
   return {};
 }
 
-net::owned::outcome standard_directory::bind(const std::string& name) const {
+error_or<> standard_directory::bind(const std::string& name) const {
   const auto source = fs::path(data_dir_) / name, target = fs::path(path_) / name;
   for (const auto& path : {source, target})
     if (auto made = net::owned::make_directories(path, name == "device-plugins" ? 0750 : 0755); !made) return made;
@@ -59,11 +59,11 @@ net::owned::outcome standard_directory::bind(const std::string& name) const {
       if (auto made = net::owned::make_directories(source / entry.path().lexically_relative(target), 0755); !made)
         return made;
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
-    return runtime::files::failure("mount " + target.string());
+    return runtime::files::errno_failure("mount " + target.string());
   return {};
 }
 
-net::owned::outcome standard_directory::claim() const try {
+error_or<> standard_directory::claim() const try {
   std::vector<std::string> missing;
   for (const auto* name : standard_entries)
     if (!owns(name)) missing.emplace_back(name);
@@ -74,17 +74,17 @@ net::owned::outcome standard_directory::claim() const try {
   if (auto made = net::owned::make_directories(path_, 0755); !made) return made;
   for (const auto* name : other_kubelet_files)
     if (fs::exists(fs::path(path_) / name))
-      return tl::unexpected(fmt::format("{}/{} belongs to another kubelet", path_, name));
+      return failure(fmt::format("{}/{} belongs to another kubelet", path_, name));
   // Two nodes of one host can start at the same time.
   const net::process::fd lock(::open((path_ + "/.troupe-lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || ::flock(lock.number(), LOCK_EX) != 0) return runtime::files::failure("lock " + path_);
+  if (!lock || ::flock(lock.number(), LOCK_EX) != 0) return runtime::files::errno_failure("lock " + path_);
   for (const auto& name : missing)
     if (auto unused = check_unused(name); !unused) return unused;
   for (const auto& name : missing)
     if (auto bound = bind(name); !bound) return bound;
   return {};
 } catch (const fs::filesystem_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
 bool standard_directory::has_pods_of_another_node() const {
@@ -93,7 +93,7 @@ bool standard_directory::has_pods_of_another_node() const {
          is_mounted_at(path_ + "/pods");
 }
 
-net::owned::outcome standard_directory::release() const try {
+error_or<> standard_directory::release() const try {
   std::error_code absent;
   if (fs::equivalent(path_, data_dir_, absent)) return {};
   for (const auto* name : standard_entries)
@@ -101,11 +101,11 @@ net::owned::outcome standard_directory::release() const try {
       if (auto done = net::owned::directory(path_).unmount(name); !done) return done;
   return {};
 } catch (const fs::filesystem_error& error) {
-  return tl::unexpected<std::string>(error.what());
+  return failure(error.what());
 }
 
-net::owned::outcome standard_directory::unmount_pod(std::string_view uid) const {
-  return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : net::owned::outcome();
+error_or<> standard_directory::unmount_pod(std::string_view uid) const {
+  return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : error_or<>();
 }
 
 std::string standard_directory::path_for_plugin(const std::string& path, std::string_view endpoint) const {

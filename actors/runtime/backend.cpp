@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 namespace troupe::actors::runtime {
@@ -28,7 +29,7 @@ std::string end_of_log(const std::string& path) {
   std::string text(window, '\0');
   const auto begin = std::max<off_t>(0, ::lseek(file.number(), 0, SEEK_END) - window);
   const auto size = ::pread(file.number(), text.data(), text.size(), begin);
-  if (size < 0) return files::failure("read " + path).value();
+  if (size < 0) return files::errno_failure("read " + path).value().message();
   text.resize(static_cast<std::size_t>(size));
   std::string out;
   oci::log_formatter formatter({});
@@ -45,10 +46,22 @@ std::string end_of_message_file(const std::string& path) {
   if (!file || ::fstat(file.number(), &s) != 0 || !S_ISREG(s.st_mode)) return {};
   std::string out(message_limit + 1, '\0'); // The extra byte tells `last_bytes` that the text is cut.
   const auto size = ::pread(file.number(), out.data(), out.size(), std::max<off_t>(0, s.st_size - std::ssize(out)));
-  if (size < 0) return files::failure("Error on reading termination log " + path).value();
+  if (size < 0) return files::errno_failure("Error on reading termination log " + path).value().message();
   out.resize(static_cast<std::size_t>(size));
   return std::string(text::last_bytes(out, message_limit));
 }
+
+template <class Record>
+bool load_state_file(const std::string& file, Record& record, std::vector<health::problem>* incidents) {
+  const auto state = api::parse_stored(files::read(file).value_or(""));
+  if (!state.is_object()) return false;
+  std::vector<std::string> missing;
+  codec::decode(state, record, missing);
+  if (incidents && !missing.empty())
+    incidents->push_back(unreadable_state(file, fmt::format("missing required keys: {}", fmt::join(missing, ", "))));
+  return true;
+}
+
 } // namespace
 
 operation_meter::operation_meter(const char* type) {
@@ -71,30 +84,28 @@ void operation_meter::record(std::chrono::steady_clock::time_point started, bool
   if (!success) errors_->fetch_add(1, std::memory_order_relaxed);
 }
 
-void backend::report(const outcome& done, std::string_view step, const std::string& id) const {
+void backend::report(const error_or<>& done, std::string_view step, const std::string& id) const {
   if (done) return;
-  problems.record({"RuntimeOperationFailed", id, fmt::format("cannot {}: {}", step, done.error()),
-                   "Check the container runtime, the network plugins and the node's disk."});
+  problems.record(health::runtime_operation_failed, id, fmt::format("cannot {}: {}", step, done.error()));
 }
 
-health::problem unreadable_state(std::string subject, std::string cause) {
-  return {"RuntimeStateUnreadable", std::move(subject), std::move(cause),
-          "Check the node's disk, and that its pods are running."};
+health::problem unreadable_state(std::string_view subject, std::string_view cause) {
+  return {health::runtime_state_unreadable, subject, cause};
 }
 
-bool read_state(const std::string& directory, sandbox_record& record) {
-  return from_json(files::read(directory + "/state.json").value_or(""), record);
+bool read_state(const std::string& directory, sandbox_record& record, std::vector<health::problem>* incidents) {
+  return load_state_file(directory + "/state.json", record, incidents);
 }
 
-bool read_state(const std::string& directory, container_record& record) {
-  return from_json(files::read(directory + "/state.json").value_or(""), record);
+bool read_state(const std::string& directory, container_record& record, std::vector<health::problem>* incidents) {
+  return load_state_file(directory + "/state.json", record, incidents);
 }
 
-backend::outcome write_state(const std::string& directory, const sandbox_record& record) {
+error_or<> write_state(const std::string& directory, const sandbox_record& record) {
   return files::write(directory + "/state.json", to_json(record));
 }
 
-backend::outcome write_state(const std::string& directory, const container_record& record) {
+error_or<> write_state(const std::string& directory, const container_record& record) {
   return files::write(directory + "/state.json", to_json(record));
 }
 

@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/settings.hpp"
 #include "net/process/programs.hpp"
+#include "policies/text/error.hpp"
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -39,14 +40,14 @@ cri::cri_config cri_of(const process_config& host, std::string endpoint) {
 std::string endpoint_file(const process_config& host) { return host.run_dir + "/cri-endpoint"; }
 
 /// Returns an empty string if the pods are in the embedded runtime.
-tl::expected<std::string, std::string> saved_endpoint(const process_config& host) {
+error_or<std::string> saved_endpoint(const process_config& host) {
   const auto file = endpoint_file(host);
   auto endpoint = files::read(file).value_or("");
   if (!endpoint.empty() || !files::exists(file)) return endpoint;
-  return tl::make_unexpected(fmt::format("{} is empty or unreadable, so the runtime of this node's pods is unknown; if "
-                                         "you have changed the runtime, stop the pods of the previous one; then "
-                                         "delete the file",
-                                         file));
+  return failure(fmt::format("{} is empty or unreadable, so the runtime of this node's pods is unknown; if "
+                             "you have changed the runtime, stop the pods of the previous one; then "
+                             "delete the file",
+                             file));
 }
 
 void leave_others(const process_config& host, const std::string& before) {
@@ -78,8 +79,8 @@ runtime_name name_of_runtime(const process_config& host) {
 handles spawn_runtime(caf::actor_system& system, environment_ptr env, const process_config& host,
                       const std::function<void(embedded_config&)>& configure) {
   if (options_of(host).kind == runtime_kind::cri)
-    if (auto why = cri::complaint(options_of(host).endpoint); !why.empty()) {
-      spdlog::warn("runtime: not_there why=\"{}\"", why);
+    if (const auto reachable = cri::check_endpoint(options_of(host).endpoint); !reachable) {
+      spdlog::warn("runtime: not_there why=\"{}\"", reachable.error());
       return {};
     }
   const auto before = saved_endpoint(host);
@@ -111,30 +112,29 @@ handles spawn_simulated(caf::actor_system& system, const environment_ptr& env, c
   return spawn_hollow(system, env, config);
 }
 
-std::string runtime_problem(const process_config& host) {
+error_or<> check_runtime(const process_config& host) {
   if (!runs_containers(host)) return {};
-  if (const auto before = saved_endpoint(host); !before) return before.error();
-  if (options_of(host).kind == runtime_kind::cri) return cri::complaint(options_of(host).endpoint);
+  if (const auto before = saved_endpoint(host); !before) return failure(before.error());
+  if (options_of(host).kind == runtime_kind::cri) return cri::check_endpoint(options_of(host).endpoint);
   for (auto& condition : probe_machine(embedded_of(host)))
-    if (condition.fatal) return std::move(condition.message);
+    if (condition.fatal) return failure(std::move(condition.message));
   return {};
 }
 
 std::string missing_network_hint(const process_config& host) {
   if (!runs_containers(host) || !host.disables(policies::cluster::component::network)) return {};
-  const auto problem = options_of(host).kind == runtime_kind::cri
-                           ? cri::external_network_problem(options_of(host).endpoint)
-                           : external_network_problem(embedded_of(host));
-  if (problem.empty()) return {};
+  const auto ready = options_of(host).kind == runtime_kind::cri ? cri::check_external_network(options_of(host).endpoint)
+                                                                : check_external_network(embedded_of(host));
+  if (ready) return {};
   return fmt::format("node {} is NotReady until it has a pod network: {}\nThe built-in network is disabled. Install a "
                      "CNI plugin, such as Flannel. Pods with hostNetwork can already run.",
-                     host.node_name, problem);
+                     host.node_name, ready.error());
 }
 
 void end_containers(const process_config& host) {
   if (options_of(host).kind != runtime_kind::cri)
     end_containers(embedded_of(host));
-  else if (cri::complaint(options_of(host).endpoint).empty()) // The call would wait forever for a runtime that is down.
+  else if (cri::check_endpoint(options_of(host).endpoint)) // The call would wait forever for a runtime that is down.
     cri::end_containers(cri_of(host, options_of(host).endpoint));
 }
 

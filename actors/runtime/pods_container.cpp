@@ -22,7 +22,7 @@ caf::result<container_id> pods_state::create(const std::string& sandbox, const s
     return [=, this, record = ready(sandbox)->record]() -> then {
       auto made = m->meters.create([&] { return m->make_container(record, wanted); });
       return [=, this]() mutable {
-        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
+        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error().message()));
         containers[made->status.id].record = *made;
         answer.deliver(container_id{made->status.id});
       };
@@ -64,10 +64,10 @@ caf::result<void> pods_state::start(const std::string& id) {
         failed.status.state = container_state::exited;
         failed.status.exit_code = 128;
         failed.status.reason = "StartError";
-        failed.status.message = started.error();
+        failed.status.message = started.error().message();
         failed.status.finished_us = env->now().time_since_epoch().count();
         set_exited(id, failed);
-        answer.deliver(make_error(errc::runtime_failed, started.error()));
+        answer.deliver(make_error(errc::runtime_failed, started.error().message()));
       };
     };
   });
@@ -103,7 +103,7 @@ caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_se
     }
     if (!std::exchange(e.signalled, true)) signal(id, 0);
     // Several stops leave several timers; the first to fire kills, the others find nothing to do.
-    self->delayed_send(self, std::chrono::seconds(grace_seconds), kill_atom::value, container_id{id});
+    self->after("kill_container", std::chrono::seconds(grace_seconds), [this, id] { signal(id, SIGKILL); });
     return {};
   });
   return answer;
@@ -111,6 +111,10 @@ caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_se
 
 void pods_state::ended(const std::string& id) {
   if (sandboxes.contains(id)) return sandbox_broke(id);
+  collect(id, retry_clock::now() + std::chrono::seconds(3)); // By then, the backend reports the exit again.
+}
+
+void pods_state::collect(const std::string& id, retry_clock::time_point deadline) {
   if (!containers.contains(id)) return;
   pool->submit(lane_of(id), [=, this, m = machine]() -> job_work {
     if (!running(id)) return {};
@@ -118,7 +122,9 @@ void pods_state::ended(const std::string& id) {
     return [=, this]() -> then {
       auto now = m->collect(record);
       return [=, this]() {
-        if (now.status.state == container_state::exited) set_exited(id, now);
+        if (now.status.state == container_state::exited) return set_exited(id, now);
+        if (now.is_exit_pending && retry_clock::now() < deadline)
+          self->after("collect_exit", std::chrono::milliseconds(10), [=, this] { collect(id, deadline); });
       };
     };
   });
@@ -199,7 +205,7 @@ caf::result<exec_result> pods_state::exec(const std::string& id, const std::vect
   execs.emplace(ticket, answer);
   machine->exec(found->second.record, command, limit_ms,
                 [ticket, owner = weak_handle<pods_actor>(self)](exec_result result) {
-                  owner.notify(exec_atom::value, ticket, std::move(result));
+                  owner.notify(exec_done_atom::value, ticket, std::move(result));
                 });
   return answer;
 }

@@ -1,7 +1,8 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/blocking/answer.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/pods.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <csignal>
 #include <fmt/format.h>
@@ -14,11 +15,27 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
   sandbox_record wanted;
   wanted.status.id = fresh_id();
   wanted.status.config = *config;
+  make_sandbox(wanted, answer, std::nullopt);
+  return answer;
+}
+
+void pods_state::make_sandbox(const sandbox_record& wanted, const response_promise<shared<sandbox_status>>& answer,
+                              std::optional<retry_clock::time_point> deadline) {
   auto job = [=, this, m = machine]() -> job_work {
     return [=, this]() -> then {
-      auto made = m->meters.run_sandbox([&] { return m->make_sandbox(wanted); });
-      return [=, this]() mutable {
-        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
+      error_or<> network;
+      if (!wanted.status.config.host_network) network = or_error([&] { return m->prepare_network(); });
+      const auto until = deadline.value_or(retry_clock::now() + network_load_timeout);
+      if (!network && network.error().code() == error_code::unavailable && retry_clock::now() < until)
+        return [=, this] {
+          self->after("await_network", network_poll_interval, [=, this] { make_sandbox(wanted, answer, until); });
+        };
+      auto made = m->meters.run_sandbox([&]() -> error_or<sandbox_record> {
+        if (!network) return failure(network.error());
+        return m->make_sandbox(wanted);
+      });
+      return [=, this] {
+        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error().message()));
         sandboxes[made->status.id].record = *made;
         answer.deliver(share(made->status));
         update_qos();
@@ -30,7 +47,6 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
   };
   // Pods that have a sandbox start first. They are ready sooner, and runc has fewer mounts of other pods to read.
   pool->submit(wanted.status.id, std::move(job), worker_pool::priority::low);
-  return answer;
 }
 
 namespace {
@@ -40,8 +56,6 @@ bool has_ports(const sandbox_record& s) {
 } // namespace
 
 void pods_state::update_qos() {
-  static constexpr health::problem_kind qos_not_applied{
-      "QoSNotApplied", "Check the node's cgroups. Its pods may use more memory than --system-reserved leaves them."};
   const std::string lane = "qos";
   if (pool->jobs_in(lane) > 1) return; // The waiting job will see this change too.
   auto job = [this, m = machine]() -> job_work {
@@ -50,7 +64,7 @@ void pods_state::update_qos() {
       if (entry.record.status.ready) limits[entry.record.cgroup] = entry.record.status.config.limits;
     return [m, limits = std::move(limits)]() -> then {
       const auto done = m->update_qos(limits);
-      qos_not_applied.set(m->problems, {}, done ? "" : done.error());
+      m->problems.set(health::qos_not_applied, {}, done ? "" : done.error().message());
       return {};
     };
   };
@@ -60,9 +74,7 @@ void pods_state::update_qos() {
 void pods_state::watch_ports() {
   constexpr std::chrono::seconds pause{5};
   auto any = std::any_of(sandboxes.begin(), sandboxes.end(), [](auto& s) { return has_ports(s.second.record); });
-  if (watching_ports || !any) return;
-  watching_ports = true;
-  self->delayed_send(self, pause, tick_atom::value);
+  if (any) port_timer.start(pause);
 }
 
 void pods_state::look_at_ports() {
@@ -78,7 +90,6 @@ void pods_state::look_at_ports() {
       };
     });
   }
-  watching_ports = false;
   watch_ports();
 }
 
@@ -133,7 +144,7 @@ void pods_state::advance_stop(const std::string& id) {
     auto record = at->second.record;
     bool done_before = at->second.stopped;
     return [=, this]() -> then {
-      backend::outcome done;
+      error_or<> done;
       if (!done_before) done = m->meters.stop_sandbox([&] { return m->stop_sandbox(record); });
       return [=, this]() {
         auto entry = sandboxes.find(id);
@@ -170,7 +181,7 @@ void pods_state::finish_remove(const std::string& id) {
     for (auto& [cid, c] : containers)
       if (c.record.status.sandbox == id) inside.push_back(c.record);
     return [=, this]() -> then {
-      backend::outcome done;
+      error_or<> done;
       for (auto& c : inside)
         if (auto one = m->meters.remove([&] { return m->remove_container(c); }); !one && done) done = one;
       if (done) done = m->meters.remove_sandbox([&] { return m->remove_sandbox(record); });

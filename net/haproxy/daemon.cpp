@@ -1,11 +1,10 @@
 #include "net/haproxy/daemon.hpp"
-#include "net/certificates/digest.hpp"
+#include "net/certificates/certificate.hpp"
 #include "net/certificates/files.hpp"
-#include "net/certificates/key_pair.hpp"
-#include "net/haproxy/isolation.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <csignal>
@@ -70,18 +69,33 @@ std::string first_alert(const process::outcome& ended) {
   return text.empty() ? fmt::format("exited with code {}", ended.code) : std::string(text);
 }
 
-std::string first_look(const policies::http_routes::certificate& certificate) {
+/// Classifies HAProxy's alert. A port conflict has the code `in_use`.
+error start_error(const std::string& alert, const settings& config, const routing_table& table) {
+  if (alert.find("Address already in use") == alert.npos) return alert;
+  const auto mentions = [&](auto port) { return alert.find(fmt::format(":{}]", port)) != alert.npos; };
+  for (const auto& [port, frontend] : table.frontends)
+    if (mentions(port))
+      return {error_code::in_use, fmt::format("node port {} of a Gateway is in use by another process", port)};
+  const bool https = mentions(config.https_port);
+  return {error_code::in_use,
+          fmt::format("port {} is in use by another process; stop that process, or choose another port with "
+                      "--ingress-{}-port",
+                      https ? config.https_port : config.http_port, https ? "https" : "http")};
+}
+
+error_or<> first_look(const policies::http_routes::certificate& certificate) {
   // For such a block, wherever it stands, the program would wait for a password at the terminal.
-  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos) return "it contains a password-protected PEM block";
-  return certificates::pair_complaint(certificate.chain_pem, certificate.key_pem);
+  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos)
+    return failure("it contains a password-protected PEM block");
+  return certificates::check_key_pair(certificate.chain_pem, certificate.key_pem);
 }
 
 /// Keys that are not used any more go.
-tl::expected<void, std::string> write_files(const std::string& directory, const configuration& wanted) {
+error_or<> write_files(const std::string& directory, const configuration& wanted) {
   for (auto& [name, text] : wanted.files) {
     auto path = path_in(directory, name);
     if (name.ends_with(".pem") && ::access(path.c_str(), F_OK) == 0) continue;
-    if (auto done = certificates::save_private(path, text); !done) return tl::unexpected(done.error().message);
+    if (auto done = certificates::save_private(path, text); !done) return done;
   }
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
@@ -126,9 +140,9 @@ std::optional<server_commands> commands_for_servers(const routing_table& table, 
   return out;
 }
 
-tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_point now) {
+error_or<> daemon::prepare(std::chrono::system_clock::time_point now) {
   if (how_.directory.find_first_of("'\n") != std::string::npos)
-    return tl::unexpected(fmt::format(
+    return failure(fmt::format(
         "the path {} contains a quote or a newline, which HAProxy's configuration does not allow", how_.directory));
   const auto exists = [](const std::string& user) {
     passwd entry{}, *found = nullptr;
@@ -138,16 +152,14 @@ tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_
   if (!exists(how_.user)) how_.user = exists("nobody") ? "nobody" : "";
   std::error_code error;
   fs::create_directories(path_in(how_.directory, empty_directory), error);
-  if (error) return tl::unexpected(fmt::format("{}: {}", how_.directory, error.message()));
+  if (error) return failure(fmt::format("{}: {}", how_.directory, error.message()));
   if (auto closed = owned::directory(how_.directory).set_mode(0700); !closed) return closed;
   if (auto opened = owned::directory(how_.directory).set_mode(empty_directory, 0755); !opened) return opened;
   auto fallback = path_in(how_.directory, fallback_certificate_file);
   if (fs::exists(fallback, error)) return {};
   auto made = certificates::make_authority("Troupe ingress fallback", {now}, certificates::system_random());
-  if (!made) return tl::unexpected(made.error().message);
-  auto saved = certificates::save_private(fallback, made->certificate_pem + made->key.private_pem());
-  if (!saved) return tl::unexpected(saved.error().message);
-  return {};
+  if (!made) return failure(made.error());
+  return certificates::save_private(fallback, made->certificate_pem + made->key.private_pem());
 }
 
 std::optional<std::string> daemon::running_digest() const {
@@ -173,7 +185,7 @@ bool daemon::update_servers(const routing_table& table) const {
   return commands && commands->needed.empty();
 }
 
-tl::expected<void, std::string> daemon::bring_to(const routing_table& table) {
+error_or<> daemon::bring_to(const routing_table& table) {
   auto wanted = configure(how_, table);
   digest_ = wanted.digest;
   auto present = running_digest();
@@ -187,12 +199,12 @@ tl::expected<void, std::string> daemon::bring_to(const routing_table& table) {
       argv.add({std::to_string(pid)});
   }
   auto ended = process::run({.argv = std::move(argv)});
-  if (!ended.ok()) return tl::unexpected(first_alert(ended));
+  if (!ended.ok()) return failure(start_error(first_alert(ended), how_, table));
   return {};
 }
 
 /// The program refuses more than a look at the pair finds, as keys that are too short.
-std::string daemon::judge(const policies::http_routes::certificate& certificate) const {
+error_or<> daemon::judge(const policies::http_routes::certificate& certificate) const {
   auto pem = path_in(how_.directory, "trial.pem"), file = path_in(how_.directory, "trial.cfg");
   if (!certificates::save_private(pem, pem_of(certificate)) ||
       !certificates::save_private(file,
@@ -201,20 +213,19 @@ std::string daemon::judge(const policies::http_routes::certificate& certificate)
     return {};
   auto ended = process::run({.argv = {program_, "-c", "-f", file}});
   ::unlink(pem.c_str());
-  return ended.code > 0 && !ended.timed_out
-             ? "HAProxy cannot use it; the key may be too short, or the chain damaged or weakly signed"
-             : "";
+  if (ended.code <= 0 || ended.timed_out) return {};
+  return failure("HAProxy cannot use it; the key may be too short, or the chain damaged or weakly signed");
 }
 
 void daemon::leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program) {
   std::map<std::string, verdict> kept;
   for (auto& [name, certificate] : table.certificates) {
-    auto digest = certificates::sha256(pem_of(certificate));
+    auto digest = text::sha256_hex(pem_of(certificate));
     auto [known, fresh] = verdicts_.try_emplace(digest);
     auto& judged = known->second;
-    if (fresh) judged.complaint = first_look(certificate);
-    if (ask_program && !judged.final && judged.complaint.empty()) judged = {judge(certificate), true};
-    if (!judged.complaint.empty()) to.refused[name] = judged.complaint;
+    if (fresh) judged.usable = first_look(certificate);
+    if (ask_program && !judged.final && judged.usable) judged = {judge(certificate), true};
+    if (!judged.usable) to.refused[name] = judged.usable.error().message();
     kept[digest] = judged;
   }
   if (!ask_program) verdicts_ = std::move(kept);
@@ -247,42 +258,86 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
   };
   if (!program_.starts_with('/') && process::find_program(program_).empty())
     return failed("ProxyNotInstalled", fmt::format("{} is not installed; run 'apt-get install haproxy'", program_));
-  if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error());
+  if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error().message());
   leave_out_bad_certificates(table, out, false);
   disable_rejected(table, out, false);
   auto done = bring_to(table);
   if (!done) {
     auto refused = out.refused.size() + out.disabled.size();
     leave_out_bad_certificates(table, out, true);
-    if (done.error().find("Address already in use") == std::string::npos) disable_rejected(table, out, true);
+    if (done.error().code() != error_code::in_use) disable_rejected(table, out, true);
     if (out.refused.size() + out.disabled.size() > refused) done = bring_to(table);
   }
-  if (!done && done.error().find("Address already in use") != std::string::npos) {
-    for (auto& each : table.frontends)
-      if (done.error().find(fmt::format(":{}]", each.first)) != std::string::npos)
-        return failed("PortInUse", fmt::format("node port {} of a Gateway is in use by another process", each.first));
-    bool https = done.error().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
-    return failed(
-        "PortInUse",
-        fmt::format(
-            "port {} is in use by another process; stop that process, or choose another port with --ingress-{}-port",
-            https ? how_.https_port : how_.http_port, https ? "https" : "http"));
-  }
-  if (!done) return failed("ProxyFailed", "HAProxy failed to start: " + done.error());
+  if (!done && done.error().code() == error_code::in_use) return failed("PortInUse", done.error().message());
+  if (!done) return failed("ProxyFailed", "HAProxy failed to start: " + done.error().message());
   for (auto& [digest, judged] : verdicts_)
     judged.final = true;
   out.running = true;
   return out;
 }
 
-tl::expected<void, std::string> stop(const std::string& directory) {
+error_or<> stop(const std::string& directory) {
   int stuck = 0;
   owned::process::for_each([&] { return processes_of(directory); },
                            [&](const owned::process& proxy) {
                              if (proxy.signal(SIGKILL) && !proxy.wait(std::chrono::seconds(10))) stuck = proxy.pid();
                            });
-  if (stuck != 0) return tl::unexpected(fmt::format("process {} did not exit after SIGKILL", stuck));
+  if (stuck != 0) return failure(fmt::format("process {} did not exit after SIGKILL", stuck));
   return owned::directory(directory).remove_self();
+}
+
+routing_table part_of(const routing_table& table, const std::set<std::string>& owners) {
+  routing_table out;
+  for (const auto& [name, backend] : table.backends)
+    if (backend.options && owners.contains(backend.options->owner)) out.backends.emplace(name, backend);
+  for (const auto& route : table.routes)
+    if (out.backends.contains(route.second)) out.routes.insert(route);
+  return out;
+}
+
+std::set<std::string> rejected_owners(const routing_table& table,
+                                      const std::function<bool(const routing_table&)>& accepts) {
+  std::vector<std::set<std::string>> groups(1);
+  for (const auto& [name, backend] : table.backends)
+    if (backend.options) groups[0].insert(backend.options->owner);
+  std::set<std::string> out;
+  // If even an empty table is rejected, no Ingress is the cause.
+  if (groups[0].empty() || !accepts({})) return out;
+  while (!groups.empty()) {
+    auto group = std::move(groups.back());
+    groups.pop_back();
+    if (accepts(part_of(table, group))) continue;
+    if (group.size() == 1) {
+      out.merge(group);
+      continue;
+    }
+    const auto middle = std::next(group.begin(), std::ssize(group) / 2);
+    groups.emplace_back(group.begin(), middle);
+    groups.emplace_back(middle, group.end());
+  }
+  return out;
+}
+
+void disable_owner(routing_table& table, const std::string& owner) {
+  using policies::http_routes::path_match;
+  const auto part = part_of(table, {owner});
+  for (const auto& [name, backend] : part.backends) {
+    auto& closed = table.backends[name] = {};
+    closed.treats.refusal = 503;
+    if (backend.options && backend.options->restricted) closed.options.emplace().restricted = true;
+  }
+  for (const auto& [what, name] : part.routes) {
+    if (what.how != path_match::regex) continue;
+    table.routes.erase(what);
+    // A comment pads the prefix to the old length, so that the route keeps its precedence.
+    std::string prefix(what.path.find('|') < what.path.find('(') ? ""
+                                                                 : policies::http_routes::literal_prefix(what.path));
+    if (prefix.size() < what.path.size() && !prefix.empty() &&
+        std::string_view("?*{").find(what.path[prefix.size()]) != std::string_view::npos)
+      prefix.pop_back();
+    prefix += "(?#" + std::string(what.path.size() - std::min(what.path.size(), prefix.size() + 4), '-') + ')';
+    if (table.backends[name].options) table.routes[{what.host, prefix, path_match::regex}] = name;
+  }
 }
 
 } // namespace troupe::net::haproxy

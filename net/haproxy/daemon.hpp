@@ -1,9 +1,10 @@
 #pragma once
 #include "net/haproxy/configuration.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
-#include <tl/expected.hpp>
 
 namespace troupe::net::haproxy {
 
@@ -37,17 +38,17 @@ public:
   [[nodiscard]] bool is_serving() const;
 
 private:
-  [[nodiscard]] tl::expected<void, std::string> prepare(std::chrono::system_clock::time_point now);
-  [[nodiscard]] tl::expected<void, std::string> bring_to(const routing_table& table);
+  [[nodiscard]] error_or<> prepare(std::chrono::system_clock::time_point now);
+  [[nodiscard]] error_or<> bring_to(const routing_table& table);
   [[nodiscard]] bool update_servers(const routing_table& table) const;
-  [[nodiscard]] std::string judge(const policies::http_routes::certificate& certificate) const;
+  [[nodiscard]] error_or<> judge(const policies::http_routes::certificate& certificate) const;
   [[nodiscard]] std::optional<std::string> running_digest() const;
   void leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program);
   void disable_rejected(routing_table& table, outcome& to, bool ask_program);
 
   struct verdict {
-    std::string complaint; ///< empty: none
-    bool final = false;    ///< the program has loaded the certificate, or refused it
+    error_or<> usable;
+    bool final = false; ///< the program has loaded the certificate, or refused it
   };
   settings how_;
   std::string program_, digest_;
@@ -56,6 +57,20 @@ private:
 };
 
 /// Ends all processes of the proxy, with their connections, and removes the directory. Fine if there is none.
-[[nodiscard]] tl::expected<void, std::string> stop(const std::string& directory);
+[[nodiscard]] error_or<> stop(const std::string& directory);
+
+// Only HAProxy can tell whether it accepts a regular expression, a CA or a password hash. These functions find the
+// Ingresses that it rejects, so that the others can be served.
+
+/// Returns the backends whose options belong to `owners`, with their routes.
+[[nodiscard]] routing_table part_of(const routing_table& table, const std::set<std::string>& owners);
+
+/// Returns the owners whose part `accepts` rejects. It bisects, because each call starts a process.
+[[nodiscard]] std::set<std::string> rejected_owners(const routing_table& table,
+                                                    const std::function<bool(const routing_table&)>& accepts);
+
+/// Makes the owner's backends respond with 503. Its regular expressions are removed, unless they restrict access: then
+/// everything that they could match gets that response.
+void disable_owner(routing_table& table, const std::string& owner);
 
 } // namespace troupe::net::haproxy

@@ -1,18 +1,22 @@
 #include "net/lan/presence.hpp"
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
-#include "net/lan/interfaces.hpp"
 #include "net/lan/relay.hpp"
 #include "net/netlink/address.hpp"
 #include "policies/text/address_span.hpp"
+#include <algorithm>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstring>
+#include <ifaddrs.h>
 #include <map>
 #include <net/ethernet.h>
+#include <net/if.h>
+#include <net/if_arp.h>
 #include <netinet/in.h>
 #include <netpacket/packet.h>
 #include <set>
 #include <spdlog/spdlog.h>
+#include <string_view>
 #include <thread>
 
 namespace troupe::net::lan {
@@ -31,11 +35,11 @@ public:
   ethernet_presence(const address& of_node, listener heard, ipv4_mode mode)
       : of_node_(of_node), heard_(std::move(heard)), mode_(mode) {}
 
-  tl::expected<void, std::string> open() {
+  error_or<> open() {
     for (auto [socket, type] :
          {std::pair<descriptor*, std::uint16_t>(&arp_, ETHERTYPE_ARP), {&nodes_, advertisement_ethertype}}) {
       const int made = ::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, htons(type));
-      if (made < 0) return tl::unexpected(std::string("open a packet socket: ") + std::strerror(errno));
+      if (made < 0) return failure(error::from_errno("open a packet socket", errno));
       socket->assign(made);
       receive(*socket);
     }
@@ -95,8 +99,7 @@ private:
         complain(netlink::remove_address({on->index, narrowed(each), narrowed(each).bits()}));
     held_ = std::move(addresses);
     for (auto& each : held_)
-      if (!find(each))
-        complain(tl::unexpected(std::string("no Ethernet interface is in the subnet of a load balancer address")));
+      if (!find(each)) complain(failure("no Ethernet interface is in the subnet of a load balancer address"));
     renew();
   }
 
@@ -109,9 +112,9 @@ private:
   }
 
   /// Once for as long as it is the same.
-  void complain(const tl::expected<void, std::string>& done) {
-    if (done || done.error() == complaint_) return;
-    complaint_ = done.error();
+  void complain(const error_or<>& done) {
+    if (done || done.error().message() == complaint_) return;
+    complaint_ = done.error().message();
     spdlog::warn("lan: not_answering error=\"{}\"", complaint_);
   }
 
@@ -136,7 +139,7 @@ private:
 
   void announce_ipv6(const address& own, const interface& on) {
     const int socket = ::socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
-    if (socket < 0) return complain(tl::unexpected(std::string("open an ICMPv6 socket: ") + std::strerror(errno)));
+    if (socket < 0) return complain(failure(error::from_errno("open an ICMPv6 socket", errno)));
     const int hops = 255, loop = 0;
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof hops);
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &loop, sizeof loop);
@@ -211,11 +214,66 @@ private:
 
 } // namespace
 
-tl::expected<std::unique_ptr<presence>, std::string> open_presence(const address& of_node, presence::listener heard,
-                                                                   ipv4_mode mode) {
+error_or<std::unique_ptr<presence>> open_presence(const address& of_node, presence::listener heard, ipv4_mode mode) {
   auto made = std::make_unique<ethernet_presence>(of_node, std::move(heard), mode);
   if (auto opened = made->open(); !opened) return tl::unexpected(opened.error());
   return std::unique_ptr<presence>(std::move(made));
+}
+
+namespace {
+
+address address_in(const sockaddr* socket) {
+  address out{};
+  if (socket->sa_family == AF_INET6) {
+    std::memcpy(out.data(), &reinterpret_cast<const sockaddr_in6*>(socket)->sin6_addr, out.size());
+    return out;
+  }
+  std::memcpy(out.data(), &reinterpret_cast<const sockaddr_in*>(socket)->sin_addr, 4);
+  return mapped_ipv4(std::span(out).first<4>());
+}
+
+/// Single addresses are no networks: the ones that are answered for are such themselves.
+bool is_within(const interface::network& network, const address& wanted) {
+  if (is_ipv4(network.own) != is_ipv4(wanted) || network.mask.back() == 0xff) return false;
+  for (std::size_t i = 0; i < wanted.size(); ++i)
+    if (((wanted[i] ^ network.own[i]) & network.mask[i]) != 0) return false;
+  return true;
+}
+
+} // namespace
+
+std::vector<interface> ethernet_interfaces() {
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return {};
+  std::map<std::string_view, interface> by_name;
+  for (auto* each = all; each; each = each->ifa_next) {
+    if (!each->ifa_addr || (each->ifa_flags & IFF_UP) == 0) continue;
+    const std::string_view label = each->ifa_name;
+    auto& found = by_name[label.substr(0, label.find(':'))];
+    const auto family = each->ifa_addr->sa_family;
+    if (auto* link = reinterpret_cast<const sockaddr_ll*>(each->ifa_addr); family == AF_PACKET) {
+      if (link->sll_hatype != ARPHRD_ETHER) continue;
+      found.index = static_cast<std::uint32_t>(link->sll_ifindex);
+      std::copy_n(link->sll_addr, found.hardware.size(), found.hardware.begin());
+    } else if ((family == AF_INET || family == AF_INET6) && each->ifa_netmask) {
+      found.networks.push_back({address_in(each->ifa_addr), address_in(each->ifa_netmask)});
+    }
+  }
+  std::vector<interface> out;
+  for (auto& [name, found] : by_name)
+    if (found.index != 0 && !found.networks.empty()) out.push_back(std::move(found));
+  freeifaddrs(all);
+  return out;
+}
+
+const interface* interface_for(const std::vector<interface>& all, const address& wanted, const address& of_node) {
+  const interface* fallback = nullptr;
+  for (auto& each : all)
+    for (auto& network : each.networks) {
+      if (is_within(network, wanted)) return &each;
+      if (network.own == of_node) fallback = &each;
+    }
+  return fallback;
 }
 
 } // namespace troupe::net::lan

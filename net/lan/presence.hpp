@@ -1,9 +1,9 @@
 #pragma once
 #include "net/lan/frames.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::net::lan {
 
@@ -41,7 +41,25 @@ enum class ipv4_mode : std::uint8_t {
 /// On the Ethernet interfaces of the calling thread's network namespace, with a thread of its own; needs CAP_NET_RAW.
 ///
 /// IPv6 addresses are leased to the kernel, which answers NDP.
-[[nodiscard]] tl::expected<std::unique_ptr<presence>, std::string>
-open_presence(const address& of_node, presence::listener heard, ipv4_mode mode = ipv4_mode::arp_only);
+[[nodiscard]] error_or<std::unique_ptr<presence>> open_presence(const address& of_node, presence::listener heard,
+                                                                ipv4_mode mode = ipv4_mode::arp_only);
+
+/// An Ethernet interface that is up.
+struct interface {
+  struct network {
+    address own{}, mask{};
+  };
+  std::uint32_t index = 0;
+  hardware_address hardware{};
+  std::vector<network> networks;
+};
+
+/// Those of the calling thread's network namespace that have addresses; none if the kernel does not tell.
+[[nodiscard]] std::vector<interface> ethernet_interfaces();
+
+/// Where an address is answered for: on the interface of its network, else on that of the node's own address. Null if
+/// there is neither.
+[[nodiscard]] const interface* interface_for(const std::vector<interface>& all, const address& wanted,
+                                             const address& of_node);
 
 } // namespace troupe::net::lan

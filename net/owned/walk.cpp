@@ -20,11 +20,11 @@ fd open_below(int base, const std::string& path, int flags, bool cross_mounts) {
 
 std::string path_of_descriptor(int descriptor) { return fmt::format("/proc/self/fd/{}", descriptor); }
 
-tl::unexpected<std::string> system_failure(std::string_view operation, std::string_view path) {
+tl::unexpected<error> system_failure(std::string_view operation, std::string_view path) {
   const int reason = errno;
-  auto text = fmt::format("{} {}: {}", operation, path, std::strerror(reason));
+  const auto cause = error::from_errno(fmt::format("{} {}", operation, path), reason);
   errno = reason;
-  return tl::unexpected(std::move(text));
+  return failure(cause);
 }
 
 std::string walker::describe(std::string_view name) const {
@@ -90,15 +90,15 @@ bool walker::ascend(const visitor& visit) {
     return false;
   }
   if (status.st_dev != levels_.back().device || status.st_ino != levels_.back().inode) {
-    result_ = tl::unexpected(describe(name) + " was moved while it was being read");
+    result_ = failure(describe(name) + " was moved while it was being read");
     return false;
   }
   const file finished(std::exchange(current_, std::move(parent)), name);
   return visit({finished, name, current_.number()});
 }
 
-outcome walker::run(int top, const visitor& visit) {
-  if (!descend(top, "")) return errno == ENOENT ? outcome() : system_failure("read", path_);
+error_or<> walker::run(int top, const visitor& visit) {
+  if (!descend(top, "")) return errno == ENOENT ? error_or<>() : system_failure("read", path_);
   for (bool more = true; more;) {
     auto& pending = levels_.back().pending;
     if (pending.empty()) {

@@ -23,10 +23,10 @@ void reap_left() {
 
 } // namespace
 
-tl::expected<background, std::string> background::start(command_line argv, std::vector<std::string> env) {
+error_or<background> background::start(command_line argv, std::vector<std::string> env) {
   reap_left();
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return tl::unexpected(std::string(std::strerror(errno)));
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failure(std::string(std::strerror(errno)));
   fd out(ends[0]);
   const fd in(ends[1]);
   ::fcntl(out.number(), F_SETFL, O_NONBLOCK);

@@ -1,11 +1,11 @@
 #pragma once
 #include "net/process/fd.hpp"
 #include "policies/text/command_line.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Child processes without a signal handler: each is watched through its pid descriptor, so that libraries and threads
@@ -20,13 +20,13 @@ struct passed {
 };
 
 struct launch {
-  command_line argv;             ///< The program goes through `find_program` if it has no slash
-  std::vector<std::string> env;  ///< the whole environment, "NAME=value"; empty: PATH only
-  std::vector<passed> files;     ///< standard streams that are not named are /dev/null; all other files are closed
+  command_line argv;            ///< The program goes through `find_program` if it has no slash
+  std::vector<std::string> env; ///< the whole environment, "NAME=value"; empty: PATH only
+  std::vector<passed> files;    ///< standard streams that are not named are /dev/null; all other files are closed
   bool new_session = false;
-  std::string terminal;          ///< path of a terminal that becomes the standard streams and the controlling one
-  std::string directory;         ///< where it starts; empty: where we are
-  int mask = -1;                 ///< its umask; -1: ours
+  std::string terminal;  ///< path of a terminal that becomes the standard streams and the controlling one
+  std::string directory; ///< where it starts; empty: where we are
+  int mask = -1;         ///< its umask; -1: ours
 };
 
 /// A started child that the caller must reap.
@@ -35,7 +35,7 @@ struct child {
   fd handle; ///< pid descriptor: readable when the child has ended
 };
 
-[[nodiscard]] tl::expected<child, std::string> start(const launch& what);
+[[nodiscard]] error_or<child> start(const launch& what);
 
 /// Reaps an ended child: exit code, or 128 + signal. Blocks if it runs; -1 if it is not there.
 [[nodiscard]] int reap(const child& c);
@@ -45,7 +45,7 @@ struct command {
   std::vector<std::string> env;
   std::string_view input;
   std::chrono::milliseconds limit{30'000};
-  std::size_t output_limit = 4 * 1024 * 1024; ///< of each stream; what is more is dropped
+  std::size_t output_limit = 4UL * 1024 * 1024; ///< of each stream; what is more is dropped
   bool kills_group = false; ///< The command gets its own session, and a timeout also kills its child processes.
 };
 struct outcome {
@@ -64,5 +64,8 @@ struct outcome {
 /// Full path of a program in the usual system directories; empty if it is not installed.
 /// An absolute path is only checked.
 [[nodiscard]] std::string find_program(std::string_view name);
+
+/// Returns why a command failed, with the end of its output, or an empty string if it succeeded.
+[[nodiscard]] std::string error_of(const outcome& result);
 
 } // namespace troupe::net::process

@@ -1,13 +1,19 @@
 #include "net/s3/bucket.hpp"
-#include "net/certificates/digest.hpp"
-#include "net/s3/signature.hpp"
+#include "net/curl/url.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
+#include <array>
 #include <charconv>
+#include <ctime>
 #include <fmt/format.h>
+#include <map>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
+#include <stdexcept>
 
 namespace troupe::net::s3 {
 
@@ -73,11 +79,11 @@ bool is_retryable_response(int status, std::string_view body) {
 std::chrono::milliseconds backoff_after(int attempt) {
   unsigned char jitter = 0;
   if (RAND_bytes(&jitter, 1) != 1) jitter = 128;
-  return std::chrono::milliseconds((256 + jitter) << attempt);
+  return policies::queueing::backoff_delay(std::chrono::milliseconds(256 + jitter), std::chrono::minutes(1), attempt);
 }
 
 /// Object Lock requires a checksum. Unlike the x-amz-checksum headers, Content-MD5 works on all compatible servers.
-outcome<std::string> content_md5(const curl::body_stream& content) {
+error_or<std::string> content_md5(const curl::body_stream& content) {
   const std::unique_ptr<EVP_MD, decltype(&EVP_MD_free)> md5(EVP_MD_fetch(nullptr, "MD5", "-fips"), EVP_MD_free);
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   // A host without MD5 can still upload to buckets that do not require it.
@@ -85,7 +91,8 @@ outcome<std::string> content_md5(const curl::body_stream& content) {
   std::string buffer(64 << 10, '\0');
   for (auto left = content.size; left > 0;) {
     const auto count = content.read(buffer.data(), std::min<std::uint64_t>(left, buffer.size()));
-    if (!count || *count == 0) return tl::unexpected(count ? std::string("the content ended early") : count.error());
+    if (!count || *count == 0)
+      return tl::unexpected(count ? std::string("the content ended early") : count.error().message());
     EVP_DigestUpdate(context.get(), buffer.data(), *count);
     left -= *count;
   }
@@ -100,7 +107,7 @@ struct bucket::operation {
   std::string method = "GET";
   std::string path{}; ///< Follows the bucket's name in the URL
   http::query_parameters query{};
-  std::string sha256 = certificates::sha256("");
+  std::string sha256 = text::sha256_hex("");
   std::string md5{}, range{};
   body_opener open{};
   body_reader consume{};
@@ -114,7 +121,7 @@ std::string bucket::note_failure(const curl::error& error) {
   return error.message;
 }
 
-outcome<void> bucket::send(const operation& call) {
+error_or<> bucket::send(const operation& call) {
   constexpr int attempts_max = 3;
   for (int attempt = 1;; ++attempt) {
     auto sent = send_once(call);
@@ -122,12 +129,12 @@ outcome<void> bucket::send(const operation& call) {
   }
 }
 
-outcome<void> bucket::send_once(const operation& call) {
+error_or<> bucket::send_once(const operation& call) {
   status_ = 0;
   retryable_ = full_ = false;
   const auto path = "/" + config_.location.bucket + call.path;
   const auto failed = [&](std::string_view reason) {
-    return tl::unexpected(fmt::format("{} {}{}: {}", call.method, config_.location.endpoint, path, reason));
+    return failure(fmt::format("{} {}{}: {}", call.method, config_.location.endpoint, path, reason));
   };
   const auto server = http::parse_url(config_.location.endpoint);
   if (!server) return failed("invalid URL");
@@ -138,7 +145,7 @@ outcome<void> bucket::send_once(const operation& call) {
                       config_.region, std::chrono::system_clock::now());
   if (call.open) {
     auto content = call.open();
-    if (!content) return failed(content.error());
+    if (!content) return failed(content.error().message());
     request.stream = std::move(*content);
   }
   const auto head = session_.send(std::move(request));
@@ -151,13 +158,13 @@ outcome<void> bucket::send_once(const operation& call) {
     return failed(error_text(status_, body));
   }
   if (call.consume)
-    if (const auto consumed = call.consume(); !consumed) return failed(consumed.error());
+    if (const auto consumed = call.consume(); !consumed) return failed(consumed.error().message());
   return {};
 }
 
-outcome<std::string> bucket::download(operation call, std::size_t bytes_max, std::chrono::seconds timeout) {
+error_or<std::string> bucket::download(operation call, std::size_t bytes_max, std::chrono::seconds timeout) {
   std::string out;
-  call.consume = [&]() -> outcome<void> {
+  call.consume = [&]() -> error_or<> {
     auto body = session_.read_all(bytes_max, timeout);
     if (!body) return tl::unexpected(note_failure(body.error()));
     out = std::move(*body);
@@ -166,7 +173,7 @@ outcome<std::string> bucket::download(operation call, std::size_t bytes_max, std
   return send(call).map([&] { return std::move(out); });
 }
 
-outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::string& prefix, bool recursive) {
+error_or<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::string& prefix, bool recursive) {
   const auto& folder = config_.location.folder;
   std::map<std::string, std::uint64_t> out;
   std::string continuation;
@@ -185,14 +192,14 @@ outcome<std::map<std::string, std::uint64_t>> bucket::list_objects(const std::st
                     i < sizes.size() ? text::leading_number<std::uint64_t>(sizes[i]) : 0);
     if (body->find("<IsTruncated>true<") == std::string::npos) return out;
     const auto token = elements(*body, "NextContinuationToken");
-    if (token.empty()) return tl::unexpected<std::string>("list the bucket: the server does not support ListObjectsV2");
+    if (token.empty()) return failure("list the bucket: the server does not support ListObjectsV2");
     continuation = token.front();
   }
-  return tl::unexpected(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
+  return failure(fmt::format("list the bucket: {}{} has too many objects", folder, prefix));
 }
 
-outcome<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,
-                                                      std::uint64_t length, std::size_t bytes_max) {
+error_or<std::optional<std::string>> bucket::get_range(const std::string& name, std::uint64_t offset,
+                                                       std::uint64_t length, std::size_t bytes_max) {
   std::string range;
   if (offset > 0 || length > 0)
     range = fmt::format("bytes={}-{}", offset, length > 0 ? std::to_string(offset + length - 1) : "");
@@ -205,23 +212,106 @@ outcome<std::optional<std::string>> bucket::get_range(const std::string& name, s
   return std::optional(std::move(*body));
 }
 
-outcome<void> bucket::put(const std::string& name, const body_opener& open, const std::string& sha256) {
+error_or<> bucket::put(const std::string& name, const body_opener& open, const std::string& sha256) {
   const auto md5 = open().and_then(content_md5);
-  if (!md5) return tl::unexpected(fmt::format("read {}: {}", name, md5.error()));
+  if (!md5) return failure(fmt::format("read {}", name), md5.error());
   return send(
       {.method = "PUT", .path = "/" + config_.location.folder + name, .sha256 = sha256, .md5 = *md5, .open = open});
 }
 
-outcome<void> bucket::get(const std::string& name, const body_reader& consume) {
+error_or<> bucket::get(const std::string& name, const body_reader& consume) {
   return send({.path = "/" + config_.location.folder + name, .consume = consume});
 }
 
-outcome<std::size_t> bucket::read(std::span<char> into) {
+error_or<std::size_t> bucket::read(std::span<char> into) {
   return session_.read(into).map_error([this](const curl::error& error) { return note_failure(error); });
 }
 
-outcome<void> bucket::remove(const std::string& name) {
+error_or<> bucket::remove(const std::string& name) {
   return send({.method = "DELETE", .path = "/" + config_.location.folder + name});
+}
+
+namespace {
+
+constexpr std::string_view signature_algorithm = "AWS4-HMAC-SHA256";
+
+/// Returns a time such as "20130524T000000Z".
+std::string amz_date(std::chrono::system_clock::time_point now) {
+  const auto seconds = std::chrono::system_clock::to_time_t(now);
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  std::array<char, 32> out{};
+  return {out.data(), std::strftime(out.data(), out.size(), "%Y%m%dT%H%M%SZ", &parts)};
+}
+
+std::string host_header(http::url server) {
+  // The zone of an IPv6 address has no meaning for the server (RFC 6874).
+  if (server.host.find(':') != std::string::npos) server.host = server.host.substr(0, server.host.find('%'));
+  const auto origin = curl::origin_of(server);
+  return origin.substr(origin.find("//") + 2);
+}
+
+std::string canonical_path(std::string_view path) { return text::replace_all(http::percent_encode(path), "%2F", "/"); }
+
+std::string canonical_query(http::query_parameters query) {
+  for (auto& [name, value] : query) {
+    name = http::percent_encode(name);
+    value = http::percent_encode(value);
+  }
+  std::ranges::sort(query);
+  std::string out;
+  for (const auto& [name, value] : query)
+    out += fmt::format("{}{}={}", out.empty() ? "" : "&", name, value);
+  return out;
+}
+
+std::string canonical_value(std::string_view value) {
+  auto words = text::split(text::trim(value), ' ');
+  std::erase(words, std::string_view());
+  return text::join(words, " ");
+}
+
+struct canonical_headers {
+  explicit canonical_headers(const http::headers& fields) {
+    std::map<std::string, std::vector<std::string>> sorted;
+    for (const auto [name, value] : fields)
+      sorted[text::lower(name)].push_back(canonical_value(value));
+    for (const auto& [name, values] : sorted) {
+      lines += fmt::format("{}:{}\n", name, text::join(values, ","));
+      names += names.empty() ? name : ";" + name;
+    }
+  }
+
+  std::string lines, names;
+};
+
+} // namespace
+
+curl::request sign(const unsigned_request& request, const policies::cluster::s3_credentials& credentials,
+                   std::string_view region, std::chrono::system_clock::time_point now) {
+  const auto time = amz_date(now), day = time.substr(0, time.find('T'));
+  const auto path = canonical_path(request.path), query = canonical_query(request.query);
+  curl::request out{.method = request.method, .url = request.server, .fields = request.fields};
+  out.url.target = query.empty() ? path : path + "?" + query;
+  // libcurl would derive this header from a normalized form of the address.
+  out.fields.set("host", host_header(request.server));
+  out.fields.set("x-amz-date", time);
+  out.fields.set("x-amz-content-sha256", request.content_sha256);
+  if (!credentials.session_token.empty()) out.fields.set("x-amz-security-token", credentials.session_token);
+
+  const canonical_headers headers(out.fields);
+  const auto canonical_request = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, path, query, headers.lines,
+                                             headers.names, request.content_sha256);
+  const auto scope = fmt::format("{}/{}/s3/aws4_request", day, region);
+  const auto string_to_sign =
+      fmt::format("{}\n{}\n{}\n{}", signature_algorithm, time, scope, text::sha256_hex(canonical_request));
+  auto key = "AWS4" + credentials.secret_key;
+  for (const auto part : std::array<std::string_view, 4>{day, region, "s3", "aws4_request"})
+    key = text::hmac_sha256(key, part);
+  out.fields.set("authorization", fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}",
+                                              signature_algorithm, credentials.access_key, scope, headers.names,
+                                              text::to_hex(text::hmac_sha256(key, string_to_sign))));
+  return out;
 }
 
 } // namespace troupe::net::s3

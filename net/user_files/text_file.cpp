@@ -11,7 +11,7 @@ namespace troupe::net::user_files {
 
 namespace {
 
-template <class Decode> tl::expected<std::string, std::string> read_as(const std::string& path, Decode decode) {
+template <class Decode> error_or<std::string> read_as(const std::string& path, Decode decode) {
   auto bytes = read_bytes(path);
   if (!bytes) return bytes;
   auto out = decode(*bytes);
@@ -21,8 +21,8 @@ template <class Decode> tl::expected<std::string, std::string> read_as(const std
 
 } // namespace
 
-tl::expected<std::string, std::string> read_bytes(const std::string& path, std::size_t most) {
-  auto failed = [&] { return tl::make_unexpected(fmt::format("{}: {}", path, std::strerror(errno))); };
+error_or<std::string> read_bytes(const std::string& path, std::size_t most) {
+  auto failed = [&] { return failure(error::from_errno(path, errno)); };
   const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return failed();
   std::string out;
@@ -31,7 +31,7 @@ tl::expected<std::string, std::string> read_bytes(const std::string& path, std::
   while (out.size() <= most && ((n = ::read(file.number(), piece, sizeof piece)) > 0 || (n < 0 && errno == EINTR)))
     if (n > 0) out.append(piece, static_cast<std::size_t>(n));
   if (n < 0) return failed();
-  if (out.size() > most) return tl::make_unexpected(fmt::format("{}: the file is larger than {} bytes", path, most));
+  if (out.size() > most) return failure(fmt::format("{}: the file is larger than {} bytes", path, most));
   return out;
 }
 
@@ -40,15 +40,11 @@ std::string read_or_empty(const std::string& path, std::size_t most) {
   return all.size() > most ? all.substr(all.size() - most) : all;
 }
 
-tl::expected<std::string, std::string> read_text(const std::string& path) {
-  return read_as(path, policies::documents::to_utf8);
-}
+error_or<std::string> read_text(const std::string& path) { return read_as(path, policies::documents::to_utf8); }
 
-tl::expected<std::string, std::string> read_word(const std::string& path) {
-  return read_as(path, policies::documents::to_word);
-}
+error_or<std::string> read_word(const std::string& path) { return read_as(path, policies::documents::to_word); }
 
-tl::expected<std::string, std::string> read_pem(const std::string& path) {
+error_or<std::string> read_pem(const std::string& path) {
   auto bytes = read_bytes(path);
   if (!bytes) return bytes;
   auto text = policies::documents::to_utf8(*bytes);

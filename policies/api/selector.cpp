@@ -1,5 +1,7 @@
 #include "policies/api/selector.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -107,10 +109,8 @@ std::vector<item> scan(std::string_view text) {
   return out;
 }
 
-using parsed = tl::expected<requirement, std::string>;
-
-tl::unexpected<std::string> found(const item& what, std::string_view expected) {
-  return tl::unexpected(fmt::format("found '{}', expected: {}", what.text, expected));
+tl::unexpected<troupe::error> found(const item& what, std::string_view expected) {
+  return troupe::failure(fmt::format("found '{}', expected: {}", what.text, expected));
 }
 
 /// Recursive descent over the tokens with the rules and texts of apimachinery's `labels.Parser`.
@@ -118,14 +118,14 @@ class parser {
 public:
   explicit parser(std::string_view text) : items_(scan(text)) {}
 
-  tl::expected<std::vector<requirement>, std::string> all() {
+  error_or<std::vector<requirement>> all() {
     std::vector<requirement> out;
     for (;;) {
       auto& next = peek();
       if (next.kind == token::end) return out;
       if (!starts_requirement(next)) return found(next, "!, identifier, or 'end of string'");
       auto one = single();
-      if (!one) return tl::unexpected("unable to parse requirement: " + one.error());
+      if (!one) return tl::unexpected("unable to parse requirement: " + one.error().message());
       out.push_back(std::move(*one));
       auto& behind = take();
       if (behind.kind == token::end) return out;
@@ -146,7 +146,7 @@ private:
     return taken;
   }
 
-  parsed single() {
+  error_or<requirement> single() {
     bool negated = peek().kind == token::no;
     if (negated) take();
     auto& key = take();
@@ -156,14 +156,14 @@ private:
         fmt::format("<nil>: Invalid value: {}: {}", quote_string(key.text), fmt::join(errors, "; ")));
     requirement out{key.text, negated ? op::does_not_exist : op::exists, {}};
     if (!negated && peek().kind != token::end && peek().kind != token::comma)
-      if (auto error = operator_and_values(out)) return tl::unexpected(*error);
+      if (auto read = operator_and_values(out); !read) return tl::unexpected(read.error());
     std::ranges::sort(out.values);
     out.values.erase(std::unique(out.values.begin(), out.values.end()), out.values.end());
     if (auto error = complaints(out); !error.empty()) return tl::unexpected(error);
     return out;
   }
 
-  std::optional<std::string> operator_and_values(requirement& out) {
+  error_or<> operator_and_values(requirement& out) {
     auto& sign = take();
     switch (sign.kind) {
       case token::in: out.operation = op::in; return value_set(out);
@@ -172,34 +172,34 @@ private:
       case token::not_equals: out.operation = op::not_equals; break;
       case token::greater: out.operation = op::greater_than; break;
       case token::less: out.operation = op::less_than; break;
-      default: return found(sign, "in, notin, =, ==, !=, gt, lt").value();
+      default: return found(sign, "in, notin, =, ==, !=, gt, lt");
     }
     if (peek().kind == token::end || peek().kind == token::comma) {
       out.values = {""};
-      return std::nullopt;
+      return {};
     }
     auto& value = take();
-    if (!word(value)) return found(value, "identifier").value();
+    if (!word(value)) return found(value, "identifier");
     out.values = {value.text};
-    return std::nullopt;
+    return {};
   }
 
-  std::optional<std::string> value_set(requirement& out) {
+  error_or<> value_set(requirement& out) {
     auto& open = take();
-    if (open.kind != token::open) return fmt::format("found '{}' expected: '('", open.text);
+    if (open.kind != token::open) return troupe::failure(fmt::format("found '{}' expected: '('", open.text));
     if (peek().kind == token::closed) {
       take();
       out.values.emplace_back(); // "()" holds the empty value.
-      return std::nullopt;
+      return {};
     }
-    if (!word(peek()) && peek().kind != token::comma) return found(peek(), "',', ')' or identifier").value();
+    if (!word(peek()) && peek().kind != token::comma) return found(peek(), "',', ')' or identifier");
     // "(a,)" and "(,a)" and "(a,,b)" hold the empty value.
     for (;;) {
       auto& value = take();
       if (word(value)) {
         out.values.push_back(value.text);
         if (peek().kind == token::comma) continue;
-        if (peek().kind != token::closed) return found(peek(), "',' or ')'").value();
+        if (peek().kind != token::closed) return found(peek(), "',' or ')'");
       } else if (value.kind == token::comma) {
         if (out.values.empty()) out.values.emplace_back();
         if (peek().kind == token::comma) take();
@@ -207,10 +207,10 @@ private:
         out.values.emplace_back();
         if (peek().kind != token::closed) continue;
       } else {
-        return found(value, "',', or identifier").value();
+        return found(value, "',', or identifier");
       }
       take();
-      return std::nullopt;
+      return {};
     }
   }
 
@@ -286,7 +286,7 @@ label_selector label_selector::nothing() {
 
 result<label_selector> label_selector::parse(std::string_view text) {
   auto requirements = parser(text).all();
-  if (!requirements) return failure(bad_request(std::move(requirements.error())));
+  if (!requirements) return failure(bad_request(requirements.error().message()));
   label_selector out;
   for (auto& r : by_key(std::move(*requirements))) out.add(std::move(r));
   return out;
@@ -343,6 +343,79 @@ std::string label_selector::text() const {
     bool set = r.operation == op::in || r.operation == op::not_in;
     out += fmt::format("{}{}{}", set ? "(" : "", fmt::join(r.values, ","), set ? ")" : "");
   }
+  return out;
+}
+
+namespace {
+
+/// Cuts at commas that no backslash protects.
+std::vector<std::string_view> split_terms(std::string_view text) {
+  std::vector<std::string_view> out;
+  std::size_t start = 0;
+  bool escaped = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (escaped) {
+      escaped = false;
+    } else if (text[i] == '\\') {
+      escaped = true;
+    } else if (text[i] == ',') {
+      out.push_back(text.substr(start, i - start));
+      start = i + 1;
+    }
+  }
+  out.push_back(text.substr(start));
+  return out;
+}
+
+error_or<std::string> unescape(std::string_view text) {
+  constexpr std::string_view invalid = "invalid field selector: invalid escape sequence: \\";
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    char c = text[i];
+    if (c == '\\') {
+      if (++i == text.size()) return tl::unexpected(std::string(invalid));
+      c = text[i];
+      if (c != '\\' && c != ',' && c != '=') return tl::unexpected(std::string(invalid) + c);
+    } else if (c == ',' || c == '=') {
+      // apimachinery prints the character's number here.
+      return tl::unexpected(fmt::format("invalid field selector: unescaped character in value: {}", int(c)));
+    }
+    out += c;
+  }
+  return out;
+}
+
+std::string escape(std::string_view text) { return text::escape_characters(text, "\\,="); }
+
+} // namespace
+
+result<field_selector> field_selector::parse(std::string_view text) {
+  field_selector out;
+  auto parts = split_terms(text);
+  std::ranges::sort(parts);
+  for (auto part : parts) {
+    if (part.empty()) continue;
+    auto at = part.find('=');
+    if (at == std::string_view::npos)
+      return failure(bad_request(fmt::format("invalid selector: '{}'; can't understand '{}'", text, part)));
+    bool negated = at > 0 && part[at - 1] == '!';
+    auto field = part.substr(0, negated ? at - 1 : at);
+    bool twice = !negated && at + 1 < part.size() && part[at + 1] == '=';
+    auto value = unescape(part.substr(at + (twice ? 2 : 1)));
+    if (!value) return failure(bad_request(value.error().message()));
+    out.terms_.push_back({std::string(field), negated, std::move(*value)});
+  }
+  return out;
+}
+
+bool field_selector::matches(const std::function<std::string_view(std::string_view)>& value_of) const {
+  return std::ranges::all_of(terms_, [&](const term& t) { return (value_of(t.field) == t.value) != t.negated; });
+}
+
+std::string field_selector::text() const {
+  std::string out;
+  for (auto& t : terms_)
+    out += fmt::format("{}{}{}{}", out.empty() ? "" : ",", t.field, t.negated ? "!=" : "=", escape(t.value));
   return out;
 }
 

@@ -1,25 +1,32 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Which objects the files in `<data-dir>/manifests` describe, and in which order they are applied.
 namespace troupe::policies::cluster {
 
 struct manifest_file {
-  std::string name;                               ///< Relative to the directory
-  tl::expected<std::string, std::string> content; ///< The error says why the file could not be read.
+  std::string name;              ///< Relative to the directory
+  error_or<std::string> content; ///< The error says why the file could not be read.
 };
 
 struct manifest_object {
-  std::string source; ///< For messages, such as "web.yaml: Deployment web"
+  std::string file;
+  std::string title; ///< For messages, such as "Deployment web"
   api::json::object body;
+};
+
+struct manifest_error {
+  std::string file, cause;
+
+  [[nodiscard]] std::string text() const { return file + ": " + cause; }
 };
 
 struct manifest_set {
   std::vector<manifest_object> objects;
-  std::vector<std::string> errors;
+  std::vector<manifest_error> errors;
 };
 
 /// Whether a file with this name is a manifest. Hidden files, which editors create, are not.

@@ -86,15 +86,14 @@ std::span<const component_info> component_table() { return table; }
 
 const component_info& info_of(component id) { return table[static_cast<std::size_t>(id)]; }
 
-tl::expected<component_set, std::string> parse_components(std::string_view list, component_set allowed) {
+error_or<component_set> parse_components(std::string_view list, component_set allowed) {
   component_set out;
   for (const auto item : text::split(list, ',')) {
     const auto name = text::trim(item);
     if (name.empty()) continue;
     const auto named = components_named(allowed == replaceable_components ? from_k3s_name(name) : name);
     if (named.empty() || !allowed.has_all(named))
-      return tl::make_unexpected(
-          fmt::format("\"{}\" is not one of: {}", name, text::replace_all(to_text(allowed), ",", ", ")));
+      return failure(fmt::format("\"{}\" is not one of: {}", name, text::replace_all(to_text(allowed), ",", ", ")));
     out = out | named;
   }
   return out;

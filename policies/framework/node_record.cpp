@@ -1,5 +1,5 @@
 #include "policies/framework/node_record.hpp"
-#include "policies/api/json.hpp"
+#include "policies/api/json_fields.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -12,83 +12,72 @@ namespace json = api::json;
 
 constexpr std::int64_t format_version = 1, port_max = 65535;
 
+constexpr auto node_record_fields = [](auto& node, auto field) {
+  field.write_only("version", format_version);
+  field("id", node.id);
+  field("name", node.name);
+  field("controlPlane", node.control_plane);
+  field("worker", node.worker);
+  field("address", node.address);
+  field("linkPort", node.link_port);
+  field("apiPort", node.api_port);
+  field("podCIDR", node.pod_cidr);
+  field("program", node.version);
+  field("joined", node.joined);
+  field("removed", node.removed);
+  field("encryption", node.encryption);
+  field("etcdURL", node.etcd_url);
+  field.omit_empty("leaving", node.leaving);
+  field.omit_empty("settings", node.settings_stamp);
+  field.omit_empty("addressHint", node.address_hint);
+};
+
+constexpr auto key_status_fields = [](auto& keys, auto field) {
+  field("running", keys.running.number);
+  field("runningStep", keys.running.step);
+  field("wanted", keys.wanted.number);
+  field("wantedStep", keys.wanted.step);
+  field("creates", keys.creates);
+  field("reloads", keys.reloads);
+  field("deferred", keys.deferred);
+  field("revoked", keys.revoked);
+};
+
 json::object document_of(const node_record& r) {
-  json::object out{{"version", format_version},
-          {"id", r.id},
-          {"name", r.name},
-          {"controlPlane", r.control_plane},
-          {"worker", r.worker},
-          {"address", r.address},
-          {"linkPort", r.link_port},
-          {"apiPort", r.api_port},
-          {"podCIDR", r.pod_cidr},
-          {"program", r.version},
-          {"joined", r.joined},
-          {"removed", r.removed},
-          {"encryption", r.encryption},
-          {"etcdURL", r.etcd_url}};
-  if (r.leaving != 0) out["leaving"] = r.leaving;
-  if (r.settings_stamp != 0) out["settings"] = r.settings_stamp;
-  if (!r.address_hint.empty()) out["addressHint"] = r.address_hint;
+  auto out = api::encode_fields(r, node_record_fields);
   if (r.placed) {
     out["components"] = to_text(r.placed->components);
     out["disabled"] = to_text(r.placed->disabled);
     out["generation"] = r.placed->generation;
   }
-  if (const auto& keys = r.keys)
-    out["keys"] = {{"running", keys->running.number}, {"runningStep", keys->running.step},
-                   {"wanted", keys->wanted.number},   {"wantedStep", keys->wanted.step},
-                   {"creates", keys->creates},        {"reloads", keys->reloads},
-                   {"deferred", keys->deferred},      {"revoked", keys->revoked}};
+  if (r.keys) out["keys"] = api::encode_fields(*r.keys, key_status_fields);
   return out;
 }
 
-tl::expected<node_record, std::string> read(const json::value& value) {
-  auto bad = [](std::string_view what) { return tl::make_unexpected(fmt::format("node record: {}", what)); };
+error_or<node_record> read(const json::value& value) {
+  auto bad = [](std::string_view what) { return failure(fmt::format("node record: {}", what)); };
   auto* o = value.if_object();
   if (!o) return bad("not an object");
   auto version = api::int_at(*o, {"version"}, -1);
   if (version != format_version) return bad(fmt::format("format {} is not supported by this version", version));
-  node_record r;
-  auto id = api::int_at(*o, {"id"});
-  if (id <= 0) return bad("no id");
-  r.id = static_cast<std::uint64_t>(id);
+  if (api::int_at(*o, {"id"}) <= 0) return bad("no id");
   auto text = [&](std::string_view key) { return std::string(api::string_at(*o, {key})); };
   auto link = api::int_at(*o, {"linkPort"}), port = api::int_at(*o, {"apiPort"});
   if (link < 0 || link > port_max || port < 0 || port > port_max) return bad("a port is out of range");
-  r.name = text("name");
+  auto r = api::decode_fields<node_record>(*o, node_record_fields);
   if (r.name.empty()) return bad("no name");
-  r.control_plane = api::bool_at(*o, {"controlPlane"});
-  r.worker = api::bool_at(*o, {"worker"});
-  r.address = text("address");
-  r.address_hint = text("addressHint");
-  r.link_port = static_cast<std::uint16_t>(link);
-  r.api_port = static_cast<std::uint16_t>(port);
-  r.pod_cidr = text("podCIDR");
-  r.version = text("program");
-  r.joined = api::int_at(*o, {"joined"});
-  r.removed = api::bool_at(*o, {"removed"});
-  r.encryption = api::bool_at(*o, {"encryption"});
-  r.etcd_url = text("etcdURL");
-  r.leaving = api::int_at(*o, {"leaving"});
-  r.settings_stamp = api::int_at(*o, {"settings"});
   if (o->contains("components"))
     r.placed = placement{known_components(text("components")), known_components(text("disabled")),
                          static_cast<std::uint64_t>(api::int_at(*o, {"generation"}))};
   if (const auto* keys = api::object_at(*o, {"keys"}))
-    r.keys = {{api::int_at(*keys, {"running"}), std::string(api::string_at(*keys, {"runningStep"}))},
-              {api::int_at(*keys, {"wanted"}), std::string(api::string_at(*keys, {"wantedStep"}))},
-              api::bool_at(*keys, {"creates"}),
-              api::bool_at(*keys, {"reloads"}),
-              api::bool_at(*keys, {"deferred"}),
-              api::bool_at(*keys, {"revoked"})};
+    r.keys = api::decode_fields<key_status>(*keys, key_status_fields);
   return r;
 }
 
-tl::expected<json::value, std::string> parse(std::string_view text) {
+error_or<json::value> parse(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error, {}, {.max_depth = 4});
-  if (error) return tl::make_unexpected("node record: invalid JSON: " + error.message());
+  if (error) return failure("node record: invalid JSON: " + error.message());
   return value;
 }
 
@@ -152,7 +141,7 @@ std::string node_record_key(std::uint64_t id) { return fmt::format("{}{:020}", n
 
 std::string encode(const node_record& record) { return json::serialize(document_of(record)); }
 
-tl::expected<node_record, std::string> decode_node_record(std::string_view text) {
+error_or<node_record> decode_node_record(std::string_view text) {
   auto value = parse(text);
   if (!value) return tl::make_unexpected(value.error());
   return read(*value);
@@ -165,11 +154,11 @@ std::string encode(const std::vector<node_record>& nodes) {
   return json::serialize(all);
 }
 
-tl::expected<std::vector<node_record>, std::string> decode_nodes(std::string_view text) {
+error_or<std::vector<node_record>> decode_nodes(std::string_view text) {
   auto value = parse(text);
   if (!value) return tl::make_unexpected(value.error());
   auto* all = value->if_array();
-  if (!all) return tl::make_unexpected("nodes: not an array");
+  if (!all) return failure("nodes: not an array");
   std::vector<node_record> out;
   for (auto& item : *all) {
     auto r = read(item);

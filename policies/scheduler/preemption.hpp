@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/scheduler/algorithm.hpp"
+#include "policies/scheduler/cluster.hpp"
 
 namespace troupe::policies::scheduling {
 
@@ -12,14 +13,18 @@ struct preemption_result {
   bool waiting = false;
 };
 
-/// Orders pods by descending priority, and then by start time.
-[[nodiscard]] bool more_important(const pod_ptr& a, const pod_ptr& b);
-
 /// The post-filter (kube-scheduler DefaultPreemption): of the nodes where evicting pods of lower priority helps, the
 /// one whose victims matter least: by the number of those for which a disruption budget has no room, by the highest
 /// priority among them, then by the sum of priorities, then by their number, then by the latest start of those of the
 /// highest priority. On a node, pods for which a budget has no room go only if the others do not make enough room.
 [[nodiscard]] preemption_result preempt(const algorithm& how, const pod_info& pod, const cluster& all,
                                         const diagnosis& why, std::mt19937_64& chance);
+
+/// Whether the kubelet has deferred the pod's latest resize, and the pod may preempt others.
+[[nodiscard]] bool may_preempt_for_resize(const pod_info& pod);
+
+/// Returns the pods of lower priority that must be deleted from the pod's node for its resize. The result is empty if
+/// the node forbids that, if it would not be enough, or if terminating pods will free enough.
+[[nodiscard]] std::vector<pod_ptr> resize_victims(const pod_info& pod, const cluster& all);
 
 } // namespace troupe::policies::scheduling

@@ -1,11 +1,33 @@
 #include "storage/backup/reader.hpp"
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
-#include "storage/snapshot/chunk.hpp"
+#include "storage/snapshot/snapshot.hpp"
 #include <fmt/format.h>
 
 namespace troupe::storage::backup {
+
+std::string_view describe(errc code) noexcept {
+  switch (code) {
+    case errc::io: return "reading or writing failed";
+    case errc::foreign:
+      return "this is not a troupe backup";
+    case errc::newer_format:
+      return "the backup was written by a newer version of troupe";
+    case errc::cut:
+      return "the backup is truncated";
+    case errc::damaged: return "the backup is damaged";
+    case errc::not_empty: return "the target is not empty";
+  }
+  return "unknown error";
+}
+
+std::string error::text() const {
+  std::string out(describe(code));
+  if (!detail.empty()) out.append(": ").append(detail);
+  return out;
+}
 
 namespace {
 
@@ -56,7 +78,7 @@ result<std::string> reader::take(std::size_t size) {
   std::size_t have = 0;
   while (have < size) {
     auto n = from_(out.data() + have, size - have);
-    if (!n) return fail(errc::io, n.error());
+    if (!n) return fail(errc::io, n.error().message());
     if (*n == 0) break;
     have += *n;
   }
@@ -144,9 +166,9 @@ result<void> reader::finish(std::string_view payload) {
   digest_.add(*padding);
   if (padding->find_first_not_of('\0') != std::string::npos)
     return fail(errc::damaged, "the padding at its end contains data");
-  auto sum = take(digest::bytes);
+  auto sum = take(text::sha256_size);
   if (!sum) return tl::unexpected(sum.error());
-  if (sum->size() < digest::bytes) return fail(errc::cut);
+  if (sum->size() < text::sha256_size) return fail(errc::cut);
   if (*sum != digest_.finish()) return fail(errc::damaged, "the SHA-256 checksum at its end does not match");
   found_.sha256 = text::to_hex(*sum);
   auto behind = take(1);

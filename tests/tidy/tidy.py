@@ -8,6 +8,8 @@ import re
 import sys
 
 import actor_rules
+import design_counts
+import problem_catalog
 from source_tree import source_files
 
 root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".").resolve()
@@ -79,8 +81,8 @@ def unowned_calls():
         ("storage/engine/directory.cpp", "fs::remove_all(entry"): "cannot include net/; the store is locked and incomplete",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(path,"): "cannot include net/; the database is volatile",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(forgotten_at_end_,"): "cannot include net/; the database is volatile",
-        ("actors/runtime/images/layer_writer.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
-        ("actors/kubelet/mounts/release.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
+        ("actors/runtime/images/image_unpack.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
+        ("actors/kubelet/mounts/mounter.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
     }
     return calls_outside("net/owned/", calls, allowed)
 
@@ -119,10 +121,15 @@ held = [
                          for n, line in enumerate(text[f].split("\n"), 1) if len(line) > 120 and '":' not in line]),
     rule("function size", list(long_functions())),
     rule("examples in actor_rules.py", ["failed"] if doctest.testmod(actor_rules).failed else []),
+    rule("examples in design_counts.py", ["failed"] if doctest.testmod(design_counts).failed else []),
+    rule("count that must not rise", list(design_counts.excesses(text))),
     rule("actor_cast", list(actor_rules.excess_casts(actor_sources))),
     rule("split this class by ownership", list(actor_rules.scattered_classes(actor_sources))),
     rule("request from a callback; use a task", list(actor_rules.chained_callbacks(actor_sources))),
     rule("co_await that GCC 12 may miscompile; use named variables", list(actor_rules.unsafe_awaits(actor_sources))),
+    rule("stale page; run tests/tidy/problem_catalog.py", problem_catalog.stale_pages(root)),
+    rule("define this problem in the catalog", list(matching(("actors/", "tools/"), r"problem_kind( \w+)?( = )?\{"))),
+    rule("use a name from codes.hpp", list(matching(("policies/diagnostics/why/",), r'(\b(code|detail) [!=]?= |log_cause\{)"[A-Z][a-z]'))),
     rule("dead file", list(unincluded())),
     rule("documented components", undocumented_components()),
     rule("clock or chance not injected", [x for x in matching(("actors/", "storage/"), r"system_clock::now|random_device|\brand\(\)") if not x.startswith("actors/framework/base/")]),

@@ -1,18 +1,18 @@
 #include "tools/backup/recover.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/saved_store.hpp"
 #include "actors/cluster/process/stopped_store.hpp"
-#include "actors/cluster/process/store_directories.hpp"
 #include "actors/store/member/replica_record.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/cluster/join/restoration.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/encoding.hpp"
 #include "storage/mvcc/command.hpp"
 #include "storage/raft/encoding.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/options/command_error.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -168,13 +168,13 @@ void discard_history(const std::string& path, std::uint64_t own) {
 
 } // namespace
 
-tl::expected<survivor, std::string> look_at_survivor(const std::string& store, std::uint64_t own) try {
+error_or<survivor> look_at_survivor(const std::string& store, std::uint64_t own) try {
   return read_content(store, own).found;
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
 
-tl::expected<survivor, std::string> recover_store(const std::string& store, std::uint64_t own) try {
+error_or<survivor> recover_store(const std::string& store, std::uint64_t own) try {
   // The first read checks that all shards are present before anything is changed.
   const auto before = read_content(store, own);
   for (auto& s : before.map.shards)
@@ -201,16 +201,16 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
   if (!std::filesystem::exists(s.data_dir + "/cluster.json"))
     return fail(err, fmt::format("{} is not a node's data directory", s.data_dir));
   auto lock = data_dir_lock::take(s.data_dir);
-  if (!lock) return fail(err, lock.error());
+  if (!lock) return fail(err, lock.error().message());
   auto node = load_instance(s.data_dir);
-  if (!node) return fail(err, node.error());
+  if (!node) return fail(err, node.error().message());
   if (!node->control_plane)
     return fail(err, fmt::format("{} is a worker: recover on a control-plane node", node->node_name));
   if (!node->components().has(component::store))
     return fail(err, fmt::format("{} does not run the store: recover on a node that does", node->node_name));
   const auto store = s.data_dir + "/store";
   auto found = s.yes ? recover_store(store, node->node_id) : look_at_survivor(store, node->node_id);
-  if (!found) return fail(err, found.error());
+  if (!found) return fail(err, found.error().message());
   if (found->others.empty() && !s.yes) {
     fmt::print(out, "{} is the only node with the store, so there is nothing to recover: start it\n", node->node_name);
     return 0;
@@ -231,7 +231,7 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
     return fail(err, error.what());
   }
   fmt::print(out, "{} is the only voter of the store now, as of revision {}\n\n  troupe {} --data-dir {}\n",
-             node->node_name, found->revision, node->founder ? "up" : "node", shell_word(s.data_dir));
+             node->node_name, found->revision, node->founder ? "up" : "node", text::shell_word(s.data_dir));
   if (!others.empty())
     fmt::print(out,
                "\nNo longer members: {}\nOn each of them, run 'troupe node reset', which keeps its volumes, and then "

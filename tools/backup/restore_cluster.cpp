@@ -9,24 +9,24 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/restored_store.hpp"
-#include "actors/cluster/process/store_directories.hpp"
+#include "actors/cluster/process/saved_store.hpp"
 #include "actors/framework/base/chance.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/trust_anchors.hpp"
-#include "policies/cluster/backup_schedule.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/framework/command_error.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/backup/backup_file.hpp"
-#include "tools/backup/restore_directory.hpp"
 #include "tools/backup/snapshot.hpp"
-#include "tools/options/command_error.hpp"
-#include "tools/options/shell_word.hpp"
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
 #include <map>
@@ -282,7 +282,7 @@ int restore_store(const snapshot_settings& s, const storage::backup::summary& fo
 void tell(const restored_cluster& r, const storage::backup::summary& found, std::ostream& out) {
   fmt::print(out, "Cluster restored into {} as of {}: {} keys in {} shard{}\n\n  troupe {} --data-dir {}\n",
              r.node.data_dir, when(found.head.taken_seconds), found.keys, r.shards, r.shards == 1 ? "" : "s",
-             r.node.founder ? "up" : "node", shell_word(r.node.data_dir));
+             r.node.founder ? "up" : "node", text::shell_word(r.node.data_dir));
   fmt::print(out, "\nThe restored cluster starts the backup lineage {}.\n"
                   "It reads the backups of its source, but never deletes them.\n", r.lineage.id);
   if (!r.put_aside.empty()) fmt::print(out, "\nThe previous store was moved to {}\n", r.put_aside);
@@ -295,8 +295,8 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
 
 } // namespace
 
-tl::expected<restored_cluster, std::string>
-restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds) try {
+error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const cluster_facts& known,
+                                           std::int64_t now_seconds) try {
   if (!stores_in(s.data_dir).empty() && !s.replace)
     throw command_error(
         fmt::format("{} already contains a store: restore into a new directory, or move the store aside with --replace",
@@ -349,21 +349,21 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
     if (kv && kv->key.starts_with(policies::cluster::node_records_prefix)) {
       auto record = policies::cluster::decode_node_record(*kv->value);
       if (record) known.nodes.push_back(std::move(*record));
-      else unreadable = record.error();
+      else unreadable = record.error().message();
     } else if (kv && kv->key == policies::cluster::shard_map_key) {
       auto map = policies::cluster::decode_shard_map(*kv->value);
       if (map) known.shards = std::move(*map);
-      else unreadable = map.error();
+      else unreadable = map.error().message();
     } else if (kv && kv->key == policies::cluster::backup_lineage_key) {
       auto lineage = policies::cluster::backup_lineage::decode(*kv->value);
       if (lineage) known.lineage = std::move(*lineage);
-      else unreadable = lineage.error();
+      else unreadable = lineage.error().message();
     } else if (kv && kv->key == policies::joining::last_id_key) {
       auto& text = *kv->value;
       std::from_chars(text.data(), text.data() + text.size(), known.last_id);
     }
   });
-  if (!found) return fail(err, found.error());
+  if (!found) return fail(err, found.error().message());
   if (found->head.about.empty()) return restore_store(s, *found, out, err);
   auto identity = policies::joining::decode_cluster_identity(found->head.about);
   if (!identity) return fail(err, fmt::format("{}: {}", s.file, identity.error()));
@@ -373,6 +373,37 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
   return 0;
 } catch (const command_error& error) {
   return fail(err, error.what());
+}
+
+namespace {
+
+error_or<storage::mvcc::revision> fill_store(storage::backup::reader& from, const std::string& target,
+                                             const storage::backup::restore_config& config) {
+  auto to = actors::cluster::restored_store::create(target, config);
+  if (!to) return tl::unexpected(to.error());
+  if (auto head = from.open(); !head) return tl::make_unexpected(head.error().text());
+  for (;;) {
+    auto e = from.next();
+    if (!e) return tl::make_unexpected(e.error().text());
+    if (!*e) return (*to)->complete();
+    if (auto ok = (*to)->add(std::move(**e)); !ok) return tl::unexpected(ok.error());
+  }
+}
+
+} // namespace
+
+error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from, const std::string& target,
+                                                    const storage::backup::restore_config& config) {
+  std::error_code error;
+  bool existed = fs::exists(target, error);
+  if (existed && !fs::is_empty(target, error))
+    return failure(fmt::format("{} is not empty: restore the snapshot into a new directory", target));
+  auto done = fill_store(from, target, config);
+  if (done) return done;
+  for (auto& entry : fs::directory_iterator(target, error))
+    (void)net::owned::directory(target).remove(entry.path().filename().string());
+  if (!existed) fs::remove(target, error);
+  return done;
 }
 
 } // namespace troupe::tools::backup

@@ -1,10 +1,11 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "policies/cluster/backup_history.hpp"
-#include "policies/cluster/join/identity.hpp"
+#include "policies/backup/interface/backup_history.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include "policies/cluster/join/restoration.hpp"
+#include "policies/text/error.hpp"
+#include "storage/backup/restore.hpp"
 #include "tools/backup/snapshot.hpp"
-#include <tl/expected.hpp>
 
 namespace troupe::tools::backup {
 
@@ -28,7 +29,13 @@ struct restored_cluster {
 
 /// Makes the data directory of a control-plane node, or gives an existing one of the same cluster the store of the
 /// backup, which was verified. The directory is new, or that of a node that does not run. The error is a sentence.
-[[nodiscard]] tl::expected<restored_cluster, std::string>
-restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds);
+[[nodiscard]] error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const cluster_facts& known,
+                                                         std::int64_t now_seconds);
+
+/// Makes the store of one member, which serves nothing but itself, from a backup that was verified. The target must not
+/// exist or be empty; after an error nothing of it is left. The answer is the newest revision.
+[[nodiscard]] error_or<storage::mvcc::revision> restore_directory(storage::backup::reader& from,
+                                                                  const std::string& target,
+                                                                  const storage::backup::restore_config& config);
 
 } // namespace troupe::tools::backup

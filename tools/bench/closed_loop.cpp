@@ -1,6 +1,6 @@
 #include "tools/bench/closed_loop.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/procfs.hpp"
+#include "tools/bench/progress.hpp"
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
@@ -134,7 +134,7 @@ private:
     where.lane.reset();
     auto made = open_lane(all_.to, all_.options.how, events_);
     if (!made) {
-      result.fatal = made.error();
+      result.fatal = made.error().message();
       return false;
     }
     where.lane = std::move(*made);

@@ -1,7 +1,8 @@
 #include "tools/bench/benchmarks.hpp"
-#include "tools/bench/etcd_requests.hpp"
-#include "tools/bench/h2_lane.hpp"
+#include "policies/text/error.hpp"
+#include "tools/bench/lane.hpp"
 #include "tools/bench/procfs.hpp"
+#include "tools/bench/request_pattern.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <thread>
@@ -14,7 +15,6 @@ struct watches_result {
   std::size_t streams = 0;
   std::chrono::nanoseconds opening{0}; ///< until the last one was confirmed
   std::uint64_t server_rss_kib = 0;    ///< with all of them open and a second of rest
-  std::string fatal;
 };
 
 constexpr std::size_t watches_of_a_stream = 1000, streams_of_a_connection = 50;
@@ -60,24 +60,22 @@ public:
     lanes_.resize(std::max({needed, std::min(connections, streams_.size()), std::size_t{1}}));
   }
 
-  watches_result operator()(const std::vector<int>& pids, const std::function<void(std::uint64_t)>& tell) {
+  error_or<watches_result> operator()(const std::vector<int>& pids, const std::function<void(std::uint64_t)>& tell) {
     watches_result out;
     out.streams = streams_.size();
     const auto begin = clock::now();
-    out.fatal = submit();
-    if (out.fatal.empty()) out.fatal = await(tell);
+    if (auto ok = submit().and_then([&] { return await(tell); }); !ok) return failure(ok.error());
     out.opening = clock::now() - begin;
-    if (!out.fatal.empty()) return out;
     std::this_thread::sleep_for(std::chrono::seconds(1)); // What it allocated for the opening alone goes.
     out.server_rss_kib = read_memory(pids);
     return out;
   }
 
 private:
-  [[nodiscard]] std::string submit() {
+  [[nodiscard]] error_or<> submit() {
     for (auto& lane : lanes_) {
       auto made = open_lane(to_, wire::h2, events_);
-      if (!made) return made.error();
+      if (!made) return failure(made.error());
       lane = std::move(*made);
     }
     std::uint64_t number = 0;
@@ -91,15 +89,15 @@ private:
     return {};
   }
 
-  [[nodiscard]] std::string await(const std::function<void(std::uint64_t)>& tell) {
+  [[nodiscard]] error_or<> await(const std::function<void(std::uint64_t)>& tell) {
     std::uint64_t wanted = 0, before = 0;
     for (const auto size : sizes_) wanted += size;
     for (auto last = clock::now(); clock::now() - last < silence_limit;) {
-      if (interrupted()) return "interrupted";
+      if (interrupted()) return failure("interrupted");
       events_.dispatch(poll_limit_ms);
       std::uint64_t open = 0;
       for (const auto& s : streams_) {
-        if (s->ended()) return s->what();
+        if (s->ended()) return failure(s->what());
         open += s->open();
       }
       if (open == wanted) return {};
@@ -107,7 +105,7 @@ private:
       before = open;
       tell(open);
     }
-    return fmt::format("only {} of {} watches were opened", before, wanted);
+    return failure(fmt::format("only {} of {} watches were opened", before, wanted));
   }
 
   const dialer& to_;
@@ -118,26 +116,24 @@ private:
   std::vector<std::unique_ptr<lane>> lanes_; ///< last, so that they end before their calls
 };
 
-using etcd_result = tl::expected<section, std::string>;
-
 class etcd_session {
 public:
   etcd_session(const etcd_options& options, dialer to, report& out)
       : options_(options), to_(std::move(to)), report_(out), prefix_("troupe-bench/" + new_run_name() + "/"),
         key_(prefix_ + std::string(numbered_text::place)) {}
 
-  done measure() {
+  error_or<> measure() {
     for (std::string_view mode : {"put", "get", "watch"}) {
       if (interrupted() || (options_.mode != "all" && options_.mode != mode)) continue;
       auto got = mode == "put" ? loop("put", put_request()) : mode == "get" ? get() : watch();
       progress_.clear();
-      if (!got) return failure(fmt::format("{}: {}", mode, got.error()));
+      if (!got) return failure(fmt::format("{}", mode), got.error());
       report_.sections.push_back(std::move(*got));
     }
     return {};
   }
 
-  done clean_up() {
+  error_or<> clean_up() {
     progress_.say("deleting the benchmark's keys");
     const auto got = once(etcd::delete_path, etcd::remove_prefix(prefix_));
     progress_.clear();
@@ -146,7 +142,7 @@ public:
   }
 
   /// Shows a wrong address or protocol at once.
-  done greet() {
+  error_or<> greet() {
     const auto got = once(etcd::status_path, etcd::status());
     if (got.latencies.count() == 1) return {};
     if (!got.fatal.empty()) return failure(got.fatal);
@@ -166,7 +162,7 @@ private:
     return run_closed_loop(to_, request(path, body), {wire::h2, spread(1, 1, wire::h2, 1, 1), {.count = 1}}, {});
   }
 
-  etcd_result loop(std::string_view name, const request_pattern& what) {
+  error_or<section> loop(std::string_view name, const request_pattern& what) {
     const auto plan = options_.plan(wire::h2, options_.keys);
     const server_processes server(options_.pids);
     const auto got = run_closed_loop(to_, what, plan, show_rate(progress_, name));
@@ -179,7 +175,7 @@ private:
     return out;
   }
 
-  etcd_result get() {
+  error_or<section> get() {
     auto fill = options_.plan(wire::h2, options_.keys);
     fill.limit = {options_.keys, {}};
     const auto got = run_closed_loop(to_, put_request(), fill, show_rate(progress_, "keys to read"));
@@ -189,20 +185,20 @@ private:
     return loop("get", request(etcd::range_path, etcd::get(key_, options_.serializable)));
   }
 
-  etcd_result watch() {
+  error_or<section> watch() {
     const auto cold = read_memory(options_.pids);
     auto got = opener(to_, prefix_, options_.watchers, options_.connections)(options_.pids, [&](std::uint64_t n) {
       progress_.say(fmt::format("{} of {} watches are open", n, options_.watchers));
     });
-    if (!got.fatal.empty()) return failure(got.fatal);
-    section out{"watch", fmt::format("{} watches of one key each on {} streams", options_.watchers, got.streams)};
-    out.figures.push_back({"opening_seconds", "time to open", in_seconds(got.opening), "s", 2});
+    if (!got) return failure(got.error());
+    section out{"watch", fmt::format("{} watches of one key each on {} streams", options_.watchers, got->streams)};
+    out.figures.push_back({"opening_seconds", "time to open", in_seconds(got->opening), "s", 2});
     if (!options_.pids.empty()) {
-      const auto bytes = static_cast<double>(got.server_rss_kib > cold ? got.server_rss_kib - cold : 0) * 1024;
+      const auto bytes = static_cast<double>(got->server_rss_kib > cold ? got->server_rss_kib - cold : 0) * 1024;
       const auto each = bytes / static_cast<double>(options_.watchers);
       out.figures.push_back({"server_rss_before_mib", "server RSS before", static_cast<double>(cold) / 1024, "MiB", 1});
       out.figures.push_back(
-          {"server_rss_mib", "server RSS after", static_cast<double>(got.server_rss_kib) / 1024, "MiB", 1});
+          {"server_rss_mib", "server RSS after", static_cast<double>(got->server_rss_kib) / 1024, "MiB", 1});
       out.figures.push_back({"bytes_per_watch", "memory", each, "bytes/watch", 0});
     }
     return out;
@@ -218,19 +214,17 @@ private:
 } // namespace
 
 int run_etcd(const etcd_options& options) {
-  const auto where = resolve({.server = (options.ca.empty() ? "http://" : "https://") + options.endpoint,
-                              .ca = options.ca,
-                              .certificate = options.certificate,
-                              .key = options.key});
-  if (!where) return complain(where.error());
-  auto to = dialer::make(*where, protocols_of(wire::h2));
-  if (!to) return complain(to.error());
+  const auto where = unwrap(resolve({.server = (options.ca.empty() ? "http://" : "https://") + options.endpoint,
+                                     .ca = options.ca,
+                                     .certificate = options.certificate,
+                                     .key = options.key}));
+  auto to = unwrap(dialer::make(where, protocols_of(wire::h2)));
   catch_signals();
   raise_file_limit();
   auto out = open_report();
   out.facts.emplace_back("server", options.endpoint);
-  etcd_session all(options, std::move(*to), out);
-  if (auto ok = all.greet(); !ok) return complain(ok.error());
+  etcd_session all(options, std::move(to), out);
+  unwrap(all.greet());
   return finish(options, out, all.measure(), [&] { return all.clean_up(); });
 }
 

@@ -1,10 +1,12 @@
 #include "policies/api/pod.hpp"
-#include "tools/bench/api_probe.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
 #include "tools/bench/own_cluster.hpp"
 #include "tools/bench/procfs.hpp"
+#include "tools/bench/report.hpp"
+#include "tools/client/api_client.hpp"
 #include <algorithm>
 #include <atomic>
 #include <fmt/format.h>
@@ -15,6 +17,55 @@ namespace troupe::tools::bench {
 
 namespace {
 
+/// Measures the latency that another client sees during a benchmark. It creates a ConfigMap and reads it back, up to
+/// ten times per second.
+class api_probe {
+public:
+  api_probe(std::unique_ptr<api_client> api, std::string name_space);
+
+  /// Stops the probe, and adds its latencies and errors.
+  void finish(section& out);
+
+private:
+  void run(const std::stop_token& stop);
+  void measure(const std::string& method, const std::string& path, std::string body);
+
+  std::unique_ptr<api_client> api_;
+  std::string name_space_;
+  histogram latencies_;
+  std::uint64_t failures_ = 0;
+  std::jthread thread_; ///< It must be the last member, because it uses the others.
+};
+
+api_probe::api_probe(std::unique_ptr<api_client> api, std::string name_space)
+    : api_(std::move(api)), name_space_(std::move(name_space)), thread_([this](const auto& stop) { run(stop); }) {}
+
+void api_probe::run(const std::stop_token& stop) {
+  constexpr std::chrono::milliseconds interval{100};
+  const auto path = collection("configmaps", name_space_);
+  for (std::uint64_t number = 0; number == 0 || !stop.stop_requested(); ++number) {
+    const auto next = std::chrono::steady_clock::now() + interval;
+    measure("POST", path, fmt::format(R"({{"metadata":{{"name":"probe-{}"}}}})", number));
+    measure("GET", fmt::format("{}/probe-{}", path, number), {});
+    std::this_thread::sleep_until(next);
+  }
+}
+
+void api_probe::measure(const std::string& method, const std::string& path, std::string body) {
+  const auto begin = std::chrono::steady_clock::now();
+  const auto response = api_->send(method, path, std::move(body));
+  latencies_.record(static_cast<std::uint64_t>((std::chrono::steady_clock::now() - begin).count()));
+  if (!response || response->status >= 300) ++failures_;
+}
+
+void api_probe::finish(section& out) {
+  thread_.request_stop();
+  thread_.join();
+  out.figures.push_back(milliseconds("api_p50_ms", "API latency p50", latencies_.at(0.5)));
+  out.figures.push_back(milliseconds("api_p99_ms", "API latency p99", latencies_.at(0.99)));
+  if (failures_ > 0) out.errors.emplace_back("API probe", failures_);
+}
+
 constexpr std::string_view place = "bench";
 
 class hollow_session {
@@ -22,7 +73,7 @@ public:
   hollow_session(const hollow_options& options, own_cluster& cluster, section& out)
       : options_(options), cluster_(cluster), out_(out), limit_(clock::now() + from_seconds(options.timeout_s)) {}
 
-  done run() {
+  error_or<> run() {
     const auto ready = cluster_.start();
     if (!ready) return failure(ready.error());
     add("ready_seconds", "API ready", in_seconds(*ready), "s");
@@ -46,7 +97,7 @@ private:
     out_.figures.push_back({std::move(key), std::move(label), value, std::move(unit), digits});
   }
 
-  done await_nodes() {
+  error_or<> await_nodes() {
     event_feed feed(*api_, "/api/v1/nodes");
     std::set<std::string, std::less<>> ready;
     while (ready.size() < options_.nodes) {
@@ -59,7 +110,7 @@ private:
     return {};
   }
 
-  done fill() {
+  error_or<> fill() {
     // Pods that are not running yet are none of our business: the watch stays small.
     event_feed feed(*api_, collection("pods", std::string(place)) + "?fieldSelector=status.phase%3DRunning");
     const auto begin = clock::now();
@@ -83,7 +134,7 @@ private:
 
   loop_result create() const {
     const auto to = dialer::make(api_->to(), protocols_of(wire::h1));
-    if (!to) return {.fatal = to.error()};
+    if (!to) return {.fatal = to.error().message()};
     const auto run = new_run_name();
     const auto objects = options_.bare ? options_.pods : std::min(options_.deployments, options_.pods);
     const auto name = fmt::format("app-{}", numbered_text::place);
@@ -97,7 +148,8 @@ private:
     return run_closed_loop(*to, what, plan, {});
   }
 
-  done count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent, const loop_result& created) {
+  error_or<> count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent,
+                   const loop_result& created) {
     const auto wanted = options_.bare ? options_.pods
                                       : options_.pods / std::min(options_.deployments, options_.pods) *
                                             std::min(options_.deployments, options_.pods);
@@ -133,7 +185,7 @@ private:
     add("cpu_seconds", "CPU time", p->cpu_seconds, "s");
   }
 
-  done go_on(const std::string& what) {
+  error_or<> go_on(const std::string& what) {
     progress_.say(what);
     if (interrupted()) return failure("interrupted");
     if (clock::now() > limit_) return failure("timed out: " + what);
@@ -153,18 +205,17 @@ private:
 int run_hollow(const hollow_options& options) {
   catch_signals();
   auto out = open_report();
-  auto cluster = own_cluster::prepare({options.data_root, "hollow", options.nodes});
-  if (!cluster) return complain(cluster.error());
+  auto cluster = unwrap(own_cluster::prepare({options.data_root, "hollow", options.nodes}));
   section figures;
   figures.name = "hollow";
   figures.about =
       options.bare
           ? fmt::format("{} nodes, {} pods created by {} clients", options.nodes, options.pods, options.clients)
           : fmt::format("{} nodes, {} pods in {} Deployments", options.nodes, options.pods, options.deployments);
-  const auto ok = hollow_session(options, **cluster, figures).run();
+  const auto ok = hollow_session(options, *cluster, figures).run();
   if (!figures.figures.empty()) out.sections.push_back(std::move(figures));
   print_report(out, options.output);
-  return ok ? 0 : complain(ok.error());
+  return ok ? 0 : complain(ok.error().message());
 }
 
 } // namespace troupe::tools::bench

@@ -1,5 +1,6 @@
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/procfs.hpp"
 #include "tools/options/text_file.hpp"
@@ -15,7 +16,7 @@ namespace troupe::tools::bench {
 namespace {
 
 /// The program that runs in a data directory, which `troupe status` knows.
-tl::expected<pid_t, std::string> pid_in(const std::string& data_dir) {
+error_or<pid_t> pid_in(const std::string& data_dir) {
   const auto got = net::process::run({.argv = {"/proc/self/exe", "status", "--data-dir", data_dir}});
   const auto at = got.out.find("(process ");
   if (!got.ok() || at == std::string::npos) return failure(fmt::format("no cluster is running in {}", data_dir));
@@ -71,11 +72,7 @@ section usage_section(std::string name, std::string about, const std::vector<spa
 
 int run_idle(const idle_options& options) {
   auto pid = static_cast<pid_t>(options.pid);
-  if (pid == 0) {
-    const auto found = pid_in(options.data_dir);
-    if (!found) return complain(found.error());
-    pid = *found;
-  }
+  if (pid == 0) pid = unwrap(pid_in(options.data_dir));
   if (!read_process(pid)) return complain(fmt::format("there is no process {}", pid));
   catch_signals();
   auto out = open_report();

@@ -1,7 +1,7 @@
 #include "tools/bench/bench_namespace.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
-#include "tools/bench/pod_phases.hpp"
 #include "tools/bench/request_pattern.hpp"
 #include <fmt/format.h>
 #include <map>
@@ -17,9 +17,9 @@ public:
       : options_(options), api_(api), run_(run), out_(out), path_(collection("pods", options.name_space)),
         feed_(api, path_ + "?labelSelector=app.kubernetes.io%2Finstance%3D" + run) {}
 
-  done measure() {
+  error_or<> measure() {
     if (auto ok = await_account(); !ok) return ok;
-    done ok;
+    error_or<> ok;
     while (ok && finished_ < options_.count) {
       while (ok && pods_.size() < options_.parallel && sent_ < options_.count)
         ok = create();
@@ -36,7 +36,7 @@ private:
   };
 
   /// Controllers give a new namespace its service account, without which it takes no pods.
-  done await_account() {
+  error_or<> await_account() {
     const auto limit = clock::now() + std::chrono::seconds(30);
     for (;;) {
       const auto got = api_.get(collection("serviceaccounts", options_.name_space) + "/default");
@@ -50,7 +50,7 @@ private:
     }
   }
 
-  done create() {
+  error_or<> create() {
     const auto name = fmt::format("pod-{}-{:04}", run_, sent_++);
     auto body = bare_pod(name, run_, options_.image, options_.grace_s);
     pods_[name].sent = clock::now();
@@ -59,7 +59,7 @@ private:
     return {};
   }
 
-  done step() {
+  error_or<> step() {
     progress_.say(fmt::format("{} of {} pods", finished_, options_.count));
     if (interrupted()) return failure("interrupted");
     if (const auto event = feed_.next(clock::now() + event_feed::look)) return take(*event);
@@ -72,7 +72,7 @@ private:
     return {};
   }
 
-  done take(const event_feed::event& event) {
+  error_or<> take(const event_feed::event& event) {
     const auto it = pods_.find(std::string(api::string_at(event.object, {"metadata", "name"})));
     if (it == pods_.end()) return {};
     auto& p = it->second;
@@ -130,24 +130,21 @@ private:
 } // namespace
 
 int run_pods(const pods_options& options) {
-  const auto to = resolve(options.server);
-  if (!to) return complain(to.error());
+  const auto to = unwrap(resolve(options.server));
   catch_signals();
   auto out = open_report();
-  auto api = api_client::connect(*to);
-  if (!api) return complain(api.error());
-  out.facts.emplace_back("server", fmt::format("{} at {}", (*api)->server_version(), to->url()));
-  auto where = bench_namespace::open(**api, options.name_space);
-  if (!where) return complain(where.error());
+  auto api = unwrap(api_client::connect(to));
+  out.facts.emplace_back("server", fmt::format("{} at {}", api->server_version(), to.url()));
+  auto where = unwrap(bench_namespace::open(*api, options.name_space));
   const auto run = new_run_name();
   section figures{"pods"};
   figures.about = fmt::format(
       "created to Ready, {}, image {}",
       options.parallel == 1 ? "one at a time" : fmt::format("{} at a time", options.parallel), options.image);
-  const auto measured = pods_session(options, **api, run, figures).measure();
-  int code = measured ? 0 : complain(measured.error());
+  const auto measured = pods_session(options, *api, run, figures).measure();
+  int code = measured ? 0 : complain(measured.error().message());
   if (!options.keep)
-    if (auto ok = where->clean_up(**api, run, {"pods"}); !ok) code = complain(ok.error());
+    if (auto ok = where.clean_up(*api, run, {"pods"}); !ok) code = complain(ok.error().message());
   out.sections.push_back(std::move(figures));
   print_report(out, options.output);
   return code;

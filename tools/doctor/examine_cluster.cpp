@@ -1,16 +1,15 @@
 #include "actors/cluster/process/https_client.hpp"
 #include "actors/cluster/process/version.hpp"
 #include "net/certificates/certificate.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
-#include "policies/diagnostics/doctor/backup_checks.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
-#include "policies/diagnostics/doctor/component_checks.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
 #include "tools/inspect/problems.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/volume/command.hpp"
 #include <fmt/format.h>
 
@@ -30,7 +29,7 @@ auto fetch_cluster_info(const joining::address& server, const std::string& ca_ha
 }
 
 /// A kubelet has the time in its statistics, and an API server in the response that joining nodes read.
-tl::expected<api::time_point, std::string> node_time(api_client& cluster, const api::json::value& member) {
+error_or<api::time_point> node_time(api_client& cluster, const api::json::value& member) {
   if (api::has_text(member, {"components"}, "apiserver") && !api::has_text(member, {"components"}, "kubelet")) {
     const joining::address server{std::string(api::string_at(member, {"address"})),
                                   static_cast<std::uint16_t>(api::int_at(member, {"apiPort"}))};
@@ -43,7 +42,7 @@ tl::expected<api::time_point, std::string> node_time(api_client& cluster, const 
       fmt::format("/api/v1/nodes/{}/proxy/stats/summary?only_cpu_and_memory=true", api::string_at(member, {"name"})));
   if (!summary) return tl::unexpected(summary.error().message);
   if (const auto time = api::parse_time(api::string_at(*summary, {"node", "memory", "time"}))) return *time;
-  return tl::unexpected<std::string>("the kubelet's statistics have no time");
+  return failure("the kubelet's statistics have no time");
 }
 
 rules::findings examine_clocks(api_client& cluster, const api::json::array& members) {
@@ -59,7 +58,7 @@ rules::findings examine_clocks(api_client& cluster, const api::json::array& memb
     if (time)
       reading.time = *time;
     else
-      reading.error = time.error();
+      reading.error = time.error().message();
   }
   return rules::check_clocks(readings);
 }
@@ -86,7 +85,7 @@ rules::finding examine_server(const joining::address& server, const std::string&
   if (!response)
     return {"join", verdict::failed, "Cannot reach the cluster at " + address,
             "Check that the node runs, that firewalls allow this port, and that the token is for this cluster.",
-            response.error()};
+            response.error().message()};
   joining::join_request request;
   request.program = program_version();
   request.clock = std::chrono::floor<std::chrono::seconds>(kubectl::now().time_since_epoch()).count();

@@ -9,7 +9,10 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/program_settings.hpp"
 #include "net/certificates/certificate.hpp"
+#include "net/cni/plugin.hpp"
+#include "net/process/process.hpp"
 #include "net/process/programs.hpp"
+#include "net/tls/context.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/proxy/interface/overlay.hpp"
@@ -27,6 +30,45 @@
 #include <sys/utsname.h>
 
 namespace troupe::tools::doctor {
+
+namespace {
+
+/// A service has its own environment, such as that of /etc/default/troupe.
+std::string authorities_of_node(std::optional<int> pid) {
+  constexpr std::string_view variable = "SSL_CERT_FILE=";
+  const auto environment = pid ? actors::runtime::files::read(fmt::format("/proc/{}/environ", *pid)).value_or("") : "";
+  for (const auto entry : text::split(environment, '\0'))
+    if (entry.starts_with(variable) && entry != variable) return std::string(entry.substr(variable.size()));
+  return net::tls::system_authorities_file();
+}
+
+/// Returns the binary of the node if it is not that of this process, or else an empty string.
+std::string other_binary_of_node(int pid) {
+  const auto link = fmt::format("/proc/{}/exe", pid);
+  std::error_code unreadable;
+  if (std::filesystem::equivalent(link, "/proc/self/exe", unreadable)) return {};
+  return std::filesystem::read_symlink(link, unreadable).string();
+}
+
+} // namespace
+
+rules::findings examine_programs(std::optional<int> node_pid) {
+  std::vector<rules::program_facts> programs;
+  const auto add = [&](const char* name, const std::string& path) {
+    programs.push_back({name, path, net::process::is_bundled(path)});
+  };
+  for (const auto* name : {"runc", "crun", "conmon", "nft", "iptables", "modprobe", "mount", "haproxy", "restic", "wg"})
+    add(name, net::process::find_program(name));
+  const auto plugins = net::process::program_sources::of_this_process().cni_plugins(net::cni::usual_places);
+  add("portmap", net::cni::find_plugin(plugins, "portmap"));
+  auto out = rules::check_programs(net::process::bundle_root(), programs);
+  if (const auto other = node_pid ? other_binary_of_node(*node_pid) : ""; !other.empty())
+    out = {{"programs", rules::verdict::passed,
+            fmt::format("The node runs {}; run that binary's doctor to list its programs", other)}};
+  const auto authorities = authorities_of_node(node_pid);
+  out.push_back(rules::check_authorities(authorities, ::access(authorities.c_str(), R_OK) == 0));
+  return out;
+}
 
 using actors::cluster::no_address, actors::cluster::port_is_free, actors::cluster::running_in;
 
@@ -66,10 +108,10 @@ rules::findings examine_cgroups() {
 rules::findings examine_runtime(const cluster_config& node) {
   rules::findings out;
   if (node.container_runtime().kind == runtime_kind::cri) {
-    if (const auto error = actors::cri::complaint(node.container_runtime().endpoint); !error.empty())
-      out.push_back({"runtime", verdict::failed,
-                     "The runtime at " + node.container_runtime().endpoint + " is not ready",
-                     "Start the runtime, enable its CRI plugin, and run the command as root.", error});
+    if (const auto reachable = actors::cri::check_endpoint(node.container_runtime().endpoint); !reachable)
+      out.push_back(
+          {"runtime", verdict::failed, "The runtime at " + node.container_runtime().endpoint + " is not ready",
+           "Start the runtime, enable its CRI plugin, and run the command as root.", reachable.error().message()});
     return rules::or_passed(std::move(out), "runtime",
                             "The runtime at " + node.container_runtime().endpoint + " responds");
   }
@@ -133,7 +175,7 @@ rules::disk_facts measure_disk(const std::string& data_dir) {
   for (const auto end = clock::now() + std::chrono::seconds(2); out.syncs.size() < writes_max && clock::now() < end;) {
     const auto start = clock::now();
     if (!file || !kubectl::write_all(file.number(), block) || ::fdatasync(file.number()) != 0) {
-      out.error = files::failure("write").value();
+      out.error = files::errno_failure("write").value().message();
       out.syncs.clear();
       break;
     }
@@ -158,7 +200,7 @@ std::vector<rules::certificate_period> read_certificates(const cluster_config& n
       out.push_back({name, std::chrono::floor<api::duration>(facts->not_before),
                      std::chrono::floor<api::duration>(facts->not_after)});
     else
-      out.push_back({.name = name, .error = pem ? facts.error().message : pem.error()});
+      out.push_back({.name = name, .error = pem ? facts.error().message() : pem.error().message()});
   }
   return out;
 }
@@ -168,8 +210,9 @@ rules::finding examine_node(const cluster_config& node, bool is_member, bool is_
   if (is_member)
     return {"node", verdict::failed, fmt::format("Node {} is not running", node.node_name),
             "Start it with 'systemctl start troupe', or with the command that you used before."};
-  if (const auto error = policies::joining::node_name_error(node.node_name); !error.empty())
-    return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.", error};
+  if (const auto valid = policies::joining::validate_node_name(node.node_name); !valid)
+    return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.",
+            valid.error().message()};
   return {"node", verdict::passed,
           fmt::format("{} has no node yet; its name will be {}", node.data_dir, node.node_name)};
 }

@@ -3,9 +3,9 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/diagnostics/doctor/support_bundle.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/doctor/checks.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
 #include <archive.h>
@@ -73,7 +73,7 @@ void write_bundle(const std::string& path, const rules::findings& report, const 
   if (cluster) add_cluster(content, *cluster);
   const net::process::fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file && write_archive(file.number(), content)) return;
-  const auto error = actors::runtime::files::failure("cannot write " + path).value();
+  const auto error = actors::runtime::files::errno_failure("cannot write " + path).value();
   if (file) ::unlink(path.c_str());
   throw command_error(error);
 }

@@ -1,6 +1,5 @@
 #include "tools/image/image.hpp"
 #include "actors/runtime/cri/image_calls.hpp"
-#include "actors/runtime/cri/image_import.hpp"
 #include "actors/runtime/embedded/work_directory.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -8,8 +7,10 @@
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/process.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/rootless.hpp"
 #include "tools/options/output.hpp"
@@ -35,35 +36,34 @@ using actors::runtime::pull_request;
 /// Where a node has its images.
 class place {
 public:
-  template <class T> using outcome = tl::expected<T, std::string>;
   virtual ~place() = default;
-  virtual outcome<std::vector<std::string>> load(const std::string& path) = 0;
-  virtual outcome<std::vector<image_info>> list() = 0;
-  virtual outcome<image_info> pull(const pull_request& wanted) = 0;
+  virtual error_or<std::vector<std::string>> load(const std::string& path) = 0;
+  virtual error_or<std::vector<image_info>> list() = 0;
+  virtual error_or<image_info> pull(const pull_request& wanted) = 0;
   /// Returns false if the runtime cannot tag images.
-  virtual outcome<bool> add_tag(const std::string& /*image*/, const std::string& /*tag*/) { return false; }
+  virtual error_or<bool> add_tag(const std::string& /*image*/, const std::string& /*tag*/) { return false; }
   virtual bool has(const std::string& name) = 0;
-  virtual outcome<void> remove(const std::string& name) = 0;
+  virtual error_or<> remove(const std::string& name) = 0;
 };
 
 class own_place final : public place {
 public:
   explicit own_place(const std::string& data_dir) : store_(data_dir + "/images") {}
-  outcome<std::vector<std::string>> load(const std::string& path) override { return store_.load(path); }
-  outcome<std::vector<image_info>> list() override {
+  error_or<std::vector<std::string>> load(const std::string& path) override { return store_.load(path); }
+  error_or<std::vector<image_info>> list() override {
     std::vector<image_info> out;
     for (auto& image : store_.list())
       out.push_back(image.info());
     return out;
   }
-  outcome<image_info> pull(const pull_request& wanted) override {
+  error_or<image_info> pull(const pull_request& wanted) override {
     return store_.pull(wanted).map([](const auto& image) { return image.info(); });
   }
-  outcome<bool> add_tag(const std::string& image, const std::string& tag) override {
+  error_or<bool> add_tag(const std::string& image, const std::string& tag) override {
     return store_.add_tag(image, tag).map([] { return true; });
   }
   bool has(const std::string& name) override { return store_.find(name).has_value(); }
-  outcome<void> remove(const std::string& name) override { return store_.remove(name); }
+  error_or<> remove(const std::string& name) override { return store_.remove(name); }
 
 private:
   actors::runtime::image_store store_;
@@ -72,21 +72,21 @@ private:
 class runtime_place final : public place {
 public:
   explicit runtime_place(std::string endpoint) : endpoint_(std::move(endpoint)), client_(endpoint_) {}
-  outcome<std::vector<std::string>> load(const std::string& path) override {
+  error_or<std::vector<std::string>> load(const std::string& path) override {
     return cri::import_image(endpoint_, path);
   }
-  outcome<std::vector<image_info>> list() override { return cri::list_images(client_); }
-  outcome<image_info> pull(const pull_request& wanted) override {
+  error_or<std::vector<image_info>> list() override { return cri::list_images(client_); }
+  error_or<image_info> pull(const pull_request& wanted) override {
     auto found = cri::pull_image(client_, wanted);
     if (!found) return tl::unexpected(found.error());
-    if (!*found) return tl::unexpected("the runtime does not list " + wanted.image + " after pulling it");
+    if (!*found) return failure("the runtime does not list " + wanted.image + " after pulling it");
     return **found;
   }
   bool has(const std::string& name) override {
     auto found = cri::find_image(client_, name);
     return found && *found;
   }
-  outcome<void> remove(const std::string& name) override { return cri::remove_image(client_, name); }
+  error_or<> remove(const std::string& name) override { return cri::remove_image(client_, name); }
 
 private:
   std::string endpoint_;
@@ -120,24 +120,24 @@ std::string human_size(std::uint64_t bytes) {
 }
 
 /// Copies standard input ("-") or a pipe to a file, which can be read several times and by containerd's `ctr`.
-place::outcome<std::string> save_stream(const std::string& path, const std::string& file) {
+error_or<std::string> save_stream(const std::string& path, const std::string& file) {
   namespace files = actors::runtime::files;
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!from) return files::failure("open");
+  if (!from) return files::errno_failure("open");
   if (::isatty(from.number()))
-    return tl::unexpected<std::string>("the input is a terminal; try: docker save IMAGE | troupe image load -");
+    return failure("the input is a terminal; try: docker save IMAGE | troupe image load -");
   std::ofstream copy(file, std::ios::binary);
   std::vector<char> buffer(256 * 1024);
   ssize_t size = 0;
   while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) copy.write(buffer.data(), size);
-  if (size < 0) return files::failure("read");
-  if (!copy.flush()) return files::failure("write " + file);
-  if (copy.tellp() == 0) return tl::unexpected<std::string>("the input is empty");
+  if (size < 0) return files::errno_failure("read");
+  if (!copy.flush()) return files::errno_failure("write " + file);
+  if (copy.tellp() == 0) return failure("the input is empty");
   return file;
 }
 
 /// Exports an image from Docker, or else from Podman.
-place::outcome<std::string> save_from_engine(const std::string& name, const std::string& file) {
+error_or<std::string> save_from_engine(const std::string& name, const std::string& file) {
   std::string error = "there is no such file";
   for (const auto* engine : {"docker", "podman"}) {
     // `env` searches the PATH, and exits with 127 if the engine is not installed.
@@ -153,7 +153,7 @@ place::outcome<std::string> save_from_engine(const std::string& name, const std:
 }
 
 /// Returns the path of an archive or layout for the source. It creates `scratch_file` if the source has none.
-place::outcome<std::string> file_for(const std::string& source, const std::string& scratch_file) {
+error_or<std::string> file_for(const std::string& source, const std::string& scratch_file) {
   std::error_code ignored;
   if (source == "-" || source == "/dev/stdin") return save_stream("-", scratch_file);
   if (std::filesystem::is_other(source, ignored)) return save_stream(source, scratch_file);
@@ -162,7 +162,7 @@ place::outcome<std::string> file_for(const std::string& source, const std::strin
 }
 
 /// Only the unpacking runs in the user namespace, because Podman would take the user for root there.
-place::outcome<std::vector<std::string>> load_without_root(const std::string& data_dir, const std::string& path) {
+error_or<std::vector<std::string>> load_without_root(const std::string& data_dir, const std::string& path) {
   const auto result = net::process::run(
       {.argv = net::process::command_line::trusted(
            local_cluster::in_new_user_namespace({"image", "load", "--data-dir", data_dir, "--", path})),
@@ -176,8 +176,8 @@ place::outcome<std::vector<std::string>> load_without_root(const std::string& da
 
 /// Podman stores shop:1 as localhost/shop:1, but in a pod it means docker.io/library/shop:1. This adds the name that
 /// the user typed. An archive has no such name, so a local cluster gets the name without "localhost/".
-place::outcome<std::vector<std::string>> add_short_names(place& node, const std::vector<std::string>& loaded,
-                                                         const std::string& source, bool is_local_cluster) {
+error_or<std::vector<std::string>> add_short_names(place& node, const std::vector<std::string>& loaded,
+                                                   const std::string& source, bool is_local_cluster) {
   constexpr std::string_view podman_prefix = "localhost/";
   std::error_code ignored;
   const bool is_file = source == "-" || std::filesystem::exists(source, ignored);
@@ -197,7 +197,7 @@ place::outcome<std::vector<std::string>> add_short_names(place& node, const std:
 }
 
 /// Lists each image once, with its names on all nodes.
-place::outcome<std::vector<image_info>> list_on_all(const std::vector<std::string>& data_dirs) {
+error_or<std::vector<image_info>> list_on_all(const std::vector<std::string>& data_dirs) {
   std::vector<image_info> out;
   for (const auto& data_dir : data_dirs) {
     if (::access((data_dir + "/images/index.json").c_str(), R_OK) != 0 && errno == EACCES)
@@ -216,10 +216,10 @@ place::outcome<std::vector<image_info>> list_on_all(const std::vector<std::strin
 }
 
 /// Returns a record of the archive's version and images. `last` is the record from the previous start, or null.
-place::outcome<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
+error_or<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
   struct stat status{};
-  if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::failure("read");
-  if (!S_ISREG(status.st_mode)) return tl::unexpected<std::string>("not a regular file");
+  if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::errno_failure("read");
+  if (!S_ISREG(status.st_mode)) return failure("not a regular file");
   const auto version = fmt::format("{} {}.{}", status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
   const auto is_present = [&](const auto& name) { return name.is_string() && to.has(std::string(name.get_string())); };
   const auto* images = last ? api::array_at(*last, {"images"}) : nullptr;
@@ -255,7 +255,7 @@ std::vector<std::string> import_archives(const std::string& data_dir) {
   }
   if (api::json::value(record) != previous)
     if (const auto saved = net::certificates::save_private(record_file, api::json::serialize(record)); !saved)
-      errors.push_back("imported images are not protected from garbage collection: " + saved.error().message);
+      errors.push_back("imported images are not protected from garbage collection: " + saved.error().message());
   return errors;
 }
 
@@ -267,7 +267,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
   for (const auto& source : sources) {
     const actors::runtime::work_directory work(data_dirs.at(0) + "/images");
     const auto file = file_for(source, work.path() + "/input");
-    place::outcome<std::vector<std::string>> names;
+    error_or<std::vector<std::string>> names;
     for (const auto& data_dir : data_dirs)
       if (names)
         names = file.and_then([&](const std::string& path) {
@@ -275,7 +275,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
           const auto loaded = is_root ? node->load(path) : load_without_root(data_dir, path);
           return loaded ? add_short_names(*node, *loaded, source, is_local_cluster) : loaded;
         });
-    if (!names) code = report_error(err, source + ": " + names.error());
+    if (!names) code = report_error(err, source + ": " + names.error().message());
     for (auto& n : names.value_or(std::vector<std::string>())) out << "loaded " << n << "\n";
   }
   return code;
@@ -283,7 +283,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
 
 int list(const std::vector<std::string>& data_dirs, const std::string& format, std::ostream& out, std::ostream& err) {
   auto found = list_on_all(data_dirs);
-  if (!found) return report_error(err, found.error());
+  if (!found) return report_error(err, found.error().message());
   if (is_document(format)) {
     api::json::array all;
     for (auto& i : *found)
@@ -294,27 +294,23 @@ int list(const std::vector<std::string>& data_dirs, const std::string& format, s
     out << document_text(all, format);
     return 0;
   }
-  struct row {
-    std::string name, tag, id, size;
-  };
-  std::vector<row> rows{{"IMAGE", "TAG", "IMAGE ID", "SIZE"}};
+  std::string rows = "IMAGE\tTAG\tIMAGE ID     \tSIZE\n";
   for (auto& i : *found) {
-    auto id = i.id.substr(7, 13), size = human_size(i.size_bytes);
-    for (auto& t : i.tags) rows.push_back({t.substr(0, t.rfind(':')), t.substr(t.rfind(':') + 1), id, size});
+    const auto add_row = [&](const std::string& name, const std::string& tag) {
+      rows += fmt::format("{}\t{}\t{}\t{}\n", name, tag, i.id.substr(7, 13), human_size(i.size_bytes));
+    };
+    for (auto& t : i.tags) add_row(t.substr(0, t.rfind(':')), t.substr(t.rfind(':') + 1));
     if (i.tags.empty())
-      rows.push_back(
-          {i.digests.empty() ? "<none>" : i.digests[0].substr(0, i.digests[0].find('@')), "<none>", id, size});
+      add_row(i.digests.empty() ? "<none>" : i.digests[0].substr(0, i.digests[0].find('@')), "<none>");
   }
-  std::size_t name = 0, tag = 0;
-  for (auto& r : rows) name = std::max(name, r.name.size()), tag = std::max(tag, r.tag.size());
-  for (auto& r : rows) out << fmt::format("{:{}}   {:{}}   {:13}   {}\n", r.name, name, r.tag, tag, r.id, r.size);
+  out << policies::kubectl::tab_writer{}.aligned(rows);
   return 0;
 }
 
 int pull(const std::vector<std::string>& data_dirs, const std::string& name, const std::string& user,
          const std::string& password, std::ostream& out, std::ostream& err) {
   if (::geteuid() != 0) return report_error(err, needs_root);
-  place::outcome<image_info> image;
+  error_or<image_info> image;
   for (const auto& data_dir : data_dirs) {
     pull_request request{.image = name};
     const actors::runtime::registry_settings registries(data_dir);
@@ -329,7 +325,7 @@ int pull(const std::vector<std::string>& data_dirs, const std::string& name, con
       for (const auto& login : policies::oci::logins_for(of_node.logins, name))
         request.secrets.push_back({login.user, login.password});
     image = images_of(data_dir)->pull(request);
-    if (!image) return report_error(err, image.error());
+    if (!image) return report_error(err, image.error().message());
   }
   out << "pulled " << (image->digests.empty() ? image->id : image->digests[0]) << "\n";
   return 0;
@@ -341,7 +337,7 @@ int remove(const std::vector<std::string>& data_dirs, const std::vector<std::str
   int code = 0;
   for (const auto& name : names) {
     bool exists = false;
-    place::outcome<void> removed;
+    error_or<> removed;
     for (const auto& data_dir : data_dirs)
       if (const auto node = images_of(data_dir); removed && node->has(name)) {
         exists = true;

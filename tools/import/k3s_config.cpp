@@ -2,10 +2,10 @@
 #include "net/user_files/text_file.hpp"
 #include "policies/api/documents/yaml_writer.hpp"
 #include "policies/cluster/k3s/registries.hpp"
-#include "policies/cluster/k3s/service.hpp"
+#include "policies/cluster/k3s/settings.hpp"
 #include "storage/files/replace.hpp"
 #include "tools/import/report.hpp"
-#include "tools/troupe/settings_file.hpp"
+#include "tools/troupe/settings.hpp"
 #include <set>
 
 namespace troupe::tools::kubectl::importing {
@@ -19,7 +19,7 @@ using output_files = std::map<fs::path, std::string>;
 
 json::object read_k3s_file(const arguments& flags, const fs::path& path) {
   const auto loaded = load_settings_file(path);
-  if (!loaded) throw failure(loaded.error());
+  if (!loaded) throw failure(loaded.error().message());
   inform(flags, "Read {}\n", path.string());
   return loaded->value().is_null() ? json::object() : loaded->value().get_object();
 }
@@ -56,7 +56,7 @@ std::vector<k3s::translation> read_k3s_service(const arguments& flags, const std
     return {{.source = "(service)", .note = "to translate its flags, name its unit with --k3s-service"}};
   const auto load = [&](const std::string& path) {
     const auto content = net::user_files::read_text(path);
-    if (!content) throw failure(content.error());
+    if (!content) throw failure(content.error().message());
     inform(flags, "Read {}\n", path);
     return *content + "\n\n";
   };
@@ -147,13 +147,13 @@ void import_k3s_config(const arguments& flags) {
   };
   json::array refused, rows;
   std::erase_if(all, [&](const k3s::translation& each) {
-    const auto error = each.setting.empty() ? "" : node_setting_error(each.setting, each.value);
-    if (!error.empty()) refused.push_back(row("refused", each.source, error));
-    return !error.empty();
+    const auto valid = each.setting.empty() ? error_or<>() : check_node_setting(each.setting, each.value);
+    if (!valid) refused.push_back(row("refused", each.source, valid.error().message()));
+    return !valid;
   });
   for (const auto& path : registries.certificates)
     if (const auto content = net::user_files::read_bytes(path); !content)
-      refused.push_back(row("refused", "registry certificate", content.error()));
+      refused.push_back(row("refused", "registry certificate", content.error().message()));
   auto files = add_registries(registries, to, all);
   if (s3 && k3s::settings_of(all).contains("backup-s3-url")) {
     files[to / "s3-credentials"] = s3->credentials;

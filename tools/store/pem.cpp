@@ -12,11 +12,11 @@ struct wanted {
 };
 
 /// Reads the files that have a name.
-tl::expected<void, std::string> read_files(std::initializer_list<wanted> files) {
+error_or<> read_files(std::initializer_list<wanted> files) {
   for (auto& f : files) {
     if (f.path.empty()) continue;
     auto text = read_pem(f.path);
-    if (!text) return tl::make_unexpected("read " + text.error());
+    if (!text) return failure("read " + text.error().message());
     f.to = std::move(*text);
   }
   return {};
@@ -24,19 +24,19 @@ tl::expected<void, std::string> read_files(std::initializer_list<wanted> files) 
 
 } // namespace
 
-tl::expected<std::optional<net::etcd::server_tls>, std::string>
-read_server_tls(const std::string& certificate, const std::string& key, const std::string& client_ca) {
+error_or<std::optional<net::etcd::server_tls>> read_server_tls(const std::string& certificate, const std::string& key,
+                                                               const std::string& client_ca) {
   if (certificate.empty() && key.empty() && client_ca.empty()) return std::nullopt;
-  if (certificate.empty() || key.empty()) return tl::make_unexpected("TLS requires both --cert and --key");
+  if (certificate.empty() || key.empty()) return failure("TLS requires both --cert and --key");
   net::etcd::server_tls out;
   auto ok = read_files({{certificate, out.certificate}, {key, out.key}, {client_ca, out.client_ca}});
   if (!ok) return tl::unexpected(ok.error());
   return out;
 }
 
-tl::expected<net::etcd::client_tls, std::string>
-read_client_tls(const std::string& ca, const std::string& certificate, const std::string& key) {
-  if (certificate.empty() != key.empty()) return tl::make_unexpected("--cert and --key must be used together");
+error_or<net::etcd::client_tls> read_client_tls(const std::string& ca, const std::string& certificate,
+                                                const std::string& key) {
+  if (certificate.empty() != key.empty()) return failure("--cert and --key must be used together");
   net::etcd::client_tls out;
   auto ok = read_files({{ca, out.ca}, {certificate, out.certificate}, {key, out.key}});
   if (!ok) return tl::unexpected(ok.error());

@@ -1,5 +1,4 @@
 #include "actors/cluster/lifecycle/instance.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
@@ -8,7 +7,8 @@
 #include "actors/runtime/component.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "actors/runtime/program_settings.hpp"
-#include "policies/api/documents/words.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
 #include "tools/options/output.hpp"
@@ -20,7 +20,6 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <iostream>
 #include <memory>
 #include <unistd.h>
 
@@ -50,7 +49,7 @@ struct down_settings {
 
 /// Asks before data that cannot be recreated is deleted. Scripts are never asked.
 bool deletion_confirmed(const down_settings& s, const std::string& folder, bool has_store) {
-  if (s.yes || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return true;
+  if (s.yes || !can_prompt()) return true;
   std::string loss;
   if (s.deletes == deletion::membership && has_store)
     loss = "This deletes the node's copy of the cluster store. If no other host has the store, all API objects "
@@ -60,10 +59,8 @@ bool deletion_confirmed(const down_settings& s, const std::string& folder, bool 
       loss = fmt::format("This permanently deletes the data of these PersistentVolumes:\n{}"
                          "To keep it, use 'troupe node reset' instead.\n", volumes);
   if (loss.empty()) return true;
-  fmt::print(stderr, "{}Continue? [y/N] ", loss);
-  std::string answer;
-  std::getline(std::cin, answer);
-  return policies::documents::read_truth(answer).value_or(false);
+  fmt::print(stderr, "{}", loss);
+  return prompt_to_continue();
 }
 
 /// Stops the pods of a node whose process has exited. Returns what could not be removed.
@@ -98,7 +95,7 @@ void print_down_result(const down_settings& s, const std::string& folder, bool w
   }
 }
 
-tl::expected<void, std::string> purge_and_report(const down_settings& s, const std::string& folder) {
+error_or<> purge_and_report(const down_settings& s, const std::string& folder) {
   std::error_code error;
   // The next start would fail on a link whose target is gone.
   const auto as_given = s.data_dir.substr(0, s.data_dir.find_last_not_of('/') + 1);
@@ -136,7 +133,7 @@ int run_down(const down_settings& s) {
     return complain(fmt::format("process {} did not exit, even after SIGKILL", *still));
   // A purge also deletes a directory whose cluster.json is damaged, and a reset can be repeated.
   if (!config && s.deletes != deletion::everything) {
-    if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error());
+    if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error().message());
     if (s.deletes == deletion::nothing) return complain("there is no cluster in " + folder);
   }
   const auto left = config ? tear_down(*config, s) : std::vector<std::string>();
@@ -146,10 +143,10 @@ int run_down(const down_settings& s) {
       }))
     return complain("pod volumes are still mounted, so nothing was deleted; unmount them and try again");
   const auto rejoin = rejoin_command(folder); // A reset deletes the file that has the roles.
-  tl::expected<void, std::string> deleted;
+  error_or<> deleted;
   if (s.deletes == deletion::everything) deleted = purge_and_report(s, folder);
   if (s.deletes == deletion::membership && config) deleted = reset_data_dir(*config);
-  if (!deleted) return complain(deleted.error());
+  if (!deleted) return complain(deleted.error().message());
   print_down_result(s, folder, pid.has_value(), left, rejoin);
   return left.empty() ? 0 : 1;
 }
@@ -179,7 +176,7 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
   }
   if (removed && !is_document(format)) fmt::print("{}\n", removed_text(folder));
   if (pid && needs_ready)
-    if (const auto ready = inspect::check_local_readiness(folder); !ready) return complain(ready.error());
+    if (const auto ready = inspect::check_local_readiness(folder); !ready) return complain(ready.error().message());
   return pid ? 0 : 1;
 }
 
@@ -247,11 +244,7 @@ Examples:
     if (*status && settings.data_dir.empty() && flags->config_file.empty() && !flags->needs_ready)
       if (const auto local = local_cluster::current_cluster())
         return local_cluster::print_status(*local, settings.format);
-    if (settings.data_dir.empty()) {
-      auto configured = data_dir_in_file(flags->config_file);
-      if (!configured) return complain(configured.error());
-      settings.data_dir = std::move(*configured);
-    }
+    if (settings.data_dir.empty()) settings.data_dir = unwrap(data_dir_in_file(flags->config_file));
     if (*status) return run_status(settings.data_dir, settings.format, flags->needs_ready);
     if (*reset) settings.deletes = deletion::membership;
     if (flags->purge) settings.deletes = deletion::everything;

@@ -1,9 +1,9 @@
 #include "tools/troupe/master.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "tools/options/command_error.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
+#include "policies/framework/command_error.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fmt/format.h>
@@ -38,7 +38,7 @@ std::string kubeconfig_of(const cluster_choice& c) {
   return std::filesystem::exists(here, error) ? here : std::string();
 }
 
-tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) try {
+error_or<endpoint> find_cluster(const cluster_choice& c) try {
   const auto file = kubeconfig_of(c);
   const auto last_resort = file.empty() && !has_kubeconfig_variable() ? local_data_dir() + "/kubeconfig" : "";
   auto found = resolve({.kubeconfig = file, .context = c.context, .last_resort = last_resort});
@@ -49,15 +49,15 @@ tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) try {
       std::filesystem::exists(directory / "pki/ca.key", error) ||
       std::filesystem::exists(directory / "kubeconfig", error))
     return found;
-  return tl::make_unexpected(fmt::format("{}.\nThis node has no API server, so it has no kubeconfig. Run the command "
-                                         "on a host with an API server, or copy <data-dir>/kubeconfig from there and "
-                                         "set its server to that host's address.",
-                                         found.error()));
+  return failure(fmt::format("{}.\nThis node has no API server, so it has no kubeconfig. Run the command "
+                             "on a host with an API server, or copy <data-dir>/kubeconfig from there and "
+                             "set its server to that host's address.",
+                             found.error()));
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
 
-api_client::opened open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {
+error_or<std::unique_ptr<api_client>> open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {
   return find_cluster(c).and_then([&](const endpoint& to) { return api_client::connect(to, timeout); });
 }
 
@@ -65,26 +65,8 @@ std::unique_ptr<api_client> connect_cluster(const cluster_choice& c) { return un
 
 std::vector<json::object> objects_at(const json::object& document, std::string_view name) {
   std::vector<json::object> out;
-  if (const auto* items = api::array_at(document, {name}))
-    for (const auto& item : *items)
-      if (item.is_object()) out.push_back(item.get_object());
-  return out;
-}
-
-std::string table_of(const std::vector<std::vector<std::string>>& rows) {
-  std::vector<std::size_t> widths;
-  for (auto& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i)
-      widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string out;
-  for (auto& row : rows) {
-    std::string line;
-    for (std::size_t i = 0; i < row.size(); ++i)
-      line += fmt::format("{:<{}}", row[i], widths[i] + 2);
-    out += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
-  }
+  for (const auto& item : api::list_at(document, {name}))
+    if (item.is_object()) out.push_back(item.get_object());
   return out;
 }
 
@@ -114,7 +96,7 @@ void print_objects(const std::vector<json::object>& objects, std::initializer_li
     for (std::size_t i = 0; i < objects.size(); ++i)
       rows[i + 1].push_back(cell(objects[i], column.member, column.otherwise));
   }
-  fmt::print("{}", table_of(rows));
+  fmt::print("{}", policies::inspection::rendered(rows));
 }
 
 } // namespace troupe::tools

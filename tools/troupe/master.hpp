@@ -1,12 +1,12 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
 #include "tools/client/api_client.hpp"
-#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include <chrono>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace CLI {
@@ -30,10 +30,10 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
 /// Returns the kubeconfig of --kubeconfig, of --data-dir or of the local node. The result is empty if kubectl's rules
 /// apply instead: with $KUBECONFIG or --context, or without a local node.
 [[nodiscard]] std::string kubeconfig_of(const cluster_choice& c);
-[[nodiscard]] tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c);
+[[nodiscard]] error_or<endpoint> find_cluster(const cluster_choice& c);
 /// Connects to that cluster. `timeout` applies to each response.
-[[nodiscard]] api_client::opened open_cluster(const cluster_choice& c,
-                                              std::chrono::milliseconds timeout = std::chrono::minutes(2));
+[[nodiscard]] error_or<std::unique_ptr<api_client>>
+open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
 /// Like `open_cluster`, but throws a `command_error`.
 [[nodiscard]] std::unique_ptr<api_client> connect_cluster(const cluster_choice& c);
@@ -41,8 +41,6 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
 /// Returns the objects in the list `name`, which may be missing.
 [[nodiscard]] std::vector<api::json::object> objects_at(const api::json::object& document, std::string_view name);
 
-/// A table with two spaces between its columns; the first row is the head.
-[[nodiscard]] std::string table_of(const std::vector<std::vector<std::string>>& rows);
 /// A member as text: strings without quotes, lists with commas, `otherwise` for null.
 [[nodiscard]] std::string cell(const api::json::object& row, std::string_view name, std::string_view otherwise = "");
 

@@ -4,8 +4,8 @@
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/process_control.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_settings.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/lifecycle/start.hpp"
 #include "actors/cluster/process/actor_queries.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
@@ -25,14 +25,15 @@
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/client/endpoint.hpp"
 #include "tools/dashboard/site.hpp"
 #include "tools/image/image.hpp"
-#include "tools/options/shell_word.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
 #include <atomic>
@@ -66,13 +67,13 @@ bool host_is_stopping() {
 }
 
 /// Catches shell syntax that would otherwise create a directory with an odd name. Existing paths are always accepted.
-std::string path_flag_error(const start_settings& s) {
+error_or<> check_path_flags(const start_settings& s) {
   std::error_code error;
   for (const auto& [flag, path] : {std::pair{"--data-dir", s.cluster.data_dir}, {"--kubeconfig", s.kubeconfig}})
     if (path.starts_with('~') && !std::filesystem::exists(path, error))
-      return fmt::format("{}: the ~ in {} was not expanded by a shell; use an absolute path", flag, path);
+      return failure(fmt::format("{}: the ~ in {} was not expanded by a shell; use an absolute path", flag, path));
   if (s.kubeconfig.find(":/") != std::string::npos && !std::filesystem::exists(s.kubeconfig, error))
-    return fmt::format("--kubeconfig: {} is a list of files; choose one of them", s.kubeconfig);
+    return failure(fmt::format("--kubeconfig: {} is a list of files; choose one of them", s.kubeconfig));
   return {};
 }
 
@@ -80,25 +81,17 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
                        double seconds) {
   auto headline = c.founder ? fmt::format("Cluster ready in {:.2f} s", seconds)
                             : fmt::format("Node {} ready in {:.2f} s", c.node_name, seconds);
-  auto stop = fmt::format("{}Stop it with: troupe down --data-dir {}", placement_lines(c), shell_word(c.data_dir));
+  auto stop =
+      fmt::format("{}Stop it with: troupe down --data-dir {}", placement_lines(c), text::shell_word(c.data_dir));
   if (!serves_api(c)) return fmt::format("{}\n\n{}", headline, stop);
   std::string etcd;
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
-                       "list\n", c.etcd_url, shell_word(c.data_dir + "/pki"));
+                       "list\n", c.etcd_url, text::shell_word(c.data_dir + "/pki"));
   return fmt::format("{}: {}\n\n  export KUBECONFIG={}\n  kubectl{} get nodes\n{}\n"
                      "If kubectl is not installed, use 'troupe kubectl'.\n{}",
-                     headline, local_api_url(c), shell_word(kubeconfig),
+                     headline, local_api_url(c), text::shell_word(kubeconfig),
                      context.is_current ? "" : " --context " + context.name, etcd, stop);
-}
-
-sigset_t block_signals() {
-  sigset_t set;
-  sigemptyset(&set);
-  for (int s : {SIGINT, SIGTERM, SIGHUP, SIGUSR1}) sigaddset(&set, s);
-  pthread_sigmask(SIG_BLOCK, &set, nullptr);
-  signal(SIGPIPE, SIG_IGN);
-  return set;
 }
 
 int leave(const cluster_config& config) {
@@ -115,10 +108,10 @@ int exit_as_clone(const cluster_config& config, int ready_fd) {
   return status_removed;
 }
 
-tl::expected<policies::authentication::review_webhook, std::string> read_webhook(const std::string& file) {
+error_or<policies::authentication::review_webhook> read_webhook(const std::string& file) {
   const auto server = resolve({.kubeconfig = file, .credential_plugins = false});
-  if (!server) return tl::make_unexpected(fmt::format("the webhook's kubeconfig {}: {}", file, server.error()));
-  if (!server->tls) return tl::make_unexpected(fmt::format("the server of {} must begin with https://", file));
+  if (!server) return failure(fmt::format("the webhook's kubeconfig {}", file), server.error());
+  if (!server->tls) return failure(fmt::format("the server of {} must begin with https://", file));
   return policies::authentication::review_webhook{{.url = server->url(),
                                                    .authorities = server->ca_pem,
                                                    .unverified = !server->verify,
@@ -187,9 +180,7 @@ struct process_owner {
     return true;
   }
 
-  void set_serving() const {
-    if (!control->serving.exchange(true)) actors::notify(control->lifecycle.get(), actors::changed_atom::value);
-  }
+  void set_serving() const { control->set_serving(); }
 };
 
 int serve(cluster_process& cluster, const process_owner& owner, const sigset_t& signals) {
@@ -219,7 +210,7 @@ public:
       began_ = clock::now();
       poll_interval = std::chrono::milliseconds(1);
     }
-    poll_interval = std::min(poll_interval * 2, std::chrono::milliseconds(250));
+    poll_interval = policies::queueing::backoff_delay(poll_interval, std::chrono::milliseconds(250), 1);
     node = cluster.readiness();
     missing = fmt::format("node {} to become Ready ({})", cluster.config().node_name, node.problem);
     waited = clock::now() - began_ - (node.is_starting ? registration_time : std::chrono::seconds(0));
@@ -244,7 +235,7 @@ void report_offline(const cluster_config& c, starter& to, service_manager& manag
   manager.ready(headline);
   to.later(fmt::format("{}\nIt keeps trying to connect. Its log is {}/troupe.log\n"
                        "Stop it with: troupe down --data-dir {}",
-                       headline, c.data_dir, shell_word(c.data_dir)));
+                       headline, c.data_dir, text::shell_word(c.data_dir)));
 }
 
 /// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
@@ -281,6 +272,15 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
 
 } // namespace
 
+sigset_t block_signals(std::initializer_list<int> numbers) {
+  sigset_t set;
+  sigemptyset(&set);
+  for (int s : numbers) sigaddset(&set, s);
+  pthread_sigmask(SIG_BLOCK, &set, nullptr);
+  signal(SIGPIPE, SIG_IGN);
+  return set;
+}
+
 int complain(const std::string& what) {
   fmt::print(stderr, "troupe: {}\n", text::escape_controls(what));
   return 1;
@@ -291,25 +291,28 @@ int fail(const start_settings& s, const std::string& why) {
   return complain(why);
 }
 
-std::string start_error(const start_settings& s) {
+error_or<> check_can_start(const start_settings& s) {
   const auto& c = s.cluster;
   const auto& registries = c.options.get<actors::kubelet::kubelet_config>().pulls.registries;
   if (!registries.providers_dir.empty() && registries.providers_file.empty())
-    return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
-  if (auto error = path_flag_error(s); !error.empty()) return error;
+    return failure("--image-credential-provider-bin-dir requires --image-credential-provider-config");
+  if (auto valid = check_path_flags(s); !valid) return valid;
   if (actors::kubelet::standard_directory(c.data_dir).has_pods_of_another_node())
-    return fmt::format("--data-dir: another node uses {} as its kubelet directory; choose another path", c.data_dir);
+    return failure(
+        fmt::format("--data-dir: another node uses {} as its kubelet directory; choose another path", c.data_dir));
   if (!needs_root(c)) return {};
   if (geteuid() != 0 && c.worker)
-    return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";
-  if (geteuid() != 0) return "the dns, proxy and ingress components need root: use sudo";
+    return failure(
+        "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow");
+  if (geteuid() != 0) return failure("the dns, proxy and ingress components need root: use sudo");
   const auto reserved = c.options.get<actors::kubelet::kubelet_options>().reserved();
   if (reserved == policies::node::reserved_resources{}) return {};
   const auto machine = actors::kubelet::machine_facts(c.data_dir);
   if (reserved.milli_cpu < machine.milli_cpu && reserved.memory_bytes < machine.memory_bytes) return {};
-  return fmt::format("--system-reserved and --kube-reserved leave nothing for pods: they reserve {}m CPU and {} MiB of "
-                     "memory, and this machine has {}m and {} MiB",
-                     reserved.milli_cpu, reserved.memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20);
+  return failure(
+      fmt::format("--system-reserved and --kube-reserved leave nothing for pods: they reserve {}m CPU and {} MiB of "
+                  "memory, and this machine has {}m and {} MiB",
+                  reserved.milli_cpu, reserved.memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20));
 }
 
 std::string placement_lines(const cluster_config& c) {
@@ -351,23 +354,23 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   actors::runtime::apply_program_settings(saved);
   start_upgrade_agent(owner.process, s.ready_fd);
   auto lock = data_dir_lock::take(saved.data_dir);
-  if (!lock) return fail(s, lock.error());
+  if (!lock) return fail(s, lock.error().message());
   storage::engine::disk_reserve reserve(saved.data_dir + "/store");
   saved.disabled = s.disabled.value_or(saved.disabled);
   const auto node = run_blocking(prepare_start({local_host()}, saved, s.cluster));
-  if (!node && policies::cluster::is_clone_error(node.error())) return exit_as_clone(saved, s.ready_fd);
+  if (!node && node.error().code() == error_code::cloned) return exit_as_clone(saved, s.ready_fd);
   if (!node && noted_removal(saved.data_dir)) {
-    starter(s.ready_fd).failed(node.error());
+    starter(s.ready_fd).failed(node.error().message());
     return leave(saved);
   }
-  if (!node) return fail(s, node.error());
+  if (!node) return fail(s, node.error().message());
   const auto& config = node->config;
   auto secret = serves_api(config) ? discovery_keys(s) : std::nullopt;
-  if (!secret) return fail(s, secret.error());
+  if (!secret) return fail(s, secret.error().message());
   forget_discovery_secret();
   const auto import_errors =
       actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
-  auto signals = block_signals();
+  auto signals = block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1});
   auto manager = service_manager::of_this_process();
   std::atomic<bool> ready{false};
   owner.control->wake = [main_thread = pthread_self()] { pthread_kill(main_thread, SIGUSR1); };
@@ -382,8 +385,9 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   options.discovery = *secret;
   options.notify_socket = manager.socket_name();
   auto cluster = cluster_process::start(*node, std::move(options));
-  if (!cluster && revert_settings(config, local_host(), cluster.error())) return owner.process.restart(s.ready_fd);
-  if (!cluster) return fail(s, cluster.error());
+  if (!cluster && revert_settings(config, local_host(), cluster.error().message()))
+    return owner.process.restart(s.ready_fd);
+  if (!cluster) return fail(s, cluster.error().message());
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto warnings = wait_until_ready(**cluster, ready, signals, owner, s, manager);
   if (!warnings) return warnings.error();

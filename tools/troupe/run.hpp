@@ -2,6 +2,7 @@
 #include "actors/cluster/process/process.hpp"
 #include "tools/troupe/settings.hpp"
 #include <chrono>
+#include <csignal>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -17,11 +18,14 @@ namespace troupe::tools {
 int complain(const std::string& what);
 /// The same to the program that started this one in the background, too.
 int fail(const start_settings& settings, const std::string& why);
-/// Why this user cannot start a node with these settings on this machine; empty if nothing prevents it.
-[[nodiscard]] std::string start_error(const start_settings& settings);
+/// Fails if this user cannot start a node with these settings on this machine.
+[[nodiscard]] error_or<> check_can_start(const start_settings& settings);
 
 /// Returns lines that list the node's components and what is disabled, unless they are the defaults of its roles.
 [[nodiscard]] std::string placement_lines(const actors::cluster::cluster_config& config);
+
+/// Also ignores SIGPIPE. Call this before any thread starts, so that only the main thread receives the signals.
+[[nodiscard]] sigset_t block_signals(std::initializer_list<int> numbers);
 
 /// Sends the log to stderr, as loud as the settings say.
 void set_up_logging(const start_settings& settings);

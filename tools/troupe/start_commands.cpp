@@ -1,4 +1,4 @@
-#include "actors/cluster/lifecycle/catch_up.hpp"
+#include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
@@ -7,13 +7,13 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_join.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/servers.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "tools/options/command_error.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
@@ -38,28 +38,27 @@ using actors::cluster::cluster_config;
 using policies::cluster::component_set;
 
 /// Returns the components that the flags request for a node that joins.
-tl::expected<component_set, std::string> requested_components(const start_settings& s) {
+error_or<component_set> requested_components(const start_settings& s) {
   if (s.components) return *s.components;
   component_set out;
   std::istringstream words(s.roles);
   for (std::string word; std::getline(words, word, ',');) {
     if (word != "control-plane" && word != "worker")
-      return tl::make_unexpected(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
+      return failure(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
     out = out | policies::cluster::known_components(word);
   }
-  if (out.empty()) return tl::make_unexpected("--roles: give at least one of control-plane and worker");
+  if (out.empty()) return failure("--roles: give at least one of control-plane and worker");
   return out;
 }
 
-/// Completes `s.cluster` with the components that this start will have. Returns why the node cannot
-/// start, or an empty string.
-std::string settle_components(start_settings& s, bool joins) {
+/// Completes `s.cluster` with the components that this start will have. Fails if the node cannot start.
+error_or<> settle_components(start_settings& s, bool joins) {
   auto& c = s.cluster;
-  if (s.components && s.components->empty()) return "--components: give at least one component";
+  if (s.components && s.components->empty()) return failure("--components: give at least one component");
   const bool joins_without_store =
       s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
   if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact)
-    return intact.error();
+    return failure(intact.error());
   if (const auto saved = load_instance(c.data_dir)) {
     c.place(saved->components());
     c.disabled = saved->disabled;
@@ -71,18 +70,18 @@ std::string settle_components(start_settings& s, bool joins) {
       c.api_port = 0;
   } else if (joins) {
     const auto requested = requested_components(s);
-    if (!requested) return requested.error();
+    if (!requested) return failure(requested.error());
     c.place(*requested);
   } else if (s.components) {
     if (!s.components->has_all(policies::cluster::trusted_components))
-      return "--components: the first node of a cluster needs store and apiserver; after other hosts have joined, you "
-             "can move them with 'troupe component move'";
+      return failure("--components: the first node of a cluster needs store and apiserver; after other hosts have "
+                     "joined, you can move them with 'troupe component move'");
     c.place(*s.components);
   }
   c.disabled = s.disabled.value_or(c.disabled);
   if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
-    return "--disable network cannot be combined with --network wireguard; remove network from --disable";
-  return start_error(s);
+    return failure("--disable network cannot be combined with --network wireguard; remove network from --disable");
+  return check_can_start(s);
 }
 
 /// Returns the join token from the flags, or else searches the LAN for the cluster.
@@ -107,9 +106,9 @@ std::string join_string_of(const start_settings& s) {
   return found.join;
 }
 
-tl::expected<cluster_config, std::string> join_now(const start_settings& s) try {
+error_or<cluster_config> join_now(const start_settings& s) try {
   const auto components = s.components.value_or(s.cluster.components());
-  if (auto error = etcd_refusal(s.cluster); !error.empty()) return tl::make_unexpected(error);
+  if (const auto valid = check_etcd_flag(s.cluster); !valid) return failure(valid.error());
   auto prepared = unwrap(prepare_node(s.cluster, local_host()));
   // A node whose certificate has expired joins again and keeps its saved options.
   if (auto known = load_instance(prepared.data_dir)) {
@@ -123,12 +122,13 @@ tl::expected<cluster_config, std::string> join_now(const start_settings& s) try 
   return tl::make_unexpected(error.what());
 }
 
-tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
+error_or<cluster_config> return_to(const start_settings& s) {
   auto known = load_instance(s.cluster.data_dir);
   if (!known) return known;
   if (known->founder)
-    return tl::make_unexpected(fmt::format("{0} belongs to the first node of a cluster; start it with 'troupe up "
-                                           "--data-dir {0}'", s.cluster.data_dir));
+    return failure(fmt::format("{0} belongs to the first node of a cluster; start it with 'troupe up "
+                               "--data-dir {0}'",
+                               s.cluster.data_dir));
   auto config = complete_joined(std::move(*known), s.cluster, local_host());
   if (!config) return config;
   config->link_port = s.cluster.link_listener().port.value_or(config->link_port);
@@ -181,7 +181,7 @@ bool needs_new_token(const start_settings& s, const actors::cluster::cluster_con
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
-  if (auto why = settle_components(s, true); !why.empty()) return fail(s, why);
+  if (const auto settled = settle_components(s, true); !settled) return fail(s, settled.error().message());
   bool member = std::filesystem::exists(std::filesystem::path(s.cluster.data_dir) / "cluster.json");
   // Joining comes before the program goes to the background, so that what is wrong is said here.
   if (member && s.joins())
@@ -189,7 +189,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
       member = false;
   auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
   forget_variable("TROUPE_JOIN");
-  if (!config) return turned_away(s, config.error());
+  if (!config) return turned_away(s, config.error().message());
   if (s.ready_fd < 0) {
     warn_about_overlaps(*config);
     warn_about_ignored_components(s, *config);
@@ -201,9 +201,9 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
 
 int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
-  if (auto why = settle_components(s, false); !why.empty()) return fail(s, why);
+  if (const auto settled = settle_components(s, false); !settled) return fail(s, settled.error().message());
   auto config = complete(s.cluster, local_host());
-  if (!config) return fail(s, config.error());
+  if (!config) return fail(s, config.error().message());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
   if (s.ready_fd < 0 && s.components) warn_about_ignored_components(s, *config);
   if (s.detach) return detach(config->data_dir, arguments);
@@ -244,7 +244,7 @@ void stop_unit(const std::string& instance) {
 
 int run_service(start_settings s, const std::vector<std::string>& arguments) {
   auto place = prepare_node(s.cluster, local_host());
-  if (!place) return complain(place.error());
+  if (!place) return complain(place.error().message());
   if (auto other = running_in(place->data_dir)) {
     fmt::print(stderr, "troupe: taking over from process {}; containers keep running\n", *other);
     if (!stop_process(*other, place->data_dir)) return complain(fmt::format("process {} did not exit", *other));

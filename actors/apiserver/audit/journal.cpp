@@ -3,7 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/schema/protobuf.hpp"
-#include <fmt/format.h>
+#include "policies/framework/metrics/exposition.hpp"
 
 namespace troupe::actors::audit {
 
@@ -35,7 +35,7 @@ std::string next_id() {
 void journal::add(policies::audit::event e) {
   ++noted_;
   auto size = size_of(e);
-  caf::actor wake;
+  writer_actor wake;
   {
     const std::lock_guard lock(mutex_);
     if (bytes_ + size > most_) {
@@ -46,15 +46,15 @@ void journal::add(policies::audit::event e) {
     if (waiting_.empty()) wake = writer_;
     waiting_.push_back(std::move(e));
   }
-  if (wake) actors::notify(wake, tick_atom::value);
+  if (wake) actors::notify(wake, flush_atom::value);
 }
 
-void journal::serve(const caf::actor& writer) {
+void journal::serve(const writer_actor& writer) {
   {
     const std::lock_guard lock(mutex_);
     writer_ = writer;
   }
-  if (writer) actors::notify(writer, tick_atom::value);
+  if (writer) actors::notify(writer, flush_atom::value);
 }
 
 std::vector<policies::audit::event> journal::take() {
@@ -64,11 +64,11 @@ std::vector<policies::audit::event> journal::take() {
 }
 
 std::string journal::metrics() const {
-  return fmt::format("# HELP apiserver_audit_event_total Audit events generated.\n"
-                     "# TYPE apiserver_audit_event_total counter\napiserver_audit_event_total {}\n"
-                     "# HELP apiserver_audit_error_total Audit events that are not in the log.\n"
-                     "# TYPE apiserver_audit_error_total counter\napiserver_audit_error_total{{plugin=\"log\"}} {}\n",
-                     noted_.load(), lost_.load());
+  policies::metrics::exposition out;
+  out.scalar("apiserver_audit_event_total", "counter", "Audit events generated.", static_cast<double>(noted_.load()));
+  out.family("apiserver_audit_error_total", "counter", "Audit events that are not in the log.");
+  out.add({{"plugin", "log"}}, static_cast<double>(lost_.load()));
+  return std::move(out).text();
 }
 
 trail::trail(journal_ptr to, policies::audit::event first, policies::audit::stages omitted)

@@ -1,8 +1,8 @@
 #include "actors/apiserver/auth/providers.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "net/certificates/digest.hpp"
-#include "policies/apiserver/authentication/issuer_claim.hpp"
+#include "policies/apiserver/authentication/issuer.hpp"
 #include "policies/apiserver/authentication/reviews.hpp"
+#include "policies/text/digest.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::apiserver {
@@ -57,21 +57,19 @@ task<> provider_client::read_keys(const authentication::issuer& of) {
     known.keys = net::certificates::published_keys(key_set);
   else
     health::reporter(*env_.self())
-        .record(
-            {"OIDCKeysUnavailable", std::string(of.url()), "cannot read the issuer's signing keys",
-             "Check that this node can reach the issuer, and that it serves a valid discovery document and key set."});
+        .record(health::oidc_keys_unavailable, of.url(), "cannot read the issuer's signing keys");
   known.asked = env_.now();
   for (auto& each : std::exchange(known.waiting, {}))
     each();
 }
 
-task<tl::expected<user, std::string>> provider_client::identify(std::string_view token) {
+task<error_or<user>> provider_client::identify(std::string_view token) {
   const auto parts = net::certificates::split_token(token);
   const auto claims = (parts ? parts->claims() : std::nullopt).value_or(api::json::object());
   const auto issuer_url = authentication::issuer_url_of(api::string_at(claims, {"iss"}));
   const auto from = std::ranges::find(whom_->issuers, issuer_url, &authentication::issuer::url);
   if (from == whom_->issuers.end()) {
-    if (!whom_->of_tokens) co_return tl::unexpected<std::string>("invalid bearer token");
+    if (!whom_->of_tokens) co_return failure("invalid bearer token");
     const auto& webhook = whom_->of_tokens.value();
     const auto response = co_await review(webhook, authentication::token_review(token, webhook.version));
     co_return response.success().and_then(authentication::reviewed_user).map(as_sender);
@@ -84,13 +82,12 @@ task<tl::expected<user, std::string>> provider_client::identify(std::string_view
     co_await await_keys(*from);
     is_signed = known.keys.have_signed(parts.value(), whom_->algorithms);
   }
-  const auto found =
-      is_signed ? from->user_of(claims, env_.now()) : tl::unexpected<std::string>("oidc: failed to verify signature");
+  const auto found = is_signed ? from->user_of(claims, env_.now()) : failure("oidc: failed to verify signature");
   // The client does not learn the reason. Any client can send tokens, so the log gets only a sample.
   if (!found && env_.now() - known.complained >= complaint_period) {
     known.complained = env_.now();
     spdlog::warn("oidc: token_refused issuer={} why={}", from->url(),
-                 api::json::serialize(api::json::value(found.error())));
+                 api::json::serialize(api::json::value(found.error().message())));
   }
   co_return found.map(as_sender);
 }
@@ -105,7 +102,7 @@ task<policies::authorization::verdict> provider_client::authorize(const policies
 
 task<outbound::answer> provider_client::review(const authentication::review_webhook& webhook, std::string body) {
   if (answers_.size() >= answers_max) std::erase_if(answers_, [](auto& each) { return each.second.waiting.empty(); });
-  auto& entry = answers_[net::certificates::sha256(body)];
+  auto& entry = answers_[text::sha256_hex(body)];
   if (entry.until > env_.now()) co_return entry.answer;
   if (entry.waiting.empty() && open_ >= questions_max)
     co_return outbound::answer{0, "too many webhook requests are in progress"};
@@ -130,9 +127,8 @@ task<> provider_client::send_review(const authentication::review_webhook& webhoo
   if (auto ok = response.success(); !ok) spdlog::warn("apiserver: review_failed error=\"{}\"", ok.error());
   if (result.is_null())
     health::reporter(*env_.self())
-        .record({"AuthWebhookFailed", webhook.to.text(),
-                 "a request was denied because the webhook sent no valid response",
-                 "Check that the webhook runs and that this node can reach it."});
+        .record(health::auth_webhook_failed, webhook.to.text(),
+                "a request was denied because the webhook sent no valid response");
   if (!result.is_null()) {
     // Webhooks often repeat the request, whose selectors a client can make very long.
     api::json::object cached;

@@ -6,11 +6,12 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
-#include "policies/apiserver/pipeline/conflict_retry.hpp"
 #include "policies/apiserver/pipeline/growth.hpp"
+#include "policies/apiserver/pipeline/write.hpp"
 #include "policies/framework/election/term.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
@@ -167,8 +168,8 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
   commitment c{op, intent, env_.steady_now() + move_timeout};
   if (op->type->custom && intent.body && !op->type->storage_version) co_await convert_to_storage_version(*op, intent);
   if (intent.body) {
-    const auto error = api::storage_error(*intent.body, intent.before ? &intent.before->body() : nullptr);
-    if (!error.empty()) throw status_error{api::bad_request("the object cannot be stored: " + error)};
+    const auto storable = api::check_storable(*intent.body, intent.before ? &intent.before->body() : nullptr);
+    if (!storable) throw status_error{api::bad_request("the object cannot be stored: " + storable.error().message())};
   }
   const auto term = query(*op->what, policies::election::term_option);
   std::int64_t revision = 0;
@@ -244,7 +245,7 @@ caf::error committer::choose_target(commitment& c) const {
   if (!stores_.member(c.shard) || (env_.config().cipher && !stores_.map()))
     return make_error(errc::unavailable, policies::cluster::shard_problem(c.shard, "is not available"));
   const auto encryptable = shards::check_encryption_key(env_.config().cipher, stores_.map(), op.type->storage.text());
-  if (c.intent.body && !encryptable) throw status_error{api::internal_error(encryptable.error())};
+  if (c.intent.body && !encryptable) throw status_error{api::internal_error(encryptable.error().message())};
   return {};
 }
 
@@ -331,11 +332,10 @@ task<> committer::fence_after_write(std::string lease, bool reports) {
 
 /// Ends when this server has loaded the CRDs up to `revision`, or after about two seconds.
 task<> committer::await_definitions(std::int64_t revision) {
-  caf::timespan backoff = std::chrono::microseconds(250);
-  while (env_.types()->revision() < revision && backoff <= std::chrono::seconds(1)) {
-    co_await env_.sleep(backoff);
-    backoff *= 2;
-  }
+  constexpr caf::timespan first_delay = std::chrono::microseconds(250), longest_delay = std::chrono::seconds(1);
+  constexpr int attempts = 12;
+  for (int attempt = 0; attempt < attempts && env_.types()->revision() < revision; ++attempt)
+    co_await env_.sleep(policies::queueing::backoff_delay(first_delay, longest_delay, attempt));
 }
 
 /// Waits briefly if the error can come from a move of the type, and throws otherwise.

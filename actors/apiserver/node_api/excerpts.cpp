@@ -1,14 +1,15 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
-#include "actors/apiserver/node_api/retained_certificates.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "actors/framework/watch/body_client.hpp"
 #include "actors/proxy/interface/gateways.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <algorithm>
@@ -17,10 +18,48 @@
 
 namespace troupe::actors::node_api {
 
-namespace {
+/// Keeps the certificate and key of a Secret that has left the informer until its deletion is confirmed, because the
+/// informer also omits unreadable Secrets. Passwords and CAs are not kept: an unreadable version may revoke access.
+class retained_certificates {
+public:
+  /// Applies an update of Secrets, and returns the keys that are newly retained.
+  [[nodiscard]] std::vector<api::object_key> apply(const informer::update& update);
+  [[nodiscard]] api::object_ptr find(const api::object_key& key) const { return retained_.find(key); }
+  void release(const api::object_key& key) { retained_.erase(key); }
+  /// Returns the informer's Secrets together with the retained ones.
+  [[nodiscard]] api::object_table secrets() const;
 
-constexpr health::problem_kind ingress_secret_unavailable{
-    "InformerStale", "Check the store with 'troupe store members'.", std::chrono::seconds(60)};
+private:
+  api::object_table readable_, retained_;
+};
+
+std::vector<api::object_key> retained_certificates::apply(const informer::update& update) {
+  const auto unlisted = update.replace ? informer::removals(readable_, update) : std::vector<informer::change>();
+  informer::apply(readable_, update);
+  for (const auto& change : update.changes)
+    if (change.after) release(change.after->key());
+  std::vector<api::object_key> added;
+  for (const auto& change : update.replace ? unlisted : update.changes) {
+    if (change.after || !change.before || readable_.find(change.before->key())) continue;
+    if (change.before->is_partial()) continue; // A Secret with a certificate is complete.
+    const auto data = corev1::secret(*change.before).data();
+    if (data["tls.key"].empty()) continue;
+    api::json::object body(change.before->body(), api::json::storage_ptr());
+    body["data"] = api::json::object{{"tls.crt", data["tls.crt"]}, {"tls.key", data["tls.key"]}};
+    retained_.put(api::object::make(std::move(body)));
+    added.push_back(change.before->key());
+  }
+  return added;
+}
+
+api::object_table retained_certificates::secrets() const {
+  auto out = readable_;
+  for (const auto& each : retained_)
+    out.put(each);
+  return out;
+}
+
+namespace {
 
 using source_tables = std::vector<api::object_table>;
 
@@ -70,9 +109,19 @@ const std::vector<recipe>& recipes() {
   return all;
 }
 
+using excerpts_actor = caf::typed_actor<
+    /// Subscribes the actor, as with an informer. The node name is ignored.
+    caf::reacts_to<watch_atom, caf::actor, std::string>,
+    /// Responds with the revision once all sources are up to date.
+    caf::replies_to<read_atom, std::int64_t>::with<std::int64_t>,
+    /// Objects of a source have changed.
+    caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// The resource types have changed.
+    caf::reacts_to<changed_atom, types::type_set>>;
+
 struct excerpts_state {
   static inline const char* name = "excerpts";
-  using self_pointer = stateful<excerpts_state>*;
+  using self_pointer = stateful<excerpts_state, excerpts_actor::base>*;
   explicit excerpts_state(self_pointer s) : self(s) {}
 
   void follow(const api::group_resource& type);
@@ -94,7 +143,7 @@ struct excerpts_state {
   directory::directory_actor directory;
   const recipe* how = nullptr;
   std::optional<ingress::gateway_copies> gateways;       ///< among the served ingresses
-  bool gateways_due = false;                             ///< a message to remake them is under way
+  bool gateways_due = false;                             ///< A call of `remake_gateways` is scheduled.
   bool greeted = false;                                  ///< all sources have been seen, and subscribers told
   std::vector<informer::dated_informer_actor> informers; ///< of the sources
   source_tables from;
@@ -142,8 +191,8 @@ task<> excerpts_state::remake_with_secrets(api::object_key key) {
     const watch_cache::body_client bodies(self->core(), secret_cache, timeout);
     const auto loaded = co_await bodies.load(partial, 0).or_error();
     if (!loaded) {
-      ingress_secret_unavailable.set(*self, subject,
-                                     "the Secrets of the Ingress cannot be read: " + text_of(loaded.error()));
+      health::reporter(*self).set(health::ingress_secret_unavailable, subject,
+                                  "the Secrets of the Ingress cannot be read: " + text_of(loaded.error()));
       co_await wait_for(self->core(), backoff);
     } else if (std::ranges::equal(partial, partial_secrets(key), {}, &object_handle::pointer,
                                   &object_handle::pointer)) {
@@ -154,7 +203,7 @@ task<> excerpts_state::remake_with_secrets(api::object_key key) {
       break;
     }
   }
-  ingress_secret_unavailable.set(*self, subject, "");
+  health::reporter(*self).set(health::ingress_secret_unavailable, subject, "");
   loading.erase(key);
   publish(std::move(changes));
 }
@@ -179,7 +228,11 @@ void excerpts_state::changed(const informer::update& u) {
   if (gateways) {
     gateways->changed(u);
     // Changes come in bursts: all that wait in the mailbox make one round.
-    if (gateways->stale() && !std::exchange(gateways_due, true)) self->send(self, run_atom::value);
+    if (gateways->stale() && !std::exchange(gateways_due, true))
+      self->defer("update_gateways", [this] {
+        gateways_due = false;
+        remake_gateways();
+      });
   }
   if (source == from.size()) return;
   informer::apply(from[source], u);
@@ -226,7 +279,10 @@ task<> excerpts_state::confirm_deletion(api::object_key key) {
     spdlog::debug("excerpts: certificate_retained secret={} error=\"{}\"", key.text(), error.what());
   }
   if (certificates.find(key) != retained) co_return;
-  if (!deleted) co_return self->delayed_send(self, interval, retry_atom::value, key.ns, key.name);
+  if (!deleted) {
+    self->after("confirm_deletion", interval, [this, key] { start_task(confirm_deletion(key)); });
+    co_return;
+  }
   certificates.release(key);
   changed({{"", "secrets"}, false, 0, {{retained, {}}}, certificates.secrets()});
 }
@@ -284,8 +340,8 @@ task<std::int64_t> excerpts_state::read() {
   co_return revision;
 }
 
-caf::behavior excerpts(excerpts_state::self_pointer self, const directory::directory_actor& directory,
-                       const api::group_resource& type) {
+excerpts_actor::behavior_type excerpts(excerpts_state::self_pointer self, const directory::directory_actor& directory,
+                                       const api::group_resource& type) {
   auto& s = self->state;
   s.how = &*std::ranges::find(recipes(), type, &recipe::type);
   s.directory = directory;
@@ -301,7 +357,8 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
   });
   for (auto& source : s.how->sources)
     s.follow(source);
-  directory::offer(directory, roles::informer_of(type.text()), self);
+  // The handle is untyped, because the role's interface also has the messages that feed a real informer.
+  directory::offer(directory, roles::informer_of(type.text()), self->core().subscriber());
   tell_state(self, [self] {
     auto& state = self->state;
     return api::json::object{{"type", state.how->type.text()},
@@ -319,14 +376,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, const directory::direc
       [self](changed_atom, const shared<informer::update>& u) {
         u->type == api::group_resource{"", "secrets"} ? self->state.secrets_changed(*u) : self->state.changed(*u);
       },
-      [self](retry_atom, const std::string& ns, const std::string& secret) {
-        start_task(self->state.confirm_deletion({ns, secret}));
-      },
       [self](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
-      [self](run_atom) {
-        self->state.gateways_due = false;
-        self->state.remake_gateways();
-      },
   };
 }
 
@@ -344,7 +394,7 @@ bool is_excerpt(const api::group_resource& type) {
 
 caf::actor spawn_excerpts(caf::local_actor& parent, const directory::directory_actor& directory,
                           const api::group_resource& type) {
-  return parent.spawn(excerpts, directory, type);
+  return any_actor(parent.spawn(excerpts, directory, type)).handle();
 }
 
 } // namespace troupe::actors::node_api

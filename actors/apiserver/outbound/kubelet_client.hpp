@@ -3,7 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/streams/interface.hpp"
 #include "net/http/client.hpp"
-#include "policies/apiserver/routing/kubelet_endpoint.hpp"
+#include "policies/apiserver/routing/proxy_target.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/error.hpp>
 
@@ -39,7 +39,11 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::io_task)
 
 namespace troupe::actors::outbound {
 
-/// Runs `action` in an actor that handles `io_task`, unless that actor has stopped.
-void run_in(const weak_handle<>& actor, std::function<void()> action);
+using io_task_actor = caf::typed_actor<
+    /// Runs the task.
+    caf::reacts_to<io_task>>;
+
+/// Runs `action` in the actor, unless it has stopped.
+void run_in(const weak_handle<io_task_actor>& actor, std::function<void()> action);
 
 } // namespace troupe::actors::outbound

@@ -4,7 +4,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/framework/node/kubelet.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/loop.hpp"
 #include "policies/framework/stock_node.hpp"
@@ -19,11 +18,11 @@ namespace {
 constexpr const char* kubelet_client_user = "kube-apiserver-kubelet-client";
 constexpr auto kubelet_client_life = std::chrono::hours(24 * 365), kubelet_client_renewal = std::chrono::hours(24 * 30);
 
-tl::expected<stock_nodes_state::tls_contexts, std::string> issue_kubelet_client(const stock_nodes_config& config) {
+error_or<stock_nodes_state::tls_contexts> issue_kubelet_client(const stock_nodes_config& config) {
   const auto key = net::certificates::key::make_ec();
-  if (!key) return tl::make_unexpected(key.error().message);
+  if (!key) return tl::make_unexpected(key.error().message());
   const auto request = net::certificates::make_signing_request(*key, kubelet_client_user);
-  if (!request) return tl::make_unexpected(request.error().message);
+  if (!request) return tl::make_unexpected(request.error().message());
   const auto certificate = config.sign(*request, kubelet_client_life);
   if (!certificate) return tl::make_unexpected(certificate.error());
   const auto context = [&](bool verify) {
@@ -51,12 +50,17 @@ const stock_nodes_state::tls_contexts* stock_nodes_state::credentials() {
   if (tls) return &*tls;
   auto issued = issue_kubelet_client(config);
   if (!issued) {
-    health::reporter(*self).record({"KubeletClientCertificateFailed", "stock kubelets",
-                                    "cannot issue the certificate for logs, exec and metrics: " + issued.error(),
-                                    "Check this node's certificates with 'troupe doctor'."});
+    health::reporter(*self).record(health::kubelet_client_certificate_failed, "stock kubelets",
+                                   "cannot issue the certificate for logs, exec and metrics: " +
+                                       issued.error().message());
     return nullptr;
   }
-  self->delayed_send(self, kubelet_client_renewal, tick_atom::value);
+  // Each adapter restarts with a new certificate when its exit is reported. Open sessions continue.
+  self->after("renew_certificate", kubelet_client_renewal, [this] {
+    tls.reset();
+    for (const auto& [node, each] : adapters)
+      stop_adapter(each);
+  });
   return &tls.emplace(std::move(*issued));
 }
 
@@ -75,7 +79,7 @@ void stock_nodes_state::reconcile(const std::string& node) {
   if (!contexts) return;
   if (!io) io = net::http::loop::start("kubelets");
   const kubelet_connection to{*wanted, io, wanted->verify ? contexts->verifying : contexts->insecure};
-  const auto handle = caf::actor(self->spawn<caf::monitored>(stock_kubelet, to));
+  const kubelet::kubelet_actor handle = self->spawn<caf::monitored>(stock_kubelet, to);
   adapters.emplace(node, adapter{*wanted, handle});
   directory::offer(directory, roles::kubelet_of(node), handle);
 }
@@ -90,8 +94,8 @@ void stock_nodes_state::reconcile_all() {
     reconcile(node);
 }
 
-caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory::directory_actor& directory,
-                          stock_nodes_config config) {
+stock_nodes_actor::behavior_type stock_nodes(stock_nodes_state::self_pointer self,
+                                             const directory::directory_actor& directory, stock_nodes_config config) {
   auto& s = self->state;
   s.directory = directory;
   s.config = std::move(config);
@@ -99,7 +103,7 @@ caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory:
   needs.follow("nodes");
   needs.subscribe(roles::membership);
   self->set_down_handler([&s](caf::down_msg& down) {
-    if (std::erase_if(s.adapters, [&](const auto& each) { return each.second.handle == down.source; }) > 0)
+    if (std::erase_if(s.adapters, [&](const auto& each) { return each.second.handle.address() == down.source; }) > 0)
       s.reconcile_all();
   });
   tell_state(self, [&s] {
@@ -115,12 +119,6 @@ caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory:
       [&s](nodes_atom, const shared<node_list>& members) {
         s.members = members;
         s.reconcile_all();
-      },
-      // Each adapter restarts with a new certificate when its exit is reported. Open sessions continue.
-      [&s](tick_atom) {
-        s.tls.reset();
-        for (const auto& [node, each] : s.adapters)
-          stop_adapter(each);
       },
   };
 }

@@ -4,6 +4,7 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -14,8 +15,6 @@
 namespace troupe::actors::watch_cache {
 
 namespace {
-constexpr auto store_unreachable = "CacheStale", object_unreadable = "ObjectUnreadable";
-constexpr auto check_failing = "CacheCheckFailing";
 constexpr std::size_t page_keys_max = 1000, page_bytes_max = 1 << 20;
 } // namespace
 
@@ -44,7 +43,8 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
                                                  const page_handler& handle) {
   const auto member = store;
   const auto attempt = feed;
-  auto timeout = config.store_timeout;
+  const auto longest_timeout = 64 * config.store_timeout;
+  int timeouts = 0;
   auto range = options;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   range.skip_count = true;
@@ -55,15 +55,15 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
                                                                   tunable("watch_cache.page_keys", page_keys_max)));
   range.bytes_max = tunable("watch_cache.page_bytes", page_bytes_max);
   while (attempt == feed) {
+    const auto timeout = policies::queueing::backoff_delay(config.store_timeout, longest_timeout, timeouts);
     const store::client reader(self->core(), member, timeout);
     const auto response = co_await reader.range(range).or_error();
     if (!response) {
       // On an older member or a slow disk, retries with a fixed timeout could occupy the store forever.
-      constexpr int timeout_factor_max = 64;
       const bool is_slow = response.error() == caf::sec::request_timeout && attempt == feed;
-      if (!is_slow || timeout >= timeout_factor_max * config.store_timeout) throw request_error(response.error());
+      if (!is_slow || timeout >= longest_timeout) throw request_error(response.error());
       if (!loaded) report_store_error(response.error());
-      timeout *= 2;
+      ++timeouts;
       continue;
     }
     const auto& page = *response;
@@ -103,13 +103,12 @@ void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) 
   spdlog::warn("watch_cache: load_failed type={} error=\"{}\"", config.type.text(), text_of(e));
   if (attempt != feed) return;
   report_store_error(e);
-  self->delayed_send(self, config.retry_delay, retry_atom::value, attempt);
+  self->after("retry_load", config.retry_delay, [this, attempt] { retry(attempt); });
 }
 
 void watch_cache_state::report_store_error(const caf::error& e) const {
   constexpr std::chrono::seconds grace{60};
-  health.raise({store_unreachable, config.type.text(), "the watch cache cannot follow the store: " + text_of(e),
-                "Check the store with 'troupe store members'."},
+  health.raise(health::cache_stale, config.type.text(), "the watch cache cannot follow the store: " + text_of(e),
                grace);
 }
 
@@ -123,11 +122,10 @@ void watch_cache_state::report_contents() {
     if (reported_unreadable.size() == reported_max) break;
     const auto& subject = reported_unreadable.emplace_back(config.type.text() + "/" + key.text());
     if (std::erase(resolved, subject) > 0) continue;
-    health.raise({object_unreadable, subject, object.cause,
-                  "If an encryption key is missing, restore the current pki directory and restart the node. Otherwise, "
-                  "restore a backup, or delete the object as described in docs/guide/troubleshooting.md."});
+    health.raise(health::object_unreadable, subject, object.cause);
   }
-  for (const auto& subject : resolved) health.clear(object_unreadable, subject);
+  for (const auto& subject : resolved)
+    health.clear(health::object_unreadable, subject);
 }
 
 void watch_cache_state::report_memory() {
@@ -160,7 +158,7 @@ task<> watch_cache_state::begin_watch() {
   if (attempt != feed) co_return;
   if (!opened) co_return watch_refused(opened.error());
   loaded = true;
-  health.clear_all(store_unreachable);
+  health.clear_all(health::cache_stale);
   serve_ready();
   if (!waiting.empty()) member_client().grant(store_watch, 0);
   follow_type();
@@ -172,7 +170,7 @@ void watch_cache_state::watch_refused(const caf::error& e) {
   report_store_error(e);
   if (code_of(e) == errc::compacted) return lose_store();
   if (store) self->send(store, cancel_atom::value, store_watch); // It may have opened after a timeout.
-  self->delayed_send(self, config.retry_delay, retry_atom::value, feed);
+  self->after("retry_watch", config.retry_delay, [this, attempt = feed] { retry(attempt); });
 }
 
 void watch_cache_state::retry(std::uint64_t of) {
@@ -205,20 +203,19 @@ void watch_cache_state::events(const store::event_batch& batch) {
 }
 
 void watch_cache_state::schedule_check() {
-  self->delayed_send(self, policies::cache_check_delay(config.check_interval, config.type.text()), run_atom::value);
+  self->after("check_consistency", policies::cache_check_delay(config.check_interval, config.type.text()),
+              [this] { start_task(check_consistency()); });
 }
 
 task<> watch_cache_state::check_consistency() {
   try {
     co_await compare_with_store();
-    health.clear_all(check_failing);
+    health.clear_all(health::cache_check_failing);
   } catch (const request_error& error) {
     // An election or a compaction can interrupt a check.
     constexpr std::chrono::minutes grace{20};
-    health.raise({check_failing, config.type.text(),
-                  "the watch cache cannot be compared with the store: " + text_of(error.cause()),
-                  "Check the store with 'troupe store members'."},
-                 grace);
+    health.raise(health::cache_check_failing, config.type.text(),
+                 "the watch cache cannot be compared with the store: " + text_of(error.cause()), grace);
   }
   schedule_check();
 }
@@ -253,8 +250,7 @@ task<> watch_cache_state::compare_with_store() {
 }
 
 void watch_cache_state::rebuild(const std::string& cause) {
-  health.record({"CacheInconsistent", config.type.text(), "the watch cache was rebuilt because " + cause,
-                 "Clients have listed the type again. Report this as a bug, with the node's log."});
+  health.record(health::cache_inconsistent, config.type.text(), "the watch cache was rebuilt because " + cause);
   lose_store();
 }
 

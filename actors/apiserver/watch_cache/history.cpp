@@ -22,7 +22,8 @@ std::size_t share_of_type(const memory_budget& budget) {
 }
 
 bool is_same_version(const api::object& a, const api::object& b) {
-  return a.revision() == b.revision() && a.is_partial() == b.is_partial() && a.resident_fields() == b.resident_fields();
+  return a.revision() == b.revision() && a.is_partial() == b.is_partial() &&
+         text::equal_json(a.resident_fields(), b.resident_fields());
 }
 
 } // namespace
@@ -33,8 +34,7 @@ history::history(api::group_resource type, std::size_t capacity, shards::cipher_
       budget_(budget ? std::move(budget) : std::make_shared<memory_budget>()), allows_partial_(allows_partial),
       usage_(std::make_unique<type_usage>(budget_, type_.text())) {}
 
-tl::expected<api::object_ptr, std::string> history::decode(const api::object_key& key, const mvcc::key_value& kv,
-                                                           bool is_new) {
+error_or<api::object_ptr> history::decode(const api::object_key& key, const mvcc::key_value& kv, bool is_new) {
   namespace residency = policies::residency;
   const auto is_crowded = [this] {
     return object_bytes_ > share_of_type(*budget_) || budget_->pressure() >= memory_budget::pressure_level::full;
@@ -74,7 +74,8 @@ void history::load_page(const std::vector<mvcc::key_value_ptr>& kvs, const histo
     auto key = api::parse_storage_key(type_, kv->key);
     auto object = decode(key, *kv, false);
     if (!object) {
-      if (!active(bug::unreadable_write)) unreadable_[std::move(key)] = {kv->mod_revision, std::move(object.error())};
+      if (!active(bug::unreadable_write))
+        unreadable_[std::move(key)] = {kv->mod_revision, object.error().message()};
       continue;
     }
     stored entry{previous.find(key), kv->value->size()};
@@ -178,7 +179,7 @@ void history::apply_one(const mvcc::event& e) {
   if (!decoded) {
     if (active(bug::unreadable_write)) return;
     if (before) erase(at);
-    unreadable_[std::move(key)] = {e.kv->mod_revision, std::move(decoded.error())};
+    unreadable_[std::move(key)] = {e.kv->mod_revision, decoded.error().message()};
     return restart_after(e.kv->mod_revision);
   }
   object_handle after{std::move(*decoded)};

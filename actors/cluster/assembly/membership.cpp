@@ -37,7 +37,11 @@ node_record announced(node_record record, const node_record& self) {
 
 } // namespace
 
-void membership_state::retry() { self->delayed_send(self, config.retry_delay, retry_atom::value, watch); }
+void membership_state::retry() {
+  self->after("load", config.retry_delay, [this, failed = watch] {
+    if (failed == watch && store) start_task(load());
+  });
+}
 
 /// Reads the records and watches them. Changes are rare and small, so each one causes a new load.
 task<> membership_state::load() {
@@ -49,14 +53,11 @@ task<> membership_state::load() {
   const auto found = co_await store_client().range(range).or_error();
   if (id != watch) co_return;
   if (!found) {
-    problems.raise({"NodeRecordsNotLoaded",
-                    {},
-                    "cannot read the nodes from the store: " + text_of(found.error()),
-                    "Run 'troupe store members', and start the members that are away."},
-                   std::chrono::minutes(1));
+    problems.raise(health::node_records_not_loaded, {},
+                   "cannot read the nodes from the store: " + text_of(found.error()));
     co_return retry();
   }
-  problems.clear("NodeRecordsNotLoaded");
+  problems.clear(health::node_records_not_loaded);
   loaded(**found);
 
   store::watch_request request;
@@ -65,11 +66,9 @@ task<> membership_state::load() {
   request.from = (*found)->header_revision + 1;
   watched = store;
   const auto started = co_await store_client().watch(std::move(request)).or_error();
-  if (started) co_return problems.clear("NodeRecordsNotLoaded", "watch");
+  if (started) co_return problems.clear(health::node_records_not_loaded, "watch");
   if (id != watch) co_return;
-  problems.raise(
-      {"NodeRecordsNotLoaded", "watch", text_of(started.error()), "Check the store with 'troupe store members'."},
-      std::chrono::minutes(1));
+  problems.raise(health::node_records_not_watched, "watch", text_of(started.error()));
   retry();
 }
 
@@ -89,13 +88,9 @@ void membership_state::loaded(const store::mvcc::range_response& found) {
     std::ranges::copy_if(*nodes, std::back_inserter(fresh), has_key);
   }
   if (unreadable.empty())
-    health::reporter(*self).clear("NodeRecordUnreadable");
+    health::reporter(*self).clear(health::node_record_unreadable);
   else
-    health::reporter(*self).raise(
-        {"NodeRecordUnreadable",
-         {},
-         unreadable,
-         "Upgrade this node to the version that the others run. If it has that version, restore a backup."});
+    health::reporter(*self).raise(health::node_record_unreadable, {}, unreadable);
   announce(found);
   nodes = share(std::move(fresh));
   for (auto& s : subscribers)
@@ -161,8 +156,8 @@ api::json::object describe(const membership_state& s) {
 
 } // namespace
 
-caf::behavior membership(membership_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
-                         membership_config config) {
+membership_actor::behavior_type membership(membership_state::self_pointer self, environment_ptr env,
+                                           directory::directory_actor directory, membership_config config) {
   self->state.env = std::move(env);
   self->state.config = std::move(config);
   self->set_down_handler([=](caf::down_msg& down) {
@@ -178,9 +173,6 @@ caf::behavior membership(membership_state::self_pointer self, environment_ptr en
   return {
       [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
       [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
-      [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.store) start_task(self->state.load());
-      },
   };
 }
 

@@ -53,10 +53,8 @@ void describe_runtime(const cluster_config& config, kubelet::kubelet_config& nod
   node.eviction.machine = usage_with_pods(config);
   if (const runtime::cgroups groups; groups.usable() && !groups.has_controller("memory"))
     node.host_problems.push_back(
-        {"MemoryCgroupMissing", "nodes/" + config.node_name,
-         "the memory cgroup is disabled, so the memory of pods can be neither limited nor measured",
-         "Add cgroup_enable=memory to the kernel command line and reboot. On Raspberry Pi OS, edit "
-         "/boot/firmware/cmdline.txt."});
+        {health::memory_cgroup_missing, "nodes/" + config.node_name,
+         "the memory cgroup is disabled, so the memory of pods can be neither limited nor measured"});
 }
 
 void configure_runtime(const cluster_config& config, runtime::embedded_config& node) {
@@ -101,10 +99,10 @@ child_list traffic_children(const cluster_config& config, const environment_ptr&
   return out;
 }
 
-std::string node_problem(const cluster_config& config) {
+error_or<> check_node(const cluster_config& config) {
   if (runtime::runs_containers(config) && config.uses_wireguard())
-    if (auto missing = wireguard::missing_tools(); !missing.empty()) return missing;
-  return runtime::runtime_problem(config);
+    if (auto installed = wireguard::check_tools(); !installed) return installed;
+  return runtime::check_runtime(config);
 }
 
 } // namespace troupe::actors::cluster

@@ -1,12 +1,12 @@
 #include "actors/cluster/backup/schedule.hpp"
-#include "actors/cluster/backup/interface.hpp"
-#include "actors/cluster/backup/volume_schedule.hpp"
+#include "actors/backup/interface/schedule_client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/host_reporter.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "actors/volumes/interface/volume_schedule.hpp"
 
 namespace troupe::actors::backup {
 
@@ -19,7 +19,7 @@ constexpr metrics::family failures_metric{"troupe_backup_failures_total", "count
 
 struct schedule_state {
   static inline const char* name = "backup_schedule";
-  using self_pointer = stateful<schedule_state>*;
+  using self_pointer = stateful<schedule_state, schedule_actor::base>*;
   explicit schedule_state(self_pointer s) : self(s) {}
   ~schedule_state() {
     *canceled = true;
@@ -44,7 +44,7 @@ struct schedule_state {
   /// The requests for a backup outside the schedule: those for the next round, and those for the current one
   std::vector<response_promise<std::string, std::string>> waiting, served;
   std::optional<api::time_point> next_round; ///< Unset until the first listing has ended
-  std::uint64_t timer = 0;                   ///< Identifies the current timer
+  actor_timer timer{self->core(), "check", [this] { check(); }};
   std::shared_ptr<metrics::cell> saved_at, uploaded_at, failures;
 };
 
@@ -91,16 +91,11 @@ void schedule_state::check() {
       std::chrono::ceil<std::chrono::seconds>(2 * policies::cluster::backup_retry_delay(config.interval));
   const health::reporter problems(*self);
   if (problem.reason.empty())
-    problems.clear("BackupDegraded");
+    problems.clear(health::backup_degraded);
   else
-    problems.raise({"BackupDegraded",
-                    {},
-                    problem.message,
-                    problem == volumes.failure
-                        ? "See 'troupe backup status'. The backup is retried."
-                        : "Check the store, the backup directory and the S3 settings. The backup is retried."},
-                   last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round
-                                                                                 : std::chrono::seconds(0));
+    problems.raise(
+        problem == volumes.failure ? health::volume_backup_failed : health::backup_degraded, {}, problem.message,
+        last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round : std::chrono::seconds(0));
   auto remaining = next_round.value_or(now) - now;
   if (!waiting.empty()) {
     // Two backups of the same second would need a sequence number in their name.
@@ -110,7 +105,7 @@ void schedule_state::check() {
   const bool clock_was_set_back = remaining > config.interval;
   if (!round && (remaining <= api::duration{0} || clock_was_set_back)) start_round(false);
   const auto longest = policies::cluster::backup_retry_delay(config.interval);
-  self->delayed_send(self, round ? longest : std::min(remaining, longest), tick_atom::value, ++timer);
+  timer.restart(round ? longest : std::min(remaining, longest));
 }
 
 api::json::object describe(const schedule_state& s) {
@@ -122,13 +117,14 @@ api::json::object describe(const schedule_state& s) {
           {"error", s.last.failure.message}};
 }
 
-caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr env,
-                              directory::directory_actor directory, schedule_config config) {
+schedule_actor::behavior_type backup_schedule(schedule_state::self_pointer self, environment_ptr env,
+                                              directory::directory_actor directory, schedule_config config) {
   auto& s = self->state;
   s.env = std::move(env);
   s.directory = std::move(directory);
   s.config = std::move(config);
-  s.reporter.start(dependencies(self, s.directory), s.env, {s.config.node_name, "backup", "BackupDegraded"});
+  s.reporter.start(dependencies(self, s.directory), s.env,
+                   {s.config.node_name, "backup", health::backup_degraded.reason});
   auto& instruments = metrics::instruments::instance();
   s.failures = instruments.count(failures_metric, {});
   s.saved_at = instruments.count(last_success_metric, {{"target", "directory"}});
@@ -146,9 +142,6 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
   }
   directory::offer(s.directory, roles::backup_schedule, self);
   return {
-      [&s](tick_atom, std::uint64_t timer) {
-        if (timer == s.timer) s.check();
-      },
       [&s](run_atom) -> caf::result<std::string, std::string> {
         constexpr std::size_t waiting_max = 16;
         if (s.waiting.size() >= waiting_max) return make_error(errc::overloaded, "too many backups are requested");
@@ -163,7 +156,7 @@ caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr
 
 caf::actor spawn_schedule(caf::local_actor& parent, const environment_ptr& env,
                           const directory::directory_actor& directory, schedule_config config) {
-  return parent.spawn(backup_schedule, env, directory, std::move(config));
+  return any_actor(parent.spawn(backup_schedule, env, directory, std::move(config))).handle();
 }
 
 } // namespace troupe::actors::backup

@@ -4,11 +4,11 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/framework/capacity/controller_pause.hpp"
+#include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
@@ -21,20 +21,13 @@ namespace capacity = policies::capacity;
 
 namespace {
 
-constexpr health::problem_kind controllers_paused{
-    "ControllersPaused", "Scale the largest workloads down and delete their pods or other objects directly with "
-                         "kubectl, or give the node more memory. The controllers resume by themselves."};
-constexpr health::problem_kind capacity_unknown{
-    "CapacityUnknown", "Check that /proc is mounted, that the data directory is writable, and that all nodes run the "
-                       "same release. Until then, the node may not be protected from too much data."};
-
 settings::parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
-  const auto set = [&bytes, least_mebibytes](const std::string& input) {
+  const auto set = [&bytes, least_mebibytes](const std::string& input) -> error_or<> {
     const auto parsed = api::quantity::parse(input.empty() ? "0" : input);
     if (!parsed || (!parsed->zero() && parsed->value() < least_mebibytes << 20))
-      return fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes);
+      return failure(fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes));
     bytes = static_cast<std::uint64_t>(parsed->value());
-    return std::string();
+    return {};
   };
   const auto get = [&bytes] {
     const auto size = api::quantity::from_units(static_cast<std::int64_t>(bytes), api::quantity::format::binary_si);
@@ -52,7 +45,8 @@ bool update_memory_limit(memory_budget& budget, const capacity_options& options,
   return limit.bytes > 0;
 }
 
-health::problem capacity_problem(const char* reason, const capacity::restriction& state, bool serves_api) {
+health::problem capacity_problem(const health::problem_kind& kind, const capacity::restriction& state,
+                                 bool serves_api) {
   const auto largest = std::span(state.namespaces).first(std::min<std::size_t>(state.namespaces.size(), 5));
   const bool is_full = state.level >= capacity::pressure::full;
   auto cause = usage_text(state);
@@ -60,13 +54,15 @@ health::problem capacity_problem(const char* reason, const capacity::restriction
   if (!largest.empty())
     cause += (is_full ? "; the largest namespaces are: " : ", so the largest namespaces cannot grow: ") +
              text::join(largest, ", ");
-  return {reason, "nodes/" + state.node, cause, capacity::remedy_text(state.kind), !is_full && largest.empty()};
+  health::problem found(kind, "nodes/" + state.node, cause);
+  found.warning = !is_full && largest.empty();
+  return found;
 }
 
 /// One limit of this host, with its metrics.
 struct tracked_limit {
-  tracked_limit(capacity::resource kind, const std::string& label, const char* health_reason)
-      : state{"", kind}, reason(health_reason) {
+  tracked_limit(capacity::resource kind, const std::string& label, const health::problem_kind& near_limit)
+      : state{"", kind}, problem(near_limit) {
     const auto gauge = [&label](std::string_view name, std::string_view help) {
       return metrics::instruments::instance().count({name, "gauge", help}, {{"resource", label}});
     };
@@ -78,14 +74,14 @@ struct tracked_limit {
   }
 
   capacity::restriction state;
-  const char* reason;
+  health::problem_kind problem;
   std::chrono::steady_clock::time_point held_until{};
   std::shared_ptr<metrics::cell> used, limit;
 };
 
 struct capacity_monitor_state {
   static inline const char* name = "capacity_monitor";
-  using self_pointer = stateful<capacity_monitor_state>*;
+  using self_pointer = stateful<capacity_monitor_state, capacity_monitor_actor::base>*;
   using instant = std::chrono::steady_clock::time_point;
   explicit capacity_monitor_state(self_pointer s) : self(s) {}
   ~capacity_monitor_state();
@@ -112,14 +108,14 @@ struct capacity_monitor_state {
   capacity_config config;
   std::shared_ptr<memory_budget> budget;
   health::reporter problems;
-  tracked_limit memory{capacity::resource::memory, "memory", "NearMemoryBudget"};
-  tracked_limit stored{capacity::resource::storage, "storage", "NearStorageQuota"};
+  tracked_limit memory{capacity::resource::memory, "memory", health::near_memory_budget};
+  tracked_limit stored{capacity::resource::storage, "storage", health::near_storage_quota};
   capacity::controller_pause pause{0, {}};
   unsigned saved_pauses = 0;
   caf::actor placement;
   std::map<std::uint64_t, peer> peers;
-  instant next_refresh{}, next_tick = instant::max();
-  std::uint64_t timer = 0;
+  instant next_refresh{}, next_tick{};
+  actor_timer timer{self->core(), "measure", [this] { measure(); }};
 };
 
 /// Only a process that is killed leaves its state behind.
@@ -142,7 +138,8 @@ void capacity_monitor_state::measure() {
     config.probe->release_memory();
     memory.state.used = config.probe->memory_used();
   }
-  capacity_unknown.set(problems, "memory", memory.state.used > 0 ? "" : "cannot read the process's memory usage");
+  problems.set(health::capacity_unknown, "memory",
+               memory.state.used > 0 ? "" : "cannot read the process's memory usage");
   const bool memory_changed = update(memory), storage_changed = update(stored);
   budget->set_used(memory.state.used, memory.state.level);
   if (const auto own = own_restrictions(); memory_changed || storage_changed || (refresh && !own.empty()))
@@ -155,7 +152,7 @@ void capacity_monitor_state::measure() {
 
 void capacity_monitor_state::read_limits() {
   const bool known = update_memory_limit(*budget, config.options, *config.probe);
-  capacity_unknown.set(problems, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
+  problems.set(health::capacity_unknown, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
   memory.state.limit = budget->limit();
 
   // A small store on a disk that other files have filled is left to the store's disk reserve.
@@ -163,7 +160,7 @@ void capacity_monitor_state::read_limits() {
   stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
   if (config.options.storage > 0 || !config.has_store) return;
   const auto available = config.probe->free_disk_bytes();
-  capacity_unknown.set(problems, "disk", available ? "" : available.error());
+  problems.set(health::capacity_unknown, "disk", available ? "" : available.error().message());
   // History, the journal and compactions need the other half.
   if (available) stored.state.limit = std::max(least_quota, stored.state.used + (*available / 2));
 }
@@ -183,10 +180,10 @@ bool capacity_monitor_state::update(tracked_limit& tracked) {
     state.level = capacity::pressure::high;
   if (state.level == capacity::pressure::none) {
     state.namespaces.clear();
-    problems.clear_all(tracked.reason);
+    problems.clear_all(tracked.problem);
   } else {
     state.namespaces = large_namespaces(state, budget->data_by_namespace());
-    problems.raise(capacity_problem(tracked.reason, state, config.serves_api));
+    problems.raise(capacity_problem(tracked.problem, state, config.serves_api));
   }
   return state != before;
 }
@@ -195,16 +192,16 @@ void capacity_monitor_state::update_pause() {
   pause.observe(memory.state.level, memory_weight(budget->data()), now());
   if (const auto count = pause.state_to_save(); count != saved_pauses) {
     const auto saved = config.probe->save_pauses(count);
-    capacity_unknown.set(problems, "state", saved ? "" : saved.error());
+    problems.set(health::capacity_unknown, "state", saved ? "" : saved.error().message());
     if (saved) saved_pauses = count;
   } else {
-    problems.clear(capacity_unknown.reason, "state");
+    problems.clear(health::capacity_unknown, "state");
   }
   constexpr auto cause = "the node ran out of memory or came close, so it runs no scheduler or controllers";
-  controllers_paused.set(problems, "nodes/" + config.node_name, pause.paused() ? cause : "");
+  problems.set(health::controllers_paused, "nodes/" + config.node_name, pause.paused() ? cause : "");
   if (pause.paused() == budget->controllers_paused()) return;
   budget->set_controllers_paused(pause.paused());
-  notify(placement, run_atom::value);
+  notify(placement, pause_changed_atom::value);
 }
 
 std::vector<capacity::restriction> capacity_monitor_state::own_restrictions() const {
@@ -226,13 +223,13 @@ void capacity_monitor_state::schedule() {
   constexpr auto step_max = std::uint64_t{4} << 20;
   const auto step = std::min({memory.state.limit / 2048, stored.state.limit / 256, step_max});
   budget->on_growth(static_cast<std::int64_t>(step),
-                    [monitor = weak_handle<>(caf::actor(self))] { monitor.notify(load_atom::value); });
+                    [monitor = weak_handle<capacity_monitor_actor>(self)] { monitor.notify(measure_atom::value); });
   const bool is_close = memory.state.used > memory.state.limit / 2 || pause.state_to_save() > 0 ||
                         stored.state.level != capacity::pressure::none;
   const std::chrono::milliseconds delay(is_close ? 200 : 10'000);
-  if (now() + delay >= next_tick) return;
+  if (timer.is_pending() && now() + delay >= next_tick) return;
   next_tick = now() + delay;
-  self->delayed_send(self, delay, tick_atom::value, ++timer);
+  timer.restart(delay);
 }
 
 void capacity_monitor_state::watch_peers(const node_list& nodes) {
@@ -253,7 +250,8 @@ void capacity_monitor_state::receive(std::uint64_t node, const std::string& enco
   const auto sender = peers.find(node);
   if (sender == peers.end()) return;
   auto decoded = capacity::decode_restrictions(encoded);
-  capacity_unknown.set(problems, fmt::format("node {}", node), decoded ? "" : "cannot decode that node's limits");
+  problems.set(health::capacity_unknown, fmt::format("node {}", node),
+               decoded ? "" : "cannot decode that node's limits");
   if (!decoded) return;
   sender->second.restrictions = std::move(*decoded);
   sender->second.expires = now() + std::chrono::seconds(30);
@@ -272,8 +270,10 @@ api::json::object describe_capacity(const capacity_monitor_state& s) {
           {"controllersPaused", s.pause.paused()}};
 }
 
-caf::behavior capacity_monitor(capacity_monitor_state::self_pointer self, const environment_ptr& env,
-                               const directory::directory_actor& directory, const capacity_config& config) {
+capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::self_pointer self,
+                                                       const environment_ptr& env,
+                                                       const directory::directory_actor& directory,
+                                                       const capacity_config& config) {
   auto& s = self->state;
   s.directory = directory;
   s.config = config;
@@ -290,15 +290,10 @@ caf::behavior capacity_monitor(capacity_monitor_state::self_pointer self, const 
   tell_state(self, [&s] { return describe_capacity(s); });
   s.measure();
   return {
-      [&s](load_atom) { s.measure(); },
-      [&s](tick_atom, std::uint64_t timer) {
-        if (timer != s.timer) return;
-        s.next_tick = capacity_monitor_state::instant::max();
-        s.measure();
-      },
+      [&s](measure_atom) { s.measure(); },
       [&s](watch_atom, const caf::actor& subscriber) {
         s.placement = subscriber;
-        notify(subscriber, run_atom::value);
+        notify(subscriber, pause_changed_atom::value);
       },
       [&s](nodes_atom, const shared<node_list>& nodes) { s.watch_peers(*nodes); },
       [&s](changed_atom, std::uint64_t node, const std::string& encoded) { s.receive(node, encoded); },
@@ -323,8 +318,9 @@ void initialize_budget(memory_budget& budget, const capacity_options& options, c
   budget.set_controllers_paused(probe.saved_pauses() > 0);
 }
 
-caf::actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
-                                  const directory::directory_actor& directory, const capacity_config& config) {
+capacity_monitor_actor spawn_capacity_monitor(caf::local_actor& parent, const environment_ptr& env,
+                                              const directory::directory_actor& directory,
+                                              const capacity_config& config) {
   return parent.spawn(capacity_monitor, env, directory, config);
 }
 

@@ -52,8 +52,8 @@ task<> survey_pods(const registrar_context& context, const std::string& node, jo
   auto call = *apiserver::list(apiserver::admin(), {"", "v1", "pods"});
   call.query["fieldSelector"] = "spec.nodeName=" + node;
   const auto pods = co_await context.api_client().execute(share(std::move(call))).or_error();
-  if (const auto error = apiserver::failure_text(pods); !error.empty())
-    reject(api::service_unavailable(fmt::format("cannot list the pods of {}: {}", node, error)));
+  if (const auto checked = apiserver::check_response(pods); !checked)
+    reject(api::service_unavailable(fmt::format("cannot list the pods of {}: {}", node, checked.error())));
   for (const auto& pod : (*pods)->items)
     view.pods.push_back(pod.pointer());
 }
@@ -132,10 +132,11 @@ task<answer> component_service::change(const question& request) const {
   if (wanted.remove.has(component::kubelet)) {
     // The delay lets all registrars see the record first. Otherwise they would remove the host with its Node.
     co_await wait_for(context_.core, context_.config.removal_delay);
-    const auto error = co_await delete_node_objects(context_, planned.name);
-    if (!error.empty())
-      reject(api::service_unavailable(fmt::format(
-          "kubelet was removed from {}, but its Node could not be deleted ({}); try again", planned.name, error)));
+    const auto deleted = co_await delete_node_objects(context_, planned.name);
+    if (!deleted)
+      reject(api::service_unavailable(
+          fmt::format("kubelet was removed from {}, but its Node could not be deleted ({}); try again", planned.name,
+                      deleted.error())));
   }
   const api::json::object body{{"node", planned.name},
                                {"components", joining::component_names(planned.components())},

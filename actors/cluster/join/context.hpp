@@ -10,7 +10,8 @@
 #include "actors/store/interface/stores.hpp"
 #include "actors/store/interface/values.hpp"
 #include "net/certificates/certificate.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <set>
 
@@ -118,8 +119,8 @@ template <class T> T or_reject(api::result<T> result) {
   if (!result) reject(std::move(result.error()));
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
-template <class T> T or_bad_request(tl::expected<T, std::string> result) {
-  if (!result) reject(api::bad_request(std::move(result.error())));
+template <class T> T or_bad_request(error_or<T> result) {
+  if (!result) reject(api::bad_request(result.error().message()));
   return std::move(*result);
 }
 

@@ -2,13 +2,13 @@
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"
@@ -25,7 +25,6 @@ namespace {
 namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
-using join::renewal_failure;
 using join::renewed;
 using policies::cluster::component;
 
@@ -36,38 +35,36 @@ constexpr std::string_view join_again = "run 'troupe token create' on a control-
 /// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
 auto credential_saver(const cluster_config& config, const std::string& name, node_disk& disk) {
   const auto directory = fs::path(config.data_dir) / "pki";
-  return [directory, name, &disk](const certificates::credential& fresh) -> tl::expected<void, std::string> {
+  return [directory, name, &disk](const certificates::credential& fresh) -> error_or<> {
     if (auto ok = certificates::replace(fresh, directory, name, disk); !ok)
-      return tl::make_unexpected(ok.error().message);
+      return tl::make_unexpected(ok.error().message());
     return {};
   };
 }
 
-task<tl::expected<renewed, renewal_failure>> renew_certificate(node_context context, const cluster_config& c,
-                                                               std::string signing_request) {
+task<error_or<renewed>> renew_certificate(node_context context, const cluster_config& c, std::string signing_request) {
   auto request = renew_request_of(c, context.host);
   request.signing_request = std::move(signing_request);
-  renewal_failure failed;
   try {
     const auto reply = co_await request_renewal(context, c, true, request, renewal_timeout);
     const renewed result{reply.certificate};
     co_return result;
   } catch (const node_removed& error) {
-    failed = {error.what(), true};
+    co_return troupe::failure(error_code::unauthenticated, error.what());
   } catch (const command_error& error) {
-    failed.message = error.what();
+    co_return troupe::failure(error.what());
   }
-  co_return tl::make_unexpected(failed);
 }
 
-task<cluster_result> post_renew(node_context context, const joining::address& server, const trust& credentials,
-                                const joining::renew_request& request, std::chrono::milliseconds timeout) {
+task<error_or<cluster_response>> post_renew(node_context context, const joining::address& server,
+                                            const trust& credentials, const joining::renew_request& request,
+                                            std::chrono::milliseconds timeout) {
   return context.send({server, credentials, "POST", "renew", joining::encode(request), timeout});
 }
 
-void throw_if_clone(const cluster_result& response) {
+void throw_if_clone(const error_or<cluster_response>& response) {
   if (response && response->code == 400 && policies::cluster::is_clone_error(response->message()))
-    throw command_error(response->message());
+    throw command_error(troupe::error(error_code::cloned, response->message()));
 }
 
 /// A copy of the only API server host can learn of the original only at the node's former address.
@@ -102,12 +99,12 @@ std::vector<joining::address> api_servers(const cluster_config& c, bool own, nod
   return out;
 }
 
-tl::expected<trust, std::string> trust_of(const cluster_config& c, node_disk& disk) {
+error_or<trust> trust_of(const cluster_config& c, node_disk& disk) {
   auto folder = fs::path(c.data_dir) / "pki";
   auto authority = disk.load(folder / "ca.crt");
-  if (!authority) return tl::make_unexpected(authority.error().message);
+  if (!authority) return tl::make_unexpected(authority.error().message());
   auto own = certificates::load_credential(folder, "node", disk);
-  if (!own) return tl::make_unexpected(own.error().message);
+  if (!own) return tl::make_unexpected(own.error().message());
   return trust{std::move(*authority), std::move(*own)};
 }
 
@@ -143,7 +140,8 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     if (response && says_removed(*response)) throw node_removed(removed_text(c.data_dir, disk));
     throw_if_clone(response);
     if (!response || !response->ok()) {
-      error = fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error());
+      error =
+          fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error().message());
       continue;
     }
     auto reply = unwrap(joining::decode_renew_reply(response->body));
@@ -152,7 +150,7 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     const bool adopts_ca = request.wants_keys && !c.control_plane;
     const auto valid = certificates::verify(reply.certificate, adopts_ca ? reply.authority : credentials.authority_pem,
                                             certificates::purpose::client, context.host.now());
-    if (!valid) throw command_error("the new certificate is not usable: " + valid.error().message);
+    if (!valid) throw command_error("the new certificate is not usable: " + valid.error().message());
     co_return reply;
   }
   throw command_error(error);
@@ -167,7 +165,7 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
   if (!facts && (c.founder || c.components().has(component::apiserver)) && !noted_removal(c.data_dir, disk))
     co_return found;
   if (!credentials) throw command_error(credentials.error());
-  if (!facts) throw command_error("the node's certificate: " + facts.error().message);
+  if (!facts) throw command_error("the node's certificate: " + facts.error().message());
   if (must_join_again(c, context.host))
     throw command_error(fmt::format("the node's certificate expired at {}; {}",
                                     api::format_time(std::chrono::time_point_cast<api::duration>(facts->not_after)),
@@ -187,6 +185,7 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
       note_removal(c.data_dir, context.host);
       throw node_removed(removed_text(c.data_dir, disk));
     }
+    throw_if_clone(response);
     if (response->code == 400) throw command_error(response->message());
     auto reply = joining::decode_renew_reply(response->body);
     if (!response->ok() || !reply) continue;
@@ -248,7 +247,7 @@ task<join::standing> ask_standing(node_context context, cluster_config c,
   } catch (const node_removed&) {
     co_return standing::removed;
   } catch (const command_error& error) {
-    if (policies::cluster::is_clone_error(error.what())) co_return standing::cloned;
+    if (error.code() == error_code::cloned) co_return standing::cloned;
     spdlog::debug("standing: no_response why=\"{}\"", error.what());
   }
   co_return standing::unanswered;
@@ -269,7 +268,7 @@ bool is_recorded(const cluster_config& c, const policies::cluster::node_record& 
   return record.placed && record.placed->disabled == c.disabled && (c.node_ip.empty() || record.address == c.node_ip);
 }
 
-tl::expected<join::renewal_config, std::string> renewal_of(const cluster_config& c, node_host& host) {
+error_or<join::renewal_config> renewal_of(const cluster_config& c, node_host& host) {
   auto how = trust_of(c, host.disk());
   if (!how) return tl::make_unexpected(how.error());
   join::renewal_config out{.current = std::move(how->own).value()};
@@ -287,13 +286,12 @@ join::renewal_config local_renewal(const cluster_config& config, const pki& keys
   const bool is_admin = which == local_certificate::admin;
   const auto wanted = is_admin ? admin_request() : server_request(config);
   join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
-  out.ask = [authority = keys.authority, wanted,
-             &host](const std::string& text) -> tl::expected<renewed, renewal_failure> {
+  out.ask = [authority = keys.authority, wanted, &host](const std::string& text) -> error_or<renewed> {
     auto holder = certificates::verify_signing_request(text);
-    if (!holder) return tl::make_unexpected(renewal_failure{holder.error().message});
+    if (!holder) return failure(holder.error().message());
     auto made =
         certificates::issue_for(authority, *holder, wanted, {host.now(), leaf_life}, certificates::system_random());
-    if (!made) return tl::make_unexpected(renewal_failure{made.error().message});
+    if (!made) return failure(made.error().message());
     return renewed{std::move(*made)};
   };
   out.keep = credential_saver(config, is_admin ? "admin" : "apiserver", host.disk());

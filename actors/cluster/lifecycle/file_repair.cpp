@@ -3,14 +3,13 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/pki_check.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/transport.hpp"
-#include "actors/store/interface/replica_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include "policies/text/base64.hpp"
-#include "policies/text/shell_word.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -143,9 +142,7 @@ struct file_repairer {
 
 class running_repair final : public lifecycle_step {
 public:
-  running_repair()
-      : lifecycle_step({"FileNotRepaired", "Make the data directory writable, and free space on its disk. Do not stop "
-                                           "the node: it has the intact file in memory."}) {}
+  running_repair() : lifecycle_step(health::file_not_repaired) {}
 
   task<> run(running_node& node) override {
     constexpr std::uint64_t passes_between_scrubs = 30;
@@ -165,9 +162,10 @@ public:
       error = thrown.what();
       node.is_damaged = true;
     }
-    failure().set(node.problems, {}, error);
+    node.problems.set(failure(), {}, error);
     // A restart would close the only remaining copy of a lost replica.
-    if (node.context.actor && !store::replica_problem(node.context.actor->self().system(), "StateLost").empty())
+    if (node.context.actor &&
+        !store::replica_problem(node.context.actor->self().system(), health::state_lost.reason).empty())
       node.is_damaged = true;
     co_return;
   }
@@ -179,9 +177,7 @@ private:
 
 class recovery_copier final : public lifecycle_step {
 public:
-  recovery_copier()
-      : lifecycle_step({"RecoveryCopyNotSaved", "Free space on the disk of the data directory, or repair it.",
-                        std::chrono::seconds(10)}) {}
+  recovery_copier() : lifecycle_step(health::recovery_copy_not_saved) {}
 
   task<> run(running_node& node) override {
     auto& disk = node.context.host.guarded_files();
@@ -302,7 +298,9 @@ task<> repair_shared_keys(node_context context, const cluster_config& config) {
       note_removal(config.data_dir, context.host);
       throw;
     } catch (const command_error& error) {
-      if (context.steady_now() >= deadline)
+      const bool timed_out = context.steady_now() >= deadline;
+      if (timed_out && error.code() == error_code::cloned) throw;
+      if (timed_out)
         repairer.stop(damaged.front(), fmt::format("cannot fetch it: {}; start again when the other nodes have a "
                                                    "quorum, or copy it from another API server host",
                                                    error.what()));
@@ -318,9 +316,8 @@ step_ptr file_repair_step() { return std::make_unique<running_repair>(); }
 step_ptr recovery_copy_step() { return std::make_unique<recovery_copier>(); }
 
 void report_repair(const health::reporter& problems, const file_damage& repaired) {
-  problems.record({"FileRepaired", repaired.name,
-                   fmt::format("the file {}, so the node has replaced it", repaired.cause),
-                   "Check the disk for errors, and for other processes that change the data directory."});
+  problems.record(health::file_repaired, repaired.name,
+                  fmt::format("the file {}, so the node has replaced it", repaired.cause));
 }
 
 } // namespace troupe::actors::cluster

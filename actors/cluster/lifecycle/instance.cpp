@@ -47,13 +47,13 @@ std::string cause_in(const std::string& message) {
   return colon == std::string::npos ? ": " + message : message.substr(colon);
 }
 
-tl::expected<json::object, std::string> read_json(const fs::path& file, node_disk& disk) {
+error_or<json::object> read_json(const fs::path& file, node_disk& disk) {
   const auto content = disk.load(file);
   if (!content)
-    return tl::make_unexpected(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message)));
+    return failure(fmt::format("cannot read {}{}", file.string(), cause_in(content.error().message())));
   boost::system::error_code error;
   auto value = json::parse(*content, error);
-  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is damaged", file.string()));
+  if (error || !value.is_object()) return failure(fmt::format("{} is damaged", file.string()));
   return std::move(value.get_object());
 }
 
@@ -90,7 +90,7 @@ int number_of(const cluster_config& c) {
   return -1;
 }
 
-tl::expected<void, std::string> choose_cluster_network(cluster_config& c, node_host& host) {
+error_or<> choose_cluster_network(cluster_config& c, node_host& host) {
   auto used = host.networks();
   for (auto& other : cidrs_of_other_clusters(c.instance, host.disk()))
     used.push_back(std::move(other));
@@ -170,7 +170,7 @@ void read_ranges(const json::object& document, cluster_config& c) {
 }
 
 /// Applies the flags of this start to a node that already exists.
-tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const cluster_config& wanted, node_host& host) {
+error_or<> apply_restart_flags(cluster_config& c, const cluster_config& wanted, node_host& host) {
   if (auto updated = update_options(c, wanted); !updated) return updated;
   if (!wanted.node_name.empty() && wanted.node_name != c.node_name)
     fmt::print(stderr, "troupe: warning: --node-name is ignored, because this node is already named {}\n", c.node_name);
@@ -179,7 +179,7 @@ tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const clu
   return choose_node_addresses(c, wanted, host);
 }
 
-tl::expected<void, std::string> make_data_dir(cluster_config& c, node_host& host) try {
+error_or<> make_data_dir(cluster_config& c, node_host& host) try {
   c.data_dir = host.create_data_dir(c.data_dir);
   return {};
 } catch (const command_error& error) {
@@ -188,8 +188,7 @@ tl::expected<void, std::string> make_data_dir(cluster_config& c, node_host& host
 
 } // namespace
 
-tl::expected<cluster_config, std::string> load_instance(const std::string& data_dir, node_disk& disk,
-                                                        const char* file) {
+error_or<cluster_config> load_instance(const std::string& data_dir, node_disk& disk, const char* file) {
   auto document = read_json(fs::path(data_dir) / file, disk);
   if (!document) return tl::make_unexpected(document.error());
   auto version = api::int_at(*document, {"version"});
@@ -216,7 +215,7 @@ bool is_from_newer_release(const std::string& data_dir, node_disk& disk) {
   return document && api::int_at(*document, {"version"}) > newest_version;
 }
 
-tl::expected<void, std::string> save_instance(const cluster_config& c, node_host& host) {
+error_or<> save_instance(const cluster_config& c, node_host& host) {
   auto file = fs::path(c.data_dir) / "cluster.json";
   const auto document = policies::cluster::with_checksum(instance_document(c)).as_object();
   auto& disk = host.disk();
@@ -225,7 +224,7 @@ tl::expected<void, std::string> save_instance(const cluster_config& c, node_host
     // A control-plane node must be able to start on a full disk.
     host.stores().release_reserve(c.data_dir);
     if (const auto saved = disk.save_public(file, content); !saved)
-      return tl::make_unexpected(fmt::format("cannot write {}{}", file.string(), cause_in(saved.error().message)));
+      return failure(fmt::format("cannot write {}{}", file.string(), cause_in(saved.error().message())));
   }
   // The entry is only a hint for other clusters on this machine, and /run may be read-only.
   if (const auto entry = instance_registry / (c.instance + ".json");
@@ -234,7 +233,7 @@ tl::expected<void, std::string> save_instance(const cluster_config& c, node_host
   return {};
 }
 
-tl::expected<cluster_config, std::string> complete(cluster_config c, node_host& host) {
+error_or<cluster_config> complete(cluster_config c, node_host& host) {
   const auto link_port = c.link_listener().port;
   if (auto made = make_data_dir(c, host); !made) return tl::make_unexpected(made.error());
   if (host.disk().exists(fs::path(c.data_dir) / "cluster.json")) {
@@ -242,9 +241,9 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, node_host& 
     if (!there) return there;
     // The first node stops being the founder when its store moves away, but its command line stays the same.
     if (!there->founder && there->generation <= 1)
-      return tl::make_unexpected(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
-                                             "--data-dir {0}'",
-                                             c.data_dir));
+      return failure(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
+                                 "--data-dir {0}'",
+                                 c.data_dir));
     if (auto applied = apply_restart_flags(*there, c, host); !applied) return tl::make_unexpected(applied.error());
     c = std::move(*there);
   } else {
@@ -267,20 +266,19 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, node_host& 
   return c;
 }
 
-tl::expected<cluster_config, std::string> prepare_node(cluster_config c, node_host& host) {
+error_or<cluster_config> prepare_node(cluster_config c, node_host& host) {
   if (auto made = make_data_dir(c, host); !made) return tl::make_unexpected(made.error());
   c.instance = instance_of(c.data_dir);
   c.run_dir = "/run/troupe-" + c.instance;
   if (c.node_name.empty()) c.node_name = text::trim(host.disk().load(fs::path(c.data_dir) / reset_marker).value_or(""));
   if (c.node_name.empty()) c.node_name = host.name();
   if (host.disk().exists(fs::path(c.data_dir) / "cluster.json")) return c; // The node already has its name.
-  if (auto error = policies::joining::node_name_error(c.node_name); !error.empty())
-    return tl::make_unexpected(std::move(error));
+  if (auto valid = policies::joining::validate_node_name(c.node_name); !valid)
+    return failure(valid.error());
   return c;
 }
 
-tl::expected<cluster_config, std::string> complete_joined(cluster_config known, const cluster_config& wanted,
-                                                          node_host& host) {
+error_or<cluster_config> complete_joined(cluster_config known, const cluster_config& wanted, node_host& host) {
   if (auto applied = apply_restart_flags(known, wanted, host); !applied) return tl::make_unexpected(applied.error());
   if (host.is_unavailable(known.data_dir)) return known;
   if (auto saved = save_instance(known, host); !saved) return tl::make_unexpected(saved.error());

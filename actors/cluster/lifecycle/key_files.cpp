@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/saved_files.hpp"
-#include "net/certificates/succession.hpp"
+#include "net/certificates/certificate.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
@@ -109,7 +109,7 @@ void save_key_files(const std::filesystem::path& directory, const key_files& fil
 
 joining::keyring keyring_in(const key_files& files) {
   auto found = joining::find_keyring(files.authority_key);
-  if (!found) throw command_error("cannot read ca.key: " + found.error());
+  if (!found) throw command_error("cannot read ca.key: " + found.error().message());
   return std::move(*found);
 }
 

@@ -1,17 +1,56 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "actors/cluster/lifecycle/cluster_client.hpp"
-#include "actors/cluster/lifecycle/guarded_disk.hpp"
+#include "actors/cluster/lifecycle/saved_files.hpp"
 #include "actors/framework/base/actor_core.hpp"
 #include "actors/framework/base/guarded_clock.hpp"
 #include "actors/framework/base/task.hpp"
-#include "net/certificates/disk.hpp"
+#include "net/certificates/certificate.hpp"
+#include "net/certificates/files.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "policies/cluster/node_address.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
+#include "policies/text/error.hpp"
+#include <chrono>
+#include <optional>
 
 namespace troupe::actors::cluster {
+
+/// Without a CA, the server is not verified, and the request must not contain a secret.
+struct trust {
+  std::string authority_pem{};
+  std::optional<net::certificates::credential> own{};
+};
+
+/// A request to the registrar of one API server host, over a new connection.
+struct cluster_request {
+  policies::joining::address server;
+  trust credentials;
+  std::string method;
+  std::string path; ///< Below "/troupe/v1/"
+  std::string body;
+  std::chrono::milliseconds timeout{};
+};
+
+struct cluster_response {
+  int code = 0;
+  std::string body;
+  [[nodiscard]] bool ok() const noexcept { return code < 400; }
+  /// Returns the message of a Status document, or else the start of the body.
+  [[nodiscard]] std::string message() const;
+};
+
+/// What an API server reveals to unauthenticated clients.
+struct cluster_info {
+  std::string authority_pem;
+  std::int64_t clock = 0; ///< Unix seconds
+  std::string program;    ///< The release
+  bool placement = false; ///< It supports component placement.
+};
+/// Parses the response to "GET ca". Fails unless the CA's key has `ca_hash`, so the CA is authentic whoever sent it.
+[[nodiscard]] error_or<cluster_info> cluster_info_in(const error_or<cluster_response>& response,
+                                                     const std::string& ca_hash);
 
 using node_disk = net::certificates::disk;
 using net::certificates::local_disk;
@@ -53,7 +92,7 @@ public:
   /// Returns the source of `now`, or null if the host's time has no guard.
   [[nodiscard]] virtual guarded_clock* clock() { return nullptr; }
   /// Call this through `node_context::send`.
-  virtual task<cluster_result> send(actor_core* caller, cluster_request request) = 0;
+  virtual task<error_or<cluster_response>> send(actor_core* caller, cluster_request request) = 0;
 
   [[nodiscard]] virtual std::string name() = 0;
   /// Returns the release of the binary.
@@ -64,8 +103,8 @@ public:
   [[nodiscard]] virtual policies::cluster::host_network network(const std::vector<text::ip_address>& peers) = 0;
   /// Whether the result of `network` may have changed since the previous call of this method.
   [[nodiscard]] virtual bool network_changed() { return false; }
-  /// Returns why a TCP connection fails, or an empty string. It blocks for up to a second.
-  [[nodiscard]] virtual std::string probe(const std::string& /*address*/, std::uint16_t /*port*/) { return {}; }
+  /// Opens and closes a TCP connection. It blocks for up to a second.
+  [[nodiscard]] virtual error_or<> probe(const std::string& /*address*/, std::uint16_t /*port*/) { return {}; }
   [[nodiscard]] virtual bool port_is_free(const std::string& listen_address, std::uint16_t port) = 0;
   /// Returns the networks that a cluster's CIDRs must avoid.
   [[nodiscard]] virtual std::vector<policies::network::used_network> networks() = 0;
@@ -87,16 +126,17 @@ struct node_context {
   node_host& host;
   actor_core* actor = nullptr;
 
-  [[nodiscard]] task<cluster_result> send(cluster_request request) const {
+  [[nodiscard]] task<error_or<cluster_response>> send(cluster_request request) const {
     return host.send(actor, std::move(request));
   }
+  /// Without an actor, SIGINT and SIGTERM end the wait. If they are blocked, it throws a `command_error`.
   [[nodiscard]] task<> pause(std::chrono::milliseconds duration) const;
   /// Returns the monotonic clock.
   [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const;
   [[nodiscard]] std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point deadline) const;
 };
 
-template <class T> task<> store_outcome(task<T> work, std::optional<tl::expected<T, std::string>>& outcome) {
+template <class T> task<> store_outcome(task<T> work, std::optional<error_or<T>>& outcome) {
   try {
     if constexpr (std::is_void_v<T>) {
       co_await work;
@@ -105,14 +145,16 @@ template <class T> task<> store_outcome(task<T> work, std::optional<tl::expected
       auto value = co_await work;
       outcome.emplace(std::move(value));
     }
+  } catch (const command_error& error) {
+    outcome.emplace(failure(error.code(), error.what()));
   } catch (const std::runtime_error& error) {
     outcome.emplace(tl::unexpect, error.what());
   }
 }
 
 /// Runs a task whose context has no actor, and returns its result or the message of its exception.
-template <class T> [[nodiscard]] tl::expected<T, std::string> run_blocking(task<T> work) {
-  std::optional<tl::expected<T, std::string>> outcome;
+template <class T> [[nodiscard]] error_or<T> run_blocking(task<T> work) {
+  std::optional<error_or<T>> outcome;
   start_task(store_outcome(std::move(work), outcome));
   invariant(outcome.has_value(), "a task without an actor is never suspended");
   return std::move(outcome).value();

@@ -1,15 +1,16 @@
 #include "actors/cluster/lifecycle/node_join.hpp"
-#include "actors/cluster/lifecycle/cluster_client.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/cluster/join/admission.hpp"
-#include "policies/cluster/join/messages.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 
@@ -67,7 +68,7 @@ certificates::key own_key(const fs::path& file, node_host& host) {
     throw command_error(fmt::format("{}\nThe cluster recognizes this node by that key. Restore the file, or delete it "
                                     "to join as a new node; if the node has joined before, first run 'troupe node "
                                     "remove NAME' on a control-plane node.",
-                                    text ? file.string() + " is damaged" : "cannot " + text.error().message));
+                                    text ? file.string() + " is damaged" : "cannot " + text.error().message()));
   }
   auto created = unwrap(certificates::key::make_ec());
   unwrap(host.disk().save_private(file, created.private_pem()));
@@ -93,15 +94,15 @@ void check_join_reply(const joining::join_reply& reply, const joining::join_requ
 }
 
 /// Returns an error if another attempt could succeed, and throws it otherwise.
-task<tl::expected<joining::join_reply, std::string>> try_join(node_context context, const joining::address& server,
-                                                              const std::string& ca_hash, joining::join_request request,
-                                                              std::chrono::milliseconds left) {
+task<error_or<joining::join_reply>> try_join(node_context context, const joining::address& server,
+                                             const std::string& ca_hash, joining::join_request request,
+                                             std::chrono::milliseconds left) {
   auto& host = context.host;
   const auto prefix = joining::to_text(server) + ": ";
   const cluster_request get_ca{server, {}, "GET", "ca", {}, std::min(left, connect_timeout)};
   const auto described = co_await context.send(get_ca);
   const auto info = cluster_info_in(described, ca_hash);
-  if (!info) co_return tl::make_unexpected(prefix + info.error());
+  if (!info) co_return tl::make_unexpected(prefix + info.error().message());
   if (!info->placement && !joining::is_role_placement(request.components()))
     throw command_error(prefix +
                         "it runs a release without component placement: upgrade the cluster first, or use --roles");
@@ -110,16 +111,16 @@ task<tl::expected<joining::join_reply, std::string>> try_join(node_context conte
   const cluster_request post_join{server, {info->authority_pem, {}}, "POST",
                                   "join", joining::encode(request),  std::clamp(left, connect_timeout, join_timeout)};
   const auto response = co_await context.send(post_join);
-  if (!response) co_return tl::make_unexpected(prefix + response.error() + skew_hint(info->clock, host));
+  if (!response) co_return tl::make_unexpected(prefix + response.error().message() + skew_hint(info->clock, host));
   if (response->code == 429 || response->code >= 500) co_return tl::make_unexpected(prefix + response->message());
   if (!response->ok()) throw command_error(response->message());
   auto reply = joining::decode_join_reply(response->body);
-  if (!reply) throw command_error(prefix + reply.error());
+  if (!reply) throw command_error(prefix + reply.error().message());
   check_join_reply(*reply, request, server, ca_hash);
   if (const auto valid =
           certificates::verify(reply->certificate, reply->authority, certificates::purpose::client, host.now());
       !valid)
-    throw command_error(fmt::format("{}the issued certificate is invalid: {}{}", prefix, valid.error().message,
+    throw command_error(fmt::format("{}the issued certificate is invalid: {}{}", prefix, valid.error().message(),
                                     skew_hint(info->clock, host)));
   co_return reply;
 }
@@ -134,7 +135,7 @@ task<joining::join_reply> find_and_join(node_context context, const joining::joi
       if (left.count() <= 0) break;
       auto reply = co_await try_join(context, token.addresses[i], token.ca, request, left);
       if (reply) co_return std::move(*reply);
-      errors[i] = reply.error();
+      errors[i] = reply.error().message();
     }
     if (context.time_until(deadline) <= join_backoff) break;
     co_await context.pause(join_backoff);
@@ -204,8 +205,8 @@ task<cluster_config> join_cluster(node_context context, cluster_config c, join_o
   unwrap(save_instance(c, host));
   unwrap(choose_node_addresses(c, flags, host));
   // A control-plane node of an older release ignores the expected settings.
-  if (auto conflict = joining::network_conflict(r.expected, reply.settings); !conflict.empty())
-    throw command_error(conflict);
+  if (auto valid = joining::validate_network_flags(r.expected, reply.settings); !valid)
+    throw command_error(valid.error().message());
   co_return c;
 }
 

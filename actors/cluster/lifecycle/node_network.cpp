@@ -1,9 +1,14 @@
 #include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/interface/links.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include <fmt/format.h>
+#include <map>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -11,8 +16,7 @@ namespace troupe::actors::cluster {
 namespace {
 
 /// The new CIDRs come from this node's flags, so they must also fit its host.
-tl::expected<void, std::string> check_second_family(const policies::joining::cluster_settings& wanted,
-                                                    node_host& host) {
+error_or<> check_second_family(const policies::joining::cluster_settings& wanted, node_host& host) {
   namespace services = policies::services;
   const auto family = services::families_in(wanted.cluster_cidr).back();
   return policies::network::choose_cidrs(services::item_for(family, wanted.cluster_cidr),
@@ -87,18 +91,17 @@ std::vector<std::string> address_warnings(const cluster_config& config, const cl
   return {fmt::format("cannot verify the node's address: {}", error.what())};
 }
 
-tl::expected<void, std::string> choose_node_addresses(cluster_config& config, const cluster_config& flags,
-                                                      node_host& host) {
+error_or<> choose_node_addresses(cluster_config& config, const cluster_config& flags, node_host& host) {
   namespace services = policies::services;
   if (config.uses_ipv6() && !host.has_ipv6())
-    return tl::unexpected<std::string>("the cluster uses IPv6, but this host has it disabled; set the sysctls "
-                                       "net.ipv6.conf.all.disable_ipv6 and net.ipv6.conf.default.disable_ipv6 to 0");
+    return failure("the cluster uses IPv6, but this host has it disabled; set the sysctls "
+                   "net.ipv6.conf.all.disable_ipv6 and net.ipv6.conf.default.disable_ipv6 to 0");
   const auto families = services::families_in(config.cluster_cidr);
   const auto given = flags.node_ips();
   // In a list, the address for a family that the cluster does not have yet is ignored.
   if (const auto only = services::families_in(given); only.size() == 1 && std::ranges::count(families, only[0]) == 0)
-    return tl::unexpected(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
-                                      text::name_of(only[0]), config.cluster_cidr));
+    return failure(fmt::format("--node-ip {} is an {} address, but the cluster's CIDR is {}", given,
+                               text::name_of(only[0]), config.cluster_cidr));
   auto choice = addresses_on(host, address_request_of(config, flags, saved_roster(config.data_dir, host.disk())));
   config.node_ip = std::move(choice.primary);
   config.secondary_node_ip = std::move(choice.secondary);
@@ -108,29 +111,135 @@ tl::expected<void, std::string> choose_node_addresses(cluster_config& config, co
   return {};
 }
 
-tl::expected<void, std::string> adopt_network(cluster_config& config,
-                                              const policies::joining::cluster_settings& cluster,
-                                              const cluster_config& flags, node_host& host) {
+error_or<> adopt_network(cluster_config& config, const policies::joining::cluster_settings& cluster,
+                         const cluster_config& flags, node_host& host) {
   namespace joining = policies::joining;
   const auto requested = requested_settings(flags);
   const bool follows = joining::adds_family(settings_of(config), cluster);
   if (follows || joining::adds_family(settings_of(config), requested)) {
     if (!follows && !config.components().has(policies::cluster::component::apiserver))
-      return tl::unexpected<std::string>("the cluster is not dual-stack yet; first restart all control-plane nodes "
-                                         "with these --cluster-cidr and --service-cidr flags");
+      return failure("the cluster is not dual-stack yet; first restart all control-plane nodes "
+                     "with these --cluster-cidr and --service-cidr flags");
     const auto next = joining::with_second_family(settings_of(config), follows ? cluster : requested);
     if (!next) return tl::unexpected(next.error());
-    if (auto fits = follows ? tl::expected<void, std::string>() : check_second_family(*next, host); !fits) return fits;
+    if (auto fits = follows ? error_or<>() : check_second_family(*next, host); !fits) return fits;
     config.cluster_cidr = next->cluster_cidr;
     config.service_cidr = next->service_cidr;
   }
-  if (auto conflict = joining::network_conflict(requested, settings_of(config)); !conflict.empty())
-    return tl::unexpected(std::move(conflict));
+  if (auto valid = joining::validate_network_flags(requested, settings_of(config)); !valid)
+    return failure(valid.error());
   return choose_node_addresses(config, flags, host).map([&] { warn_of_missing_family(config, host); });
 }
 
 std::string local_address(const std::string& listen_address) {
   return listen_address.empty() || listen_address == "0.0.0.0" || listen_address == "::" ? "127.0.0.1" : listen_address;
 }
+
+namespace {
+
+constexpr std::chrono::seconds probe_interval{10};
+
+class address_follower final : public lifecycle_step {
+public:
+  address_follower() : lifecycle_step(health::host_network_unreadable) {}
+
+  task<> run(running_node& node) override {
+    auto& host = node.context.host;
+    auto request = node.records.empty()
+                       ? address_request_of(node.config, node.flags, saved_roster(node.config.data_dir, host.disk()))
+                       : address_request_of(node.config, node.flags, node.records);
+    request.current = node.config.node_ips();
+    is_stale_ |= host.network_changed() || request.peers != peers_;
+    if (!is_stale_ && !tracker_.is_waiting() && problem_.empty()) co_return;
+    if (is_stale_) network_ = host.network(request.peers);
+    is_stale_ = false;
+    peers_ = request.peers;
+
+    problem_ = address_problem(network_, request);
+    auto missing = health::node_address_missing;
+    // WireGuard also works if --node-ip is the address of a NAT gateway.
+    missing.warning = node.config.uses_wireguard() && !request.given.empty();
+    node.problems.set(missing, "nodes/" + node.config.node_name, problem_);
+    const auto next = tracker_.update(network_, request, node.context.steady_now().time_since_epoch());
+    if (!next.empty()) node.restart(fmt::format("the node's address changed from {} to {}", request.current, next));
+  }
+
+private:
+  policies::cluster::host_network network_;
+  policies::cluster::address_tracker tracker_;
+  std::vector<text::ip_address> peers_;
+  std::string problem_;
+  bool is_stale_ = true;
+};
+
+class peer_address_checker final : public lifecycle_step {
+public:
+  task<> run(running_node& node) override {
+    const auto now = node.context.steady_now();
+    if (now < next_ || !node.config.control_plane || node.config.uses_wireguard()) co_return;
+    const auto links = node.process->links.get();
+    if (!links || (node.records.size() < 2 && suspects_.empty())) co_return;
+    next_ = now + probe_interval;
+    const caf::timespan timeout = probe_interval;
+    using link_views = std::vector<link::link_view>;
+    const auto views =
+        co_await send_request(*node.context.actor, links, timeout, status_atom::value).as<link_views>().or_error();
+    if (!views) throw command_error("cannot list the links: " + text_of(views.error()));
+    find_suspects(node, *views);
+    probe_next(node);
+  }
+
+private:
+  /// A node whose link comes from another address than its own.
+  struct suspect {
+    std::string address, remote;
+    std::uint16_t port = 0;
+    int failures = 0;
+    bool responded = false;
+  };
+
+  void find_suspects(const running_node& node, const std::vector<link::link_view>& views) {
+    auto previous = std::exchange(suspects_, {});
+    for (const auto& view : views) {
+      if (!view.up || view.remote.starts_with(view.address.substr(0, view.address.rfind(':') + 1))) continue;
+      const auto record = std::ranges::find(node.records, view.node, &policies::cluster::node_record::id);
+      if (record == node.records.end()) continue;
+      if (const auto known = previous.find(view.name); known != previous.end() && known->second.remote == view.remote)
+        suspects_.insert(previous.extract(known));
+      auto& each = suspects_[view.name];
+      if (each.address != record->address) each = {record->address, view.remote, record->link_port};
+    }
+    for (const auto& gone : previous)
+      node.problems.set(health::node_address_unreachable, "nodes/" + gone.first, "");
+  }
+
+  /// A probe blocks the other steps, so each pass ends at the first failure.
+  void probe_next(const running_node& node) {
+    const auto urgency = [](const auto& each) { return std::pair(each.second.responded, each.second.failures); };
+    while (!suspects_.empty()) {
+      auto& [name, each] = *std::ranges::min_element(suspects_, {}, urgency);
+      if (each.responded) return;
+      const auto connected = node.context.host.probe(each.address, each.port);
+      each.responded = connected.has_value();
+      std::string error;
+      if (!each.responded)
+        error = fmt::format("node {} connects from {}, but does not respond at its address {} ({}), so its pods may be "
+                            "unreachable",
+                            name, each.remote, each.address, connected.error());
+      node.problems.set(health::node_address_unreachable, "nodes/" + name, error);
+      if (each.responded) continue;
+      ++each.failures;
+      return;
+    }
+  }
+
+  std::map<std::string, suspect> suspects_; ///< By the node's name
+  std::chrono::steady_clock::time_point next_;
+};
+
+} // namespace
+
+step_ptr address_step() { return std::make_unique<address_follower>(); }
+step_ptr peer_address_step() { return std::make_unique<peer_address_checker>(); }
 
 } // namespace troupe::actors::cluster

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/lifecycle/node_host.hpp"
+#include "actors/cluster/lifecycle/step.hpp"
 #include "actors/cluster/settings/host_settings.hpp"
 
 /// A host's copy of the stored settings. Failures throw a `command_error`.
@@ -11,10 +12,6 @@ task<> adopt_settings(node_context context, cluster_config& config, bool is_conn
 /// the cause. The process must then restart, and uses the previous values or none.
 [[nodiscard]] bool revert_settings(const cluster_config& config, node_host& host, const std::string& cause);
 
-/// Replaces stored-settings.json if `next` differs from it, and records its serial number in cluster.json.
-void save_settings(cluster_config& config, node_host& host, stored_settings::local_copy next);
-/// Makes the directory of the settings' files match `values`. Returns whether it had to change anything.
-bool write_settings_files(const cluster_config& config, node_disk& disk, const stored_settings::value_map& values);
 [[nodiscard]] inline std::string settings_file(const cluster_config& config) {
   return config.data_dir + "/stored-settings.json";
 }
@@ -23,5 +20,9 @@ bool write_settings_files(const cluster_config& config, node_disk& disk, const s
 /// Returns nothing if all API servers run a release without stored settings.
 task<std::optional<stored_settings::sync_response>> request_settings(node_context context, const cluster_config& config,
                                                                      stored_settings::sync_request request);
+
+/// The node's part in a rollout of settings: it requests its values, restarts in its turn, and returns to the previous
+/// values if it is not healthy afterwards.
+[[nodiscard]] step_ptr settings_step();
 
 } // namespace troupe::actors::cluster

@@ -8,6 +8,7 @@
 #include "policies/cluster/member_health.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/roster_updates.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
 #include <algorithm>
@@ -26,8 +27,10 @@ using policies::cluster::node_record;
 constexpr auto handshake_limit = std::chrono::seconds(3);
 
 /// Does nothing but live: its end tells others that this process has ended.
-struct presence_state { static inline const char* name = "presence"; };
-caf::behavior presence(stateful<presence_state>*) {
+struct presence_state {
+  static inline const char* name = "presence";
+};
+presence_actor::behavior_type presence(stateful<presence_state, presence_actor::base>*) {
   return {[](status_atom) { return true; }};
 }
 
@@ -61,12 +64,13 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   const auto urgent = policies::cluster::urgent_recipients(nodes ? *nodes : node_list{}, fresh);
   nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
-  if (!config.nodes_file.empty() && !retries_save) save_roster();
+  if (!config.nodes_file.empty() && !save_timer.is_pending()) save_roster();
   if (std::any_of(links.begin(), links.end(), [this](auto& l) { return is_removed(l.second.peer.id); }))
-    self->delayed_send(self, config.farewell, remove_atom::value);
+    self->after("drop_removed", config.farewell, [this] { drop_removed(); });
   for (auto& r : *nodes)
     if (!r.removed && policies::cluster::dials(config.self, identity_of(r))) dial(r.id);
-  for (auto& subscriber : subscribers) actors::notify(subscriber, nodes_atom::value, nodes);
+  for (auto& subscriber : subscribers)
+    actors::notify(subscriber, nodes_atom::value, nodes);
   for (auto& [number, l] : links) {
     if (!l.other) continue;
     apply_record(l);
@@ -80,17 +84,17 @@ void links_state::nodes_changed(const shared<node_list>& received) {
 
 void links_state::save_roster() {
   const auto saved = save_nodes(config.nodes_file, *nodes, *config.disk);
-  retries_save = !saved;
-  if (saved) return health::reporter(*self).clear("RosterNotSaved");
-  health::reporter(*self).raise(
-      {"RosterNotSaved", {}, saved.error(), "Free space on the disk of the data directory, or repair it."});
-  self->delayed_send(self, std::chrono::seconds(2), write_atom::value);
+  if (saved) return health::reporter(*self).clear(health::roster_not_saved);
+  health::reporter(*self).raise(health::roster_not_saved, {}, saved.error().message());
+  save_timer.start(std::chrono::seconds(2));
 }
 
 /// A control-plane node follows the store, but may have left it before it saw its own new placement.
 void links_state::peer_reported(const shared<node_list>& reported) {
-  if (!config.self.control_plane) nodes_changed(reported);
-  else if (nodes) nodes_changed(share(policies::cluster::with_newest_placements(*nodes, *reported)));
+  if (!config.self.control_plane)
+    nodes_changed(reported);
+  else if (nodes)
+    nodes_changed(share(policies::cluster::with_newest_placements(*nodes, *reported)));
 }
 
 void links_state::subscribe(const caf::actor& subscriber) {
@@ -103,7 +107,8 @@ void links_state::drop_removed() {
   std::vector<std::uint64_t> strangers;
   for (auto& [number, l] : links)
     if (is_removed(l.peer.id)) strangers.push_back(number);
-  for (auto number : strangers) drop(number, "the node was removed");
+  for (auto number : strangers)
+    drop(number, "the node was removed");
 }
 
 void links_state::dial(std::uint64_t node) {
@@ -121,10 +126,11 @@ void links_state::again(std::uint64_t node) {
   auto* r = record_of(node);
   if (!r || r->removed || !policies::cluster::dials(config.self, identity_of(*r))) return;
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
-  auto wait = std::min(limit, config.retry_min * (1 << std::min(d.failures, tunable("link.backoff_doublings", 10U))));
+  const auto doublings = std::min(d.failures, tunable("link.backoff_doublings", 10U));
+  const auto wait = policies::queueing::backoff_delay(config.retry_min, limit, doublings);
   ++d.failures;
-  auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(*random));
-  self->delayed_send(self, wait / 2 + jitter, retry_atom::value, node);
+  auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(random.value()));
+  self->after("dial", wait / 2 + jitter, [this, node] { dial(node); });
 }
 
 void links_state::dial_failed(const std::string& why, std::uint64_t node) {
@@ -140,11 +146,16 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   auto peer = policies::cluster::identity_of({subject.common_name, subject.organizations, subject.dns_names});
   auto* record = peer ? record_of(peer->id) : nullptr;
   std::string_view wrong;
-  if (!peer) wrong = "the peer's certificate is not a node certificate";
-  else if (peer->id == config.self.id) wrong = "the peer has the same ID as this node";
-  else if (record && record->removed) wrong = "the peer was removed from the cluster";
-  else if (record && record->name != peer->name) wrong = "the peer's ID belongs to another node";
-  else if (dialed != 0 && peer->id != dialed) wrong = "a different node responded at that address";
+  if (!peer)
+    wrong = "the peer's certificate is not a node certificate";
+  else if (peer->id == config.self.id)
+    wrong = "the peer has the same ID as this node";
+  else if (record && record->removed)
+    wrong = "the peer was removed from the cluster";
+  else if (record && record->name != peer->name)
+    wrong = "the peer's ID belongs to another node";
+  else if (dialed != 0 && peer->id != dialed)
+    wrong = "a different node responded at that address";
   else if (dialed == 0 && !policies::cluster::dials(*peer, config.self))
     wrong = "the peer is not the side that opens this link";
   if (!wrong.empty()) {
@@ -153,8 +164,10 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
     if (dialed != 0) dial_failed(std::string(wrong), dialed);
     return;
   }
-  if (dialed == 0 && link_to(peer->id)) start_task(resolve_duplicate(c, *peer));
-  else add_link(c, *peer, dialed != 0);
+  if (dialed == 0 && link_to(peer.value().id))
+    start_task(resolve_duplicate(c, peer.value()));
+  else
+    add_link(c, peer.value(), dialed != 0);
 }
 
 /// A second connection comes from a copy of the node, or from a node whose first link is dead but still open.
@@ -162,8 +175,10 @@ task<> links_state::resolve_duplicate(net::link::channel_ptr c, node_identity pe
   const std::string any_process;
   const bool is_clone = co_await has_other_process(self->core(), directory, peer.id, any_process);
   if (is_clone) health::reporter(*self).record(policies::cluster::clone_incident(peer.name, c->address()));
-  if (is_clone || is_removed(peer.id)) c->close();
-  else add_link(c, peer, false);
+  if (is_clone || is_removed(peer.id))
+    c->close();
+  else
+    add_link(c, peer, false);
 }
 
 void links_state::add_link(const net::link::channel_ptr& c, const node_identity& peer, bool dialed) {
@@ -174,15 +189,17 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   l.peer = peer;
   l.connection = c;
   l.ids = std::make_shared<reachable>();
-  l.gateway = self->spawn(gateway, number, config.self, peer, links_actor(self), directory);
+  l.gateway = any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), directory)).handle();
   l.ids->allow(l.gateway.id());
   if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
   auto fd = c->attach(judge_for(peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
-  if (!fd) return drop(number, fd.error());
+  if (!fd) return drop(number, fd.error().message());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
-  if (dialed) connect(l, std::move(scribe));
-  else publish(l, std::move(scribe));
+  if (dialed)
+    connect(l, std::move(scribe));
+  else
+    publish(l, std::move(scribe));
 }
 
 void links_state::publish(peer_link& l, caf::io::scribe_ptr scribe) {
@@ -193,21 +210,22 @@ void links_state::publish(peer_link& l, caf::io::scribe_ptr scribe) {
 
 void links_state::connect(peer_link& l, caf::io::scribe_ptr scribe) {
   self->request(basp, caf::timespan{handshake_limit}, caf::connect_atom::value, std::move(scribe), std::uint16_t{1})
-    .then(
-      [this, number = l.number](const caf::node_id&, const caf::strong_actor_ptr& other, const std::set<std::string>&) {
-        auto found = links.find(number);
-        if (found == links.end()) return;
-        if (!other) return drop(number, "the peer has no gateway");
-        auto theirs = caf::actor_cast<caf::actor>(other);
-        caf::send_as(found->second.gateway, theirs, hello_atom::value, link_protocol, found->second.gateway);
-        met(number, theirs);
-      },
-      [this, number = l.number](caf::error& e) {
-        auto found = links.find(number);
-        if (found == links.end()) return;
-        dials[found->second.peer.id].error = text_of(e);
-        drop(number, text_of(e));
-      });
+      .then(
+          [this, number = l.number](const caf::node_id&, const caf::strong_actor_ptr& other,
+                                    const std::set<std::string>&) {
+            auto found = links.find(number);
+            if (found == links.end()) return;
+            if (!other) return drop(number, "the peer has no gateway");
+            auto theirs = caf::actor_cast<caf::actor>(other);
+            caf::send_as(found->second.gateway, theirs, hello_atom::value, link_protocol, found->second.gateway);
+            met(number, theirs);
+          },
+          [this, number = l.number](caf::error& e) {
+            auto found = links.find(number);
+            if (found == links.end()) return;
+            dials[found->second.peer.id].error = text_of(e);
+            drop(number, text_of(e));
+          });
 }
 
 void links_state::met(std::uint64_t link, const caf::actor& other) {
@@ -226,10 +244,10 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   apply_record(l);
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   if (l.peer.control_plane) tell_linked();
-  if (missing.erase({"NodeUnreachable", "nodes/" + l.peer.name}) == 0) return;
+  if (missing.erase({health::node_unreachable.reason, "nodes/" + l.peer.name}) == 0) return;
   // The next check raises the components that are still unavailable.
-  health::reporter(*self).clear("NodeUnreachable", "nodes/" + l.peer.name);
-  health::reporter(*self).clear_all("ComponentUnavailable");
+  health::reporter(*self).clear(health::node_unreachable, "nodes/" + l.peer.name);
+  health::reporter(*self).clear_all(health::component_unavailable);
 }
 
 std::set<std::uint64_t> links_state::linked_nodes() const {
@@ -246,23 +264,20 @@ void links_state::tell_linked() const {
                 policies::cluster::links_prove_membership(config.self, *nodes, linked_nodes()));
 }
 
-void links_state::schedule_member_check() {
-  if (!std::exchange(checks_members, true)) self->delayed_send(self, std::chrono::seconds(1), tick_atom::value);
-}
+void links_state::schedule_member_check() { member_timer.start(std::chrono::seconds(1)); }
 
 /// Repeats only while something is missing.
 void links_state::check_members() {
   constexpr std::chrono::seconds restart_time{10};
-  checks_members = false;
   if (!nodes) return;
   const health::reporter problems(*self);
   const auto before = std::exchange(missing, {});
   for (auto& problem : policies::cluster::missing_members(config.self, *nodes, linked_nodes())) {
-    missing.emplace(problem.reason, problem.subject);
+    missing.emplace(std::pair(problem.reason, problem.subject), problem.kind);
     problems.raise(std::move(problem), restart_time);
   }
-  for (const auto& each : before)
-    if (!missing.contains(each)) problems.clear(each.first, each.second);
+  for (const auto& [key, kind] : before)
+    if (!missing.contains(key)) problems.clear(kind, key.second);
   if (!missing.empty()) schedule_member_check();
 }
 
@@ -339,46 +354,141 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.random = s.env->random();
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
-  s.presence = self->spawn(presence);
+  s.presence = any_actor(self->spawn(presence)).handle();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   self->set_exit_handler([=](caf::exit_msg& m) { self->quit(std::move(m.reason)); });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
-  self->send(s.directory, watch_atom::value, self->core().subscriber());
+  self->send(s.directory, directory::watch_own_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
   directory::offer(s.directory, roles::saved_roster, self);
-  if (s.config.self.control_plane) needs.subscribe(roles::membership);
-  else directory::offer(s.directory, roles::membership, self);
+  if (s.config.self.control_plane)
+    needs.subscribe(roles::membership);
+  else
+    directory::offer(s.directory, roles::membership, self);
   needs.bind(roles::service_proxy, s.service_proxy, [&s] {
     if (s.nodes) actors::notify(s.service_proxy, nodes_atom::value, s.nodes);
   });
   s.outside->set(links_actor(self));
   if (!s.config.nodes_file.empty()) {
     auto known = load_nodes(s.config.nodes_file, *s.config.disk);
-    if (!known) spdlog::warn("link: roster_not_read why=\"{}\"", known.error());
+    if (!known)
+      spdlog::warn("link: roster_not_read why=\"{}\"", known.error());
     else if (!known->empty())
       s.nodes_changed(share(std::move(*known)));
   }
   return {[=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
-          [=](peer_atom, const shared<node_list>& nodes) { self->state.peer_reported(nodes); },
+          [=](peer_nodes_atom, const shared<node_list>& nodes) { self->state.peer_reported(nodes); },
           [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
-          [=](offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+          [=](api_offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.api_offered(link, role, player);
           },
-          [=](peer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+          [=](peer_offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.peer_offered(link, role, player);
           },
           [=](status_atom) { return self->state.views(); },
           [=](open_atom, const net::link::channel_ptr& c, std::uint64_t dialed) { self->state.opened(c, dialed); },
-          [=](open_atom, const std::string& why, std::uint64_t node) { self->state.dial_failed(why, node); },
+          [=](dial_error_atom, const std::string& why, std::uint64_t node) { self->state.dial_failed(why, node); },
           [=](met_atom, std::uint64_t link, const caf::actor& gateway) { self->state.met(link, gateway); },
           [=](close_atom, std::uint64_t link) { self->state.closed(link); },
           [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.own_role(role, player);
-          },
-          [=](retry_atom, std::uint64_t node) { self->state.dial(node); },
-          [=](tick_atom) { self->state.check_members(); },
-          [=](write_atom) { self->state.save_roster(); },
-          [=](remove_atom) { self->state.drop_removed(); }};
+          }};
+}
+
+// What crosses a link: roles in both directions, and the node records.
+
+/// A peer gets no node API before its record is known, because its certificate does not name its components.
+void links_state::apply_record(peer_link& l) {
+  const auto* record = record_of(l.peer.id);
+  if (record == nullptr) return;
+  const auto components = record->components();
+  if (l.components == components && l.knows_placement == record->placed.has_value()) return;
+  l.components = components;
+  l.knows_placement = record->placed.has_value();
+  for (const auto& [role, player] : own)
+    if (is_for(l, role) && !policies::cluster::may_reach(config.self, l.peer, role)) offer(l, role, player);
+  admit_offers(l);
+  // A node that is about to restart as an API server keeps what it has until then.
+  if (!config.make_node_api || components.has(policies::cluster::component::apiserver)) return;
+  const weak_handle<links_actor> me(self);
+  const auto on_offer = [me, number = l.number](const std::string& role, const caf::strong_actor_ptr& provider) {
+    me.notify(api_offer_atom::value, number, role, provider);
+  };
+  if (!l.api) l.api = config.make_node_api(self->system(), l.peer, on_offer);
+  actors::notify(l.api, components_atom::value, to_text(components));
+}
+
+void links_state::send_nodes(const peer_link& l, const std::string& encoded) {
+  if (!config.self.control_plane) return;
+  if (l.knows_placement)
+    caf::send_as(l.gateway, l.other, nodes_atom::value, encoded);
+  else if (!l.peer.control_plane)
+    caf::send_as(l.gateway, l.other, nodes_atom::value, nodes);
+}
+
+bool links_state::send_nodes_to(const std::function<bool(const peer_link&)>& selected) {
+  std::string encoded;
+  for (auto& [number, l] : links) {
+    if (!l.needs_nodes || !selected(l)) continue;
+    if (encoded.empty()) encoded = policies::cluster::encode(*nodes);
+    send_nodes(l, encoded);
+    l.needs_nodes = false;
+  }
+  return !encoded.empty();
+}
+
+/// The first change after a quiet period is sent at once.
+task<> links_state::pace_nodes() {
+  paces_nodes = true;
+  const std::function<bool(const peer_link&)> all = [](const peer_link&) { return true; };
+  while (send_nodes_to(all)) {
+    const caf::timespan interval = policies::cluster::roster_update_interval(nodes->size());
+    if (interval == caf::timespan::zero()) break;
+    co_await wait_for(self->core(), interval);
+  }
+  paces_nodes = false;
+}
+
+bool links_state::is_for(const peer_link& l, std::string_view role) const {
+  if (policies::cluster::may_reach(config.self, l.peer, role)) return true;
+  return l.peer.control_plane && l.knows_placement && l.components &&
+         policies::cluster::is_needed_by(*l.components, role);
+}
+
+void links_state::offer_all(peer_link& l) {
+  for (const auto& [role, player] : own)
+    if (is_for(l, role)) offer(l, role, player);
+}
+
+void links_state::offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player) {
+  if (player) l.ids->allow(player->id());
+  caf::send_as(l.gateway, l.other, offer_atom::value, role, player);
+}
+
+void links_state::own_role(const std::string& role, const caf::strong_actor_ptr& player) {
+  own[role] = player;
+  for (auto& [number, l] : links)
+    if (l.other && is_for(l, role)) offer(l, role, player);
+  if (!player) own.erase(role);
+}
+
+void links_state::api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+  if (const auto found = links.find(link); found != links.end()) offer(found->second, role, player);
+}
+
+void links_state::peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+  const auto found = links.find(link);
+  if (found == links.end()) return;
+  found->second.conditional[role] = player;
+  admit_offers(found->second);
+}
+
+void links_state::admit_offers(const peer_link& l) {
+  for (const auto& [role, player] : l.conditional) {
+    const auto needed = policies::cluster::component_providing(role);
+    const bool is_assigned = needed && l.components && l.components->has(*needed);
+    self->send(directory, offer_atom::value, role, is_assigned ? player : caf::strong_actor_ptr{}, l.peer.id);
+  }
 }
 
 } // namespace troupe::actors::link

@@ -5,8 +5,8 @@
 
 namespace troupe::actors::link {
 
-tl::expected<std::shared_ptr<transport>, std::string>
-transport::open(net::link::endpoint_config config, std::function<void(net::link::connection_ptr)> visited) {
+error_or<std::shared_ptr<transport>> transport::open(net::link::endpoint_config config,
+                                                     std::function<void(net::link::connection_ptr)> visited) {
   auto out = std::make_shared<transport>();
   auto e = net::link::endpoint::start(std::move(config), [d = out.get(), visited](net::link::connection_ptr c) {
     if (c->speaks_http()) return visited ? visited(std::move(c)) : c->close();
@@ -25,41 +25,30 @@ void transport::stop() {
   set({});
 }
 
-void transport::set(links_actor minder) {
-  std::lock_guard guard(mutex_);
-  minder_ = std::move(minder);
-}
-
-links_actor transport::minder() const {
-  std::lock_guard guard(mutex_);
-  return minder_;
-}
-
 void transport::dial(const std::string& address, std::uint16_t port, std::uint64_t node) {
-  endpoint_->dial(address, port, [this, node](tl::expected<net::link::connection_ptr, std::string> c) {
+  endpoint_->dial(address, port, [this, node](error_or<net::link::connection_ptr> c) {
     auto m = minder();
     if (!m) return;
     if (c)
       actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(*c)), node);
     else
-      actors::notify(m, open_atom::value, c.error(), node);
+      actors::notify(m, dial_error_atom::value, c.error().message(), node);
   });
 }
 
-tl::expected<node_list, std::string> load_nodes(const std::string& file, net::certificates::disk& disk) {
+error_or<node_list> load_nodes(const std::string& file, net::certificates::disk& disk) {
   if (!disk.exists(file)) return node_list{};
   const auto text = disk.load(file);
-  if (!text) return tl::make_unexpected(fmt::format("{}: cannot {}", file, text.error().message));
+  if (!text) return failure(fmt::format("{}: cannot {}", file, text.error().message()));
   auto out = policies::cluster::decode_nodes(*text);
-  if (!out) return tl::make_unexpected(fmt::format("{}: {}", file, out.error()));
+  if (!out) return failure(file, out.error());
   return out;
 }
 
-tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes,
-                                           net::certificates::disk& disk) {
+error_or<> save_nodes(const std::string& file, const node_list& nodes, net::certificates::disk& disk) {
   const auto document = policies::cluster::with_checksum(api::parse_or_null(policies::cluster::encode(nodes)));
   if (const auto saved = disk.save_private(file, api::json::serialize(document) + "\n"); !saved)
-    return tl::make_unexpected(saved.error().message);
+    return tl::make_unexpected(saved.error().message());
   return {};
 }
 

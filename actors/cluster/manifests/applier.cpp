@@ -7,26 +7,123 @@
 #include "actors/framework/events/host_reporter.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/framework/helm_types.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
+#include <cstring>
+#include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
 #include <map>
+#include <optional>
+#include <set>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 namespace troupe::actors::cluster {
 
 namespace {
 
+namespace fs = std::filesystem;
+
+/// The files are applied with full permissions, so only a trusted owner may be able to change them. The group root is
+/// no exception: its members need not be root, and an ACL that lets another user write also shows as the group's bit.
+bool is_trusted(const struct stat& status) {
+  return (status.st_uid == ::geteuid() || status.st_uid == 0) && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+/// A user who can write to a directory can add a link to any trusted file. Returns the first such directory, if any.
+std::optional<fs::path> untrusted_directory(fs::path directory, const fs::path& relative_file) {
+  for (const auto& name : relative_file) {
+    if (struct stat status{}; ::stat(directory.c_str(), &status) != 0 || !is_trusted(status)) return directory;
+    directory /= name;
+  }
+  return std::nullopt;
+}
+
+error_or<std::string> read_trusted_manifest(const fs::path& root, const fs::path& relative_file) {
+  if (const auto directory = untrusted_directory(root, relative_file))
+    return failure(fmt::format("other users can change {}; change its owner to root and run 'chmod go-w' on it",
+                               directory->string()));
+  const auto path = root / relative_file;
+  constexpr off_t bytes_max = 64 << 20;
+  const auto failed = [](const char* reason) { return failure(reason); };
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0) return failed(std::strerror(errno));
+  if (!S_ISREG(status.st_mode)) return failed("not a regular file");
+  if (!is_trusted(status))
+    return failed("other users can change the file; change its owner to root and run 'chmod go-w' on it");
+  if (status.st_size > bytes_max) return failed("the file is larger than 64 MiB");
+  std::string content(static_cast<std::size_t>(status.st_size), '\0');
+  if (!std::ifstream(path, std::ios::binary).read(content.data(), status.st_size))
+    return failed("cannot read the file");
+  return content;
+}
+
+class directory_source final : public manifest_source {
+public:
+  explicit directory_source(fs::path root) : root_(std::move(root)) {}
+
+  /// An unreadable directory exists, so that `read` reports it.
+  [[nodiscard]] bool exists() const override { return ::access(root_.c_str(), F_OK) == 0 || errno != ENOENT; }
+
+  [[nodiscard]] std::string version() const override {
+    std::error_code error;
+    std::string out;
+    for (const auto& path : paths(error)) {
+      struct stat status{};
+      ::stat(path.c_str(), &status);
+      out +=
+          fmt::format("{} {} {} {}.{} {}\n", path.string(), status.st_ino, status.st_size, status.st_ctim.tv_sec,
+                      status.st_ctim.tv_nsec, untrusted_directory(root_, path.lexically_relative(root_)).has_value());
+    }
+    return out + error.message();
+  }
+
+  [[nodiscard]] std::vector<policies::cluster::manifest_file> read() const override {
+    std::error_code error;
+    std::vector<policies::cluster::manifest_file> out;
+    for (const auto& path : paths(error)) {
+      const auto relative = path.lexically_relative(root_);
+      out.push_back({relative.string(), read_trusted_manifest(root_, relative)});
+    }
+    if (error && exists()) out.push_back({root_.string(), tl::unexpected(error.message())});
+    return out;
+  }
+
+private:
+  std::set<fs::path> paths(std::error_code& error) const {
+    std::set<fs::path> out;
+    for (fs::recursive_directory_iterator it(root_, error), end; !error && it != end; it.increment(error)) {
+      const auto name = it->path().filename().string();
+      if (name.starts_with('.')) it.disable_recursion_pending();
+      if (policies::cluster::is_manifest_name(name)) out.insert(it->path());
+    }
+    return out;
+  }
+
+  fs::path root_;
+};
+
+} // namespace
+
+std::shared_ptr<manifest_source> manifest_directory(std::string path) {
+  return std::make_shared<directory_source>(std::move(path));
+}
+
+namespace {
+
 constexpr std::chrono::seconds manifest_poll_interval{2}, manifest_resync_interval{60}, apply_timeout{30};
 
-tl::expected<apiserver::call_ptr, std::string> apply_call(const api::json::object& object,
-                                                          const policies::schema::registry& types) {
+error_or<apiserver::call_ptr> apply_call(const api::json::object& object, const policies::schema::registry& types) {
   const auto api_version = api::string_at(object, {"apiVersion"}), kind = api::string_at(object, {"kind"});
   const auto slash = api_version.find('/');
   const std::string group(slash == std::string_view::npos ? "" : api_version.substr(0, slash));
   const std::string version(api_version.substr(slash + 1));
   const auto* type = types.find(api::group_version_kind{group, version, std::string(kind)});
   if (type == nullptr)
-    return tl::unexpected(fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
+    return failure(fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
   apiserver::call call{apiserver::verb::patch, apiserver::admin(), group, version, type->resource.resource};
   const auto ns = api::string_at(object, {"metadata", "namespace"});
   if (type->namespaced) call.ns = ns.empty() ? "default" : ns;
@@ -37,20 +134,23 @@ tl::expected<apiserver::call_ptr, std::string> apply_call(const api::json::objec
   return share(std::move(call));
 }
 
+using manifest_waiter_actor = caf::typed_actor<
+    /// From the applier: its state as JSON, after each pass.
+    caf::reacts_to<status_atom, std::string>>;
+
 struct applier_state {
   static inline const char* name = "manifest_applier";
-  using self_pointer = stateful<applier_state>*;
+  using self_pointer = stateful<applier_state, task_actor::base>*;
   explicit applier_state(self_pointer s) : self(s) {}
 
   task<> poll();
-  /// Returns the reason for a failure, or an empty string.
-  task<std::string> apply(const api::json::object& object);
+  task<error_or<>> apply(const api::json::object& object);
   void pass_ended();
   /// Lists one health problem for each file that has errors.
   void report_files();
   [[nodiscard]] api::json::object describe() const {
     return {{"objects", manifests.objects.size()},
-            {"errors", listed(errors, [](const std::string& error) { return error; })}};
+            {"errors", listed(errors, [](const auto& error) { return error.text(); })}};
   }
 
   self_pointer self;
@@ -58,16 +158,17 @@ struct applier_state {
   applier_config config;
   events::host_reporter reporter;
   apiserver::apiserver_actor api;
-  weak_handle<> waiter;
+  actor_timer poll_timer{self->core(), "poll", [this] { start_task(poll()); }};
+  weak_handle<manifest_waiter_actor> waiter;
   std::map<std::string, std::string> reported; ///< The errors of each subject that has a health problem
   std::optional<std::string> version;          ///< Of the files in `manifests`
   policies::cluster::manifest_set manifests;
-  std::vector<std::string> errors;  ///< Of the last pass
-  int failed_passes = 0;            ///< In a row
-  caf::actor_clock::time_point due; ///< The next pass, if no file changes
+  std::vector<policies::cluster::manifest_error> errors; ///< Of the last pass
+  int failed_passes = 0;                                 ///< In a row
+  caf::actor_clock::time_point due;                      ///< The next pass, if no file changes
 };
 
-task<std::string> applier_state::apply(const api::json::object& object) {
+task<error_or<>> applier_state::apply(const api::json::object& object) {
   const auto call = apply_call(object, *env->types());
   try {
     if (!call && api::string_at(object, {"apiVersion"}) == policies::helm::api_version) {
@@ -79,17 +180,17 @@ task<std::string> applier_state::apply(const api::json::object& object) {
         const apiserver::resource_path path{target->group, target->version, target->resource};
         const auto request = apiserver::create(apiserver::admin(), path, definition);
         const auto created = co_await server.execute(request);
-        if (!created->ok() && created->reason() != "AlreadyExists") co_return std::string(created->message());
+        if (!created->ok() && created->reason() != "AlreadyExists") co_return failure(std::string(created->message()));
       }
     }
-    if (!call) co_return call.error();
+    if (!call) co_return failure(call.error());
     const auto reply = co_await apiserver::client(self->core(), api, apply_timeout).execute(*call);
-    if (reply->ok()) co_return std::string();
-    if (api::string_at(object, {"kind"}) != "Secret") co_return std::string(reply->message());
+    if (reply->ok()) co_return error_or<>();
+    if (api::string_at(object, {"kind"}) != "Secret") co_return failure(std::string(reply->message()));
     // The message may quote a value, and users who cannot read Secrets can read Events.
-    co_return fmt::format("rejected with status {}; apply the file with kubectl to see why", reply->code);
+    co_return failure(fmt::format("rejected with status {}; apply the file with kubectl to see why", reply->code));
   } catch (const request_error& error) {
-    co_return text_of(error.cause());
+    co_return failure(text_of(error.cause()));
   }
 }
 
@@ -111,56 +212,55 @@ task<> applier_state::poll() {
       if (lacks_helm_types && !errors.empty() && env->types()->find_stored(policies::helm::charts_type) != nullptr &&
           api::string_at(object.body, {"apiVersion"}) == policies::helm::api_version)
         continue;
-      const auto error = co_await apply(object.body);
-      if (!error.empty()) errors.push_back(fmt::format("{}: {}", object.source, error));
+      const auto applied = co_await apply(object.body);
+      if (!applied) errors.push_back({object.file, fmt::format("{}: {}", object.title, applied.error())});
     }
     if (api) pass_ended();
   }
-  self->delayed_send(self, manifest_poll_interval, tick_atom::value);
+  poll_timer.start(manifest_poll_interval);
 }
 
 void applier_state::pass_ended() {
   // The first passes often fail because a CRD or a webhook from the same files is not ready yet.
   constexpr int quiet_passes = 2, backoff_steps = 5;
   failed_passes = errors.empty() ? 0 : std::min(failed_passes + 1, backoff_steps + 1);
-  const bool retries_early = failed_passes > 0 && failed_passes <= backoff_steps;
-  due = self->clock().now() + (retries_early ? std::chrono::seconds(1 << failed_passes) : manifest_resync_interval);
+  const auto retry_delay =
+      policies::queueing::backoff_delay(std::chrono::seconds(1), manifest_resync_interval, failed_passes);
+  due = self->clock().now() + (errors.empty() ? manifest_resync_interval : retry_delay);
   waiter.notify(status_atom::value, text::valid_utf8(api::json::serialize(describe())));
   if (errors.empty() || failed_passes > quiet_passes) report_files();
   if (errors.empty()) return reporter.report({});
   if (failed_passes <= quiet_passes) return;
   const auto more = errors.size() > 1 ? fmt::format(" (and {} more errors)", errors.size() - 1) : std::string();
-  reporter.report({"ApplyFailed", errors.front() + more});
+  reporter.report({"ApplyFailed", errors.front().text() + more});
 }
 
 void applier_state::report_files() {
   const health::reporter problems(*self);
   const auto before = std::exchange(reported, {});
   for (const auto& error : errors) {
-    const auto end = error.find(": ");
-    auto& cause = reported[end == std::string::npos ? "" : "manifest " + error.substr(0, end)];
-    cause.append(cause.empty() ? "" : "; ").append(error, end == std::string::npos ? 0 : end + 2);
+    auto& cause = reported["manifest " + error.file];
+    cause.append(cause.empty() ? "" : "; ").append(error.cause);
   }
   for (const auto& [subject, cause] : before)
-    if (!reported.contains(subject)) problems.clear("ManifestsNotApplied", subject);
+    if (!reported.contains(subject)) problems.clear(health::manifests_not_applied, subject);
   for (const auto& [subject, cause] : reported)
-    problems.raise(
-        {"ManifestsNotApplied", subject, cause, "Correct or remove the file in this node's manifests directory."});
+    problems.raise(health::manifests_not_applied, subject, cause);
 }
 
-caf::behavior manifest_applier(applier_state::self_pointer self, const environment_ptr& env,
-                               const directory::directory_actor& directory, const applier_config& config,
-                               const weak_handle<>& waiter) {
+task_actor::behavior_type manifest_applier(applier_state::self_pointer self, const environment_ptr& env,
+                                           const directory::directory_actor& directory, const applier_config& config,
+                                           const weak_handle<manifest_waiter_actor>& waiter) {
   auto& s = self->state;
   s.waiter = waiter;
   s.env = env;
   s.config = config;
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, s.api);
-  s.reporter.start(needs, env, {config.node_name, "manifests", "ManifestsNotApplied"});
+  s.reporter.start(needs, env, {config.node_name, "manifests", health::manifests_not_applied.reason});
   tell_state(self, [&s] { return s.describe(); });
-  self->delayed_send(self, std::chrono::milliseconds(200), tick_atom::value);
-  return {[&s](tick_atom) { start_task(s.poll()); }};
+  s.poll_timer.start(std::chrono::milliseconds(200));
+  return no_messages();
 }
 
 struct manifest_waiter_state {
@@ -170,29 +270,34 @@ struct manifest_waiter_state {
   std::string applier_status = "{}";
 };
 
-caf::behavior manifest_waiter(stateful<manifest_waiter_state>* self, const environment_ptr& env,
-                              const directory::directory_actor& directory, const applier_config& config) {
+/// Waits until the manifests directory exists.
+void start_applier(stateful<manifest_waiter_state, manifest_waiter_actor::base>* self, const environment_ptr& env,
+                   const directory::directory_actor& directory, const applier_config& config) {
+  self->state.started = config.source->exists();
+  if (!self->state.started)
+    return self->after("find_directory", std::chrono::seconds(5), [=] { start_applier(self, env, directory, config); });
+  const weak_handle<manifest_waiter_actor> waiter(self);
+  self->link_to(spawn_blocking(*self, *env, manifest_applier, env, directory, config, waiter));
+}
+
+manifest_waiter_actor::behavior_type manifest_waiter(stateful<manifest_waiter_state, manifest_waiter_actor::base>* self,
+                                                     const environment_ptr& env,
+                                                     const directory::directory_actor& directory,
+                                                     const applier_config& config) {
   tell_state(self, [self] {
     auto out = api::parse_or_empty(self->state.applier_status);
     out["directoryFound"] = self->state.started;
     return out;
   });
-  self->send(self, tick_atom::value);
-  return {[self](status_atom, const std::string& status) { self->state.applier_status = status; },
-          [=](tick_atom) {
-            self->state.started = config.source->exists();
-            if (self->state.started)
-              self->link_to(spawn_blocking(*self, *env, manifest_applier, env, directory, config, weak_handle<>(self)));
-            else
-              self->delayed_send(self, std::chrono::seconds(5), tick_atom::value);
-          }};
+  self->defer("find_directory", [=] { start_applier(self, env, directory, config); });
+  return {[self](status_atom, const std::string& status) { self->state.applier_status = status; }};
 }
 
 } // namespace
 
 caf::actor spawn_manifest_applier(caf::local_actor& parent, const environment_ptr& env,
                                   const directory::directory_actor& directory, applier_config config) {
-  return parent.spawn(manifest_waiter, env, directory, std::move(config));
+  return any_actor(parent.spawn(manifest_waiter, env, directory, std::move(config))).handle();
 }
 
 } // namespace troupe::actors::cluster

@@ -8,7 +8,7 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/interface/client.hpp"
-#include "actors/store/interface/replica_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "actors/store/interface/shards.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/awaited.hpp"
@@ -17,9 +17,9 @@
 #include <caf/scoped_actor.hpp>
 #include <cstdlib>
 #include <fmt/format.h>
+#include <future>
 #include <optional>
 #include <spdlog/spdlog.h>
-#include <thread>
 
 namespace troupe::actors::cluster {
 
@@ -104,10 +104,11 @@ node_readiness readiness_from_status(corev1::node_status status) {
 node_readiness check_node_readiness(caf::actor_system& system, const directory::directory_actor& directory,
                                     const cluster_config& config) {
   blocking_client client(system, directory, std::chrono::seconds(2));
-  if (auto damage = store::replica_problem(system, "ReplicaDamaged"); !damage.empty()) return {std::move(damage), true};
+  if (auto damage = store::replica_problem(system, health::replica_damaged.reason); !damage.empty())
+    return {std::move(damage), true};
   if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
   if (!config.worker) return {};
-  if (auto problem = node_problem(config); !problem.empty()) return {std::move(problem)};
+  if (const auto usable = check_node(config); !usable) return {usable.error().message()};
   // After a restart the Node still has the status of the previous process, so the object alone proves nothing.
   if (!client.look_up(roles::kubelet_of(config.node_name))) return {"the kubelet has not started", true};
   const auto server = client.look_up(roles::api_server);
@@ -127,7 +128,7 @@ node_readiness check_node_readiness(caf::actor_system& system, const directory::
 
 std::string awaited_by(caf::actor_system& system, const directory::directory_actor& directory,
                        const link::links_actor& links, const cluster_config& config) {
-  if (const auto damage = store::replica_problem(system, "ReplicaDamaged"); !damage.empty())
+  if (const auto damage = store::replica_problem(system, health::replica_damaged.reason); !damage.empty())
     return "the repair of its store (" + damage + ")";
   using link_views = std::vector<link::link_view>;
   blocking_client client(system, directory, std::chrono::milliseconds(500));
@@ -161,17 +162,13 @@ void hand_over(caf::actor_system& system, const directory::directory_actor& dire
 }
 
 void await_actor_exits(caf::actor_system& system, const std::function<void()>& on_timeout) {
-  auto living = [] { return probe_table::instance().rows(); };
-  // Listing the actors holds a lock that each of them needs in order to exit, so CAF's counter is checked first.
-  auto all_exited = [&] { return system.registry().running() == 0 && living().empty(); };
-  auto all_exit_within = [&](std::chrono::seconds timeout) {
-    auto until = std::chrono::steady_clock::now() + timeout;
-    while (!all_exited() && std::chrono::steady_clock::now() < until)
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    return all_exited();
+  // CAF's wait has no timeout, so another thread does it.
+  const auto exited = std::async(std::launch::async, [&system] { system.await_all_actors_done(); });
+  const auto all_exit_within = [&](std::chrono::seconds timeout) {
+    return exited.wait_for(timeout) == std::future_status::ready;
   };
   if (all_exit_within(std::chrono::seconds(3))) return;
-  for (auto& a : living())
+  for (const auto& a : probe_table::instance().rows())
     spdlog::warn("troupe: shutdown waits for actor={} id={} mail={}", a.name, a.id, a.mailbox_depth);
   if (all_exit_within(std::chrono::seconds(20))) return;
   // systemd cannot restart a process that hangs, and the store is safe without a clean shutdown.

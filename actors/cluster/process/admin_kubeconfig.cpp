@@ -1,4 +1,5 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/fd.hpp"
 #include "net/user_files/text_file.hpp"
@@ -17,7 +18,6 @@
 #include <functional>
 #include <optional>
 #include <sys/stat.h>
-#include <thread>
 
 namespace troupe::actors::cluster {
 
@@ -82,11 +82,10 @@ class kubeconfig_lock {
 public:
   explicit kubeconfig_lock(const std::string& file) : path_(file + ".lock") {
     // Writers hold the lock for milliseconds. A lock that outlasts the wait is stale and must not block the node.
-    for (int attempt = 0; attempt < 100; ++attempt) {
+    await_lock_file(path_, std::chrono::seconds(2), [this] {
       const net::process::fd created(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-      if (created || errno != EEXIST) return;
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    }
+      return created || errno != EEXIST;
+    });
   }
   kubeconfig_lock(const kubeconfig_lock&) = delete;
   kubeconfig_lock& operator=(const kubeconfig_lock&) = delete;
@@ -96,10 +95,10 @@ private:
   std::string path_;
 };
 
-tl::expected<json::object, std::string> read_kubeconfig_file(const std::string& file) {
+error_or<json::object> read_kubeconfig_file(const std::string& file) {
   std::error_code error;
   if (!fs::exists(file, error) && !error) return json::object();
-  if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", file, error.message()));
+  if (error) return failure(fmt::format("cannot read {}: {}", file, error.message()));
   if (!fs::is_regular_file(file, error)) return tl::make_unexpected(file + " is not a regular file");
   const auto bytes = net::user_files::read_bytes(file, 64 << 20);
   if (!bytes) return tl::make_unexpected(bytes.error());
@@ -129,7 +128,7 @@ std::optional<struct stat> owner_to_keep(const fs::path& file) {
                                                                                : std::nullopt;
 }
 
-tl::expected<void, std::string> replace_kubeconfig_file(const std::string& file, const json::object& content) {
+error_or<> replace_kubeconfig_file(const std::string& file, const json::object& content) {
   storage::files::options options{.concurrent_writers = true};
   if (const auto owner = owner_to_keep(file)) options.owner = storage::files::ownership{owner->st_uid, owner->st_gid};
   return storage::files::with_message(storage::files::replace(file, policies::documents::write_yaml(content),
@@ -158,12 +157,12 @@ void create_kubeconfig_directory(const fs::path& directory) {
   [[maybe_unused]] const auto changed = ::fchown(created.number(), owner->st_uid, owner->st_gid);
 }
 
-tl::expected<void, std::string> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& edit) {
+error_or<> edit_kubeconfig_file(const std::string& path, const kubeconfig_edit& edit) {
   create_kubeconfig_directory(fs::path(path).parent_path());
   std::error_code error;
   const kubeconfig_lock lock(path);
   const auto file = fs::weakly_canonical(path, error).string(); // A symbolic link stays a link.
-  if (error) return tl::make_unexpected(fmt::format("{}: {}", path, error.message()));
+  if (error) return failure(fmt::format("{}: {}", path, error.message()));
   const auto before = read_kubeconfig_file(file);
   if (!before) return tl::make_unexpected(before.error());
   auto after = *before;
@@ -210,8 +209,8 @@ void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const
   if (api::string_at(kubeconfig, {"current-context"}) == name) kubeconfig.erase("current-context");
 }
 
-tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
-                                                            const admin_access& admin) {
+error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
+                                           const admin_access& admin) {
   merged_context context;
   const auto merge = [&](json::object& kubeconfig) { context = merge_admin(kubeconfig, admin); };
   const auto own_file = data_dir + "/kubeconfig";
@@ -226,18 +225,18 @@ tl::expected<merged_context, std::string> write_kubeconfigs(const std::string& d
   if (extra_file.empty()) return context;
   const auto path = fs::absolute(extra_file, error).string();
   if (auto written = edit_kubeconfig_file(path, merge); !written)
-    return tl::make_unexpected(fmt::format("cannot update --kubeconfig: {}", written.error()));
+    return failure("cannot update --kubeconfig", written.error());
   if (const auto saved = net::certificates::save_private(data_dir + std::string(merged_path_file), path); !saved)
-    fmt::print(stderr, "troupe: warning: a purge will leave the context in {}: {}\n", path, saved.error().message);
+    fmt::print(stderr, "troupe: warning: a purge will leave the context in {}: {}\n", path, saved.error().message());
   return context;
 }
 
-tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id) {
+error_or<> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id) {
   return remove_from_kubeconfig(
       data_dir, {.cluster_id = cluster_id, .authority_pem = net::user_files::read_or_empty(data_dir + "/pki/ca.crt")});
 }
 
-tl::expected<void, std::string> remove_from_kubeconfig(const std::string& data_dir, const admin_access& admin) {
+error_or<> remove_from_kubeconfig(const std::string& data_dir, const admin_access& admin) {
   const auto path = net::user_files::read_bytes(data_dir + std::string(merged_path_file));
   std::error_code error;
   if (!path || admin.authority_pem.empty() || !fs::exists(*path, error)) return {};

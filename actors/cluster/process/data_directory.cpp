@@ -22,22 +22,21 @@ namespace {
 namespace fs = std::filesystem;
 
 /// A mount point is emptied and stays.
-tl::expected<void, std::string> delete_data_path(const fs::path& path) {
+error_or<> delete_data_path(const fs::path& path) {
   std::error_code ignored;
   const auto deleted = fs::is_directory(path, ignored)
                            ? net::owned::directory(path).remove_self()
                            : net::owned::directory(path.parent_path()).remove(path.filename().string());
   if (deleted) return {};
-  return tl::make_unexpected(fmt::format("cannot delete {}: {}", path.string(), deleted.error()));
+  return failure(fmt::format("cannot delete {}", path.string()), deleted.error());
 }
 
-tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
-                                                    const std::function<bool(const std::string&)>& selected) {
+error_or<> delete_data_entries(const fs::path& directory, const std::function<bool(const std::string&)>& selected) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(directory, error))
     if (selected(entry.path().filename().string()))
       if (auto deleted = delete_data_path(entry.path()); !deleted) return deleted;
-  if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", directory.string(), error.message()));
+  if (error) return failure(fmt::format("cannot read {}: {}", directory.string(), error.message()));
   return {};
 }
 
@@ -67,13 +66,13 @@ constexpr mode_t others = S_IRWXO, group_writes = S_IWGRP;
 /// `troupe status` of another user reads the first. Keys beside the certificates are closed one by one.
 constexpr std::array<std::string_view, 2> open_names{"cluster.json", "pki"};
 
-tl::expected<void, std::string> close_to_others(const fs::path& path) {
+error_or<> close_to_others(const fs::path& path) {
   const auto file = net::owned::directory(path.parent_path()).open(path.filename().string());
   if (!file) return {}; // It was removed meanwhile.
   const auto mode = file->status().st_mode & 07777;
   if ((mode & (others | group_writes)) == 0) return {};
   if (auto done = file->set_mode(mode & ~(others | group_writes)); !done)
-    return tl::make_unexpected(fmt::format("cannot restrict the permissions of {}: {}", path.string(), done.error()));
+    return failure(fmt::format("cannot restrict the permissions of {}", path.string()), done.error());
   return {};
 }
 
@@ -122,7 +121,7 @@ std::string list_volume_data(const std::string& data_dir) {
   return out;
 }
 
-tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::string& data_dir, bool keep_directory) {
+error_or<std::set<std::string>> purge_data_dir(const std::string& data_dir, bool keep_directory) {
   std::set<std::string> kept;
   // The files that identify a data directory are deleted last.
   auto deleted = delete_data_entries(data_dir, [&](const std::string& name) {
@@ -136,15 +135,15 @@ tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::strin
   return kept;
 }
 
-tl::expected<void, std::string> reset_data_dir(const cluster_config& config) {
+error_or<> reset_data_dir(const cluster_config& config) {
   const fs::path directory = config.data_dir;
   if (auto deleted = delete_data_entries(directory, is_membership_state); !deleted) return deleted;
   if (auto saved = net::certificates::save_public(directory / reset_marker, config.node_name + "\n"); !saved)
-    return tl::make_unexpected(saved.error().message);
+    return tl::make_unexpected(saved.error().message());
   return delete_data_path(directory / "cluster.json");
 }
 
-tl::expected<void, std::string> delete_admin_files(const std::string& data_dir) {
+error_or<> delete_admin_files(const std::string& data_dir) {
   // A worker may hold a kubeconfig that the user copied there. Only one beside the admin key is the node's own.
   std::error_code error;
   if (fs::exists(fs::path(data_dir) / "pki/admin.key", error)) {
@@ -159,9 +158,9 @@ tl::expected<void, std::string> delete_admin_files(const std::string& data_dir) 
 
 void keep_files_private() noexcept { ::umask(S_IRWXG | S_IRWXO); }
 
-tl::expected<void, std::string> close_directories(const cluster_config& config) {
-  tl::expected<void, std::string> out;
-  auto note = [&](tl::expected<void, std::string> done) {
+error_or<> close_directories(const cluster_config& config) {
+  error_or<> out;
+  auto note = [&](error_or<> done) {
     if (!done && out) out = std::move(done);
   };
   std::error_code error;
@@ -170,7 +169,7 @@ tl::expected<void, std::string> close_directories(const cluster_config& config) 
     if (is_troupe_entry(name) && std::find(open_names.begin(), open_names.end(), name) == open_names.end())
       note(close_to_others(it->path()));
   }
-  if (error) note(tl::make_unexpected(fmt::format("cannot read {}: {}", config.data_dir, error.message())));
+  if (error) note(failure(fmt::format("cannot read {}: {}", config.data_dir, error.message())));
   if (!config.run_dir.empty()) note(close_to_others(config.run_dir));
   return out;
 }

@@ -1,11 +1,13 @@
 #include "actors/cluster/process/local_capacity.hpp"
-#include "actors/cluster/process/resident.hpp"
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
+#include <cstddef>
 #include <filesystem>
 #include <fmt/format.h>
+#include <malloc.h>
 
 namespace troupe::actors::cluster {
 
@@ -27,14 +29,14 @@ public:
   }
   void release_memory() override { release_free_memory(); }
 
-  tl::expected<std::uint64_t, std::string> free_disk_bytes() override {
+  error_or<std::uint64_t> free_disk_bytes() override {
     // The store can be a mount point. It is missing if it is kept in memory or is being repaired.
     std::error_code error;
     for (const auto& path : {data_dir_ / "store", data_dir_, data_dir_.root_path()}) {
       const auto space = std::filesystem::space(path, error);
       if (!error) return space.available;
     }
-    return tl::unexpected(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
+    return failure(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
   }
 
   unsigned saved_pauses() override {
@@ -44,7 +46,7 @@ public:
     return text::leading_number<std::uint16_t>(net::user_files::read_or_empty(path.string()), 1);
   }
 
-  tl::expected<void, std::string> save_pauses(unsigned count) override {
+  error_or<> save_pauses(unsigned count) override {
     namespace files = storage::files;
     if (count == 0) return net::owned::directory(data_dir_).remove(pressure_file);
     return files::with_message(
@@ -59,6 +61,21 @@ private:
 
 std::shared_ptr<capacity_probe> local_capacity_probe(const std::string& data_dir) {
   return std::make_shared<local_capacity>(data_dir);
+}
+
+} // namespace troupe::actors::cluster
+
+/// jemalloc's, in programs that are linked with it (jemalloc(3)).
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old, std::size_t* old_size, void* made, std::size_t size);
+
+namespace troupe::actors::cluster {
+
+void release_free_memory() {
+  constexpr auto of_all_arenas = "arena.4096.purge";
+  if (mallctl != nullptr)
+    mallctl(of_all_arenas, nullptr, nullptr, nullptr, 0);
+  else
+    malloc_trim(0);
 }
 
 } // namespace troupe::actors::cluster

@@ -2,7 +2,6 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/data_directory.hpp"
-#include "actors/cluster/process/host_network.hpp"
 #include "actors/cluster/process/https_client.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/saved_store.hpp"
@@ -17,10 +16,21 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/runtime/component.hpp"
 #include "net/dns/handover.hpp"
+#include "net/netlink/address.hpp"
 #include "net/netlink/forwarding.hpp"
+#include "net/netlink/link.hpp"
+#include "net/netlink/monitor.hpp"
+#include "net/netlink/route.hpp"
+#include "net/netlink/socket_address.hpp"
 #include "net/owned/directory.hpp"
 #include "net/tls/context.hpp"
+#include "policies/cluster/node_address.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/text/error.hpp"
+#include <cerrno>
+#include <map>
 #include <spdlog/spdlog.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace troupe::actors::cluster {
@@ -28,6 +38,43 @@ namespace troupe::actors::cluster {
 namespace {
 
 namespace fs = std::filesystem;
+
+policies::cluster::host_network read_host_network(const std::vector<text::ip_address>& peers) {
+  namespace netlink = net::netlink;
+  const auto links = unwrap(netlink::links());
+  const auto addresses = unwrap(netlink::addresses());
+  const auto routes = unwrap(netlink::routes());
+  std::map<std::uint32_t, netlink::link> devices;
+  for (const auto& each : links)
+    devices.emplace(each.index, each);
+  policies::cluster::host_network out;
+  for (const auto& a : addresses)
+    if (const auto& device = devices[a.index]; device.up && !a.host_scope && !a.duplicate)
+      out.addresses.push_back({a.ip, a.bits, device.name, device.has_carrier, a.temporary, a.tentative, a.deprecated});
+  for (const auto& r : routes)
+    if (const auto index = r.index != 0 ? r.index : r.first_hop_index; r.bits == 0)
+      out.default_routes.push_back({r.to.family(), devices[index].name, r.metric, r.via, r.source});
+  for (const auto& peer : peers)
+    if (const auto source = unwrap(netlink::source_address_for(peer))) out.peer_routes.push_back({peer, *source});
+  return out;
+}
+
+bool host_network_changed() {
+  static const auto subscription = unwrap(net::netlink::subscribe_to_changes());
+  return net::netlink::take_changes(subscription.number());
+}
+
+error_or<> probe_host(const std::string& address, std::uint16_t port) {
+  const auto ip = text::parse_strict_ip(address);
+  if (!ip) return failure("it is not an IP address");
+  const net::netlink::socket_address to(*ip, port);
+  const net::process::fd client(::socket(to.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const timeval timeout{1, 0};
+  if (::setsockopt(client.number(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0)
+    throw command_error(std::string("cannot create a socket: ") + std::strerror(errno));
+  if (::connect(client.number(), to.get(), to.size()) == 0) return {};
+  return failure(std::strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
+}
 
 struct this_machine final : node_host {
   this_machine() {
@@ -41,7 +88,7 @@ struct this_machine final : node_host {
   node_stores& stores() override { return local_stores(); }
   std::chrono::system_clock::time_point now() override { return env->now(); }
   guarded_clock* clock() override { return &guarded_clock::of_process(); }
-  task<cluster_result> send(actor_core* caller, cluster_request request) override {
+  task<error_or<cluster_response>> send(actor_core* caller, cluster_request request) override {
     return send_over_https(caller, std::move(request));
   }
 
@@ -53,7 +100,7 @@ struct this_machine final : node_host {
     return read_host_network(peers);
   }
   bool network_changed() override { return host_network_changed(); }
-  std::string probe(const std::string& address, std::uint16_t port) override { return probe_host(address, port); }
+  error_or<> probe(const std::string& address, std::uint16_t port) override { return probe_host(address, port); }
   bool port_is_free(const std::string& listen_address, std::uint16_t port) override {
     return cluster::port_is_free(listen_address, port);
   }
@@ -111,10 +158,11 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
   if (!touches_kernel(config)) return {};
   auto left = actors::ingress::purge(config.run_dir);
   if (const auto ended = net::dns::end_handover(dns::standby_socket(config.run_dir), true); !ended)
-    left.push_back("the process troupe-dns: " + ended.error());
+    left.push_back("the process troupe-dns: " + ended.error().message());
   for (auto& more : actors::runtime::purge_runtime(config, purge))
     left.push_back(std::move(more));
-  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done) left.push_back(done.error());
+  if (auto done = actors::kubelet::standard_directory(config.data_dir).release(); !done)
+    left.push_back(done.error().message());
   // Secret volumes are mounted below "pods", and the volumes that CSI drivers have staged are below "plugins".
   for (std::string_view name : {"pods", "plugins"}) {
     auto place = fmt::format("{}/{}", config.data_dir, name);

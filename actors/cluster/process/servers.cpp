@@ -1,5 +1,4 @@
 #include "actors/cluster/process/servers.hpp"
-#include "actors/cluster/join/answering.hpp"
 #include "actors/cluster/join/beacon.hpp"
 #include "actors/framework/base/probe.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
@@ -8,7 +7,8 @@
 #include "actors/store/etcd/listener.hpp"
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
-#include "policies/framework/capacity/restriction.hpp"
+#include "policies/framework/capacity/pressure.hpp"
+#include "policies/framework/metrics/exposition.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -66,8 +66,7 @@ std::string url_of(const cluster_config& c, const std::string& host, std::uint16
 
 } // namespace
 
-tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
-                                                         const std::string& authority_pem) {
+error_or<net::tls::context> api_context(const net::certificates::credential& shown, const std::string& authority_pem) {
   net::tls::server_options tls;
   tls.certificate_pem = shown.certificate_pem;
   tls.key_pem = shown.key.private_pem();
@@ -75,9 +74,9 @@ tl::expected<net::tls::context, std::string> api_context(const net::certificates
   return net::tls::context::server(tls);
 }
 
-tl::expected<std::unique_ptr<net::http::server>, std::string>
-serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
-          const page_handler& pages, const memory_budget& budget) {
+error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& config, const pki& keys,
+                                                       const std::shared_ptr<apiserver::entrance>& entry,
+                                                       const page_handler& pages, const memory_budget& budget) {
   auto context = api_context(keys.with_chain(keys.server), keys.authority_pem);
   if (!context) return tl::make_unexpected(context.error());
   net::http::server_config c;
@@ -100,16 +99,16 @@ serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<a
     if (pages && pages(r, to)) return;
     entry->accept(std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)}));
   });
-  if (!server && server.error().ends_with("Address already in use"))
-    return tl::make_unexpected(server.error() + "; choose another port with --api-port");
+  if (!server && server.error().code() == error_code::in_use)
+    return failure(error_code::in_use, server.error().message() + "; choose another port with --api-port");
   return server;
 }
 
 std::string metrics_text(const net::http::server& server) {
   auto m = server.metrics();
-  std::string out;
+  policies::metrics::exposition out;
   auto counter = [&](std::string_view name, std::string_view help, std::string_view type, std::uint64_t value) {
-    out += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n{0} {3}\n", name, help, type, value);
+    out.scalar(name, type, help, static_cast<double>(value));
   };
   counter("troupe_http_connections", "Open connections.", "gauge", m.connections);
   counter("troupe_http_requests_in_flight", "Requests that are in progress.", "gauge", m.requests_in_flight);
@@ -135,11 +134,11 @@ std::string metrics_text(const net::http::server& server) {
        {"troupe_actor_messages_total", "counter", "Messages handled by running actors."},
        {"troupe_actor_busy_nanoseconds_total", "counter", "Time that running actors spent in message handlers."}}};
   for (std::size_t i = 0; i < families.size(); ++i) {
-    out += fmt::format("# HELP {0} {2}\n# TYPE {0} {1}\n", families[i][0], families[i][1], families[i][2]);
+    out.family(families[i][0], families[i][1], families[i][2]);
     for (auto& [name, sums] : by_name)
-      out += fmt::format("{}{{actor=\"{}\"}} {}\n", families[i][0], name, sums[i]);
+      out.add({{"actor", name}}, static_cast<double>(sums[i]));
   }
-  return out;
+  return std::move(out).text();
 }
 
 void record_node_certificate(const net::certificates::credential& node) {
@@ -157,7 +156,7 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
   for (std::uint16_t port : {usual, std::uint16_t{0}}) {
     auto context = api_context(keys.node, keys.authority_pem);
     if (!context) {
-      why = context.error();
+      why = context.error().message();
       break;
     }
     net::http::server_config c;
@@ -176,7 +175,7 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
       config.kubelet_port = (*started)->port();
       return std::move(*started);
     }
-    why = started.error();
+    why = started.error().message();
   }
   spdlog::warn("troupe: kubelet_port_closed why=\"{}\"", why);
   return nullptr;
@@ -186,27 +185,26 @@ supervisor::child_spec kubelet_port_child(const cluster_config& config, const en
                                           const directory::directory_actor& directory,
                                           const std::shared_ptr<kubelet_port::entrance>& entry) {
   return {.name = "kubelet_port", .make = [=, node = config.node_name](caf::event_based_actor* parent) {
-            auto made =
-                caf::actor(parent->spawn(kubelet_port::port, env, directory, kubelet_port::port_config{.node = node}));
+            auto made = parent->spawn(kubelet_port::port, env, directory, kubelet_port::port_config{.node = node});
             entry->lead_to(made);
             return made;
           }};
 }
 
-std::string etcd_refusal(const cluster_config& config) {
+error_or<> check_etcd_flag(const cluster_config& config) {
   const auto& address = config.options.get<store::etcd_options>().listen;
   if (address.empty()) return {};
-  if (auto where = etcd::parse_endpoint(address); !where) return "--etcd-listen: " + where.error();
+  if (auto where = etcd::parse_endpoint(address); !where) return failure("--etcd-listen", where.error());
   if (config.components().has_all(policies::cluster::trusted_components)) return {};
-  if (config.control_plane) return "--etcd-listen: the etcd API needs both store and apiserver on this host";
-  return "--etcd-listen: only control-plane nodes run the store; use the flag on one of them";
+  if (config.control_plane) return failure("--etcd-listen: the etcd API needs both store and apiserver on this host");
+  return failure("--etcd-listen: only control-plane nodes run the store; use the flag on one of them");
 }
 
-tl::expected<std::unique_ptr<net::etcd::server>, std::string>
-serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
-               const memory_budget& budget) {
+error_or<std::unique_ptr<net::etcd::server>> serve_etcd_api(cluster_config& config, const pki& keys,
+                                                            const std::shared_ptr<etcd::entrance>& entry,
+                                                            const memory_budget& budget) {
   auto where = etcd::parse_endpoint(config.options.get<store::etcd_options>().listen);
-  if (!where) return tl::make_unexpected("--etcd-listen: " + where.error());
+  if (!where) return failure("--etcd-listen", where.error());
   net::etcd::server_config c;
   c.host = where->host;
   c.port = where->port;
@@ -215,7 +213,7 @@ serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<et
   c.admits = etcd::is_master;
   c.buffered_bytes_max = request_buffer_bytes(budget);
   auto started = net::etcd::server::start(c, *entry);
-  if (!started) return tl::make_unexpected("--etcd-listen: " + started.error());
+  if (!started) return failure("--etcd-listen", started.error());
   config.etcd_port = (*started)->port();
   config.etcd_url = url_of(config, where->host, config.etcd_port);
   return started;
@@ -236,9 +234,7 @@ supervisor::child_spec etcd_pool(const cluster_config& config, const environment
     const auto is_full = [](const auto& each) { return each.level >= policies::capacity::pressure::full; };
     return restrictions && std::ranges::any_of(*restrictions, is_full);
   });
-  return {.name = "etcd", .make = [=](caf::event_based_actor* parent) {
-            return caf::actor(parent->spawn(etcd::etcd_pool, env, directory, entry, c));
-          }};
+  return supervisor::child_of("etcd", etcd::etcd_pool, env, directory, entry, c);
 }
 
 supervisor::child_spec beacon_of(const cluster_config& config, const environment_ptr& env,
@@ -251,22 +247,19 @@ supervisor::child_spec beacon_of(const cluster_config& config, const environment
   const auto where =
       policies::services::has_ipv6(config.node_ip) ? net::discovery::ipv6_group() : net::discovery::group{};
   join::beacon_starter start = [keys, authority_pem, where,
-                                name = config.cluster_id]() -> tl::expected<join::address_publisher, std::string> {
+                                name = config.cluster_id]() -> error_or<join::address_publisher> {
     auto ca = net::certificates::public_key_hash(authority_pem.get());
-    if (!ca) return tl::make_unexpected("the cluster's CA: " + ca.error().message);
+    if (!ca) return failure("the cluster's CA: " + ca.error().message());
     auto made = join::answering::start(keys, *ca, name, where);
     if (!made) return tl::make_unexpected(made.error());
     return [s = std::shared_ptr<join::answering>(std::move(*made))](std::vector<std::string> addresses) {
       s->publish(std::move(addresses));
     };
   };
-  return {.name = "beacon",
-          .make =
-              [=](caf::event_based_actor* parent) {
-                return caf::actor(
-                    parent->spawn(join::beacon, env, directory, c, net::certificates::system_random(), start));
-              },
-          .restart_on = authority_pem.changes()};
+  auto child =
+      supervisor::child_of("beacon", join::beacon, env, directory, c, net::certificates::system_random(), start);
+  child.restart_on = authority_pem.changes();
+  return child;
 }
 
 } // namespace troupe::actors::cluster

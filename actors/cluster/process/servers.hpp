@@ -6,13 +6,13 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/kubelet/port.hpp"
-#include "actors/store/etcd/entrance.hpp"
+#include "actors/store/etcd/gateway.hpp"
 #include "net/discovery/secret.hpp"
 #include "net/etcd/server.hpp"
 #include "net/http/server.hpp"
+#include "policies/text/error.hpp"
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 /// The servers of a node: the Kubernetes API, the kubelet's endpoints and the etcd API.
 namespace troupe::actors::cluster {
@@ -21,13 +21,14 @@ namespace troupe::actors::cluster {
 using page_handler = std::function<bool(net::http::request&, net::http::responder&)>;
 
 /// Opens the API's port, and passes requests to `entry`.
-[[nodiscard]] tl::expected<std::unique_ptr<net::http::server>, std::string>
-serve_api(const cluster_config& config, const pki& keys, const std::shared_ptr<apiserver::entrance>& entry,
-          const page_handler& pages, const memory_budget& budget);
+[[nodiscard]] error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& config, const pki& keys,
+                                                                     const std::shared_ptr<apiserver::entrance>& entry,
+                                                                     const page_handler& pages,
+                                                                     const memory_budget& budget);
 
 /// Returns a TLS context that presents `shown`, and verifies client certificates with `authority_pem`.
-[[nodiscard]] tl::expected<net::tls::context, std::string> api_context(const net::certificates::credential& shown,
-                                                                       const std::string& authority_pem);
+[[nodiscard]] error_or<net::tls::context> api_context(const net::certificates::credential& shown,
+                                                      const std::string& authority_pem);
 
 /// The page of `/metrics`: the HTTP server and the actors of this process.
 [[nodiscard]] std::string metrics_text(const net::http::server& server);
@@ -45,13 +46,13 @@ void record_node_certificate(const net::certificates::credential& node);
                                                         const directory::directory_actor& directory,
                                                         const std::shared_ptr<kubelet_port::entrance>& entry);
 
-/// Returns the reason why this node cannot apply --etcd-listen, or an empty string.
-[[nodiscard]] std::string etcd_refusal(const cluster_config& config);
+/// Fails if this node cannot apply --etcd-listen.
+[[nodiscard]] error_or<> check_etcd_flag(const cluster_config& config);
 
 /// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
-[[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
-serve_etcd_api(cluster_config& config, const pki& keys, const std::shared_ptr<etcd::entrance>& entry,
-               const memory_budget& budget);
+[[nodiscard]] error_or<std::unique_ptr<net::etcd::server>> serve_etcd_api(cluster_config& config, const pki& keys,
+                                                                          const std::shared_ptr<etcd::entrance>& entry,
+                                                                          const memory_budget& budget);
 
 /// The actors that handle the calls of the etcd API.
 [[nodiscard]] supervisor::child_spec etcd_pool(const cluster_config& config, const environment_ptr& env,

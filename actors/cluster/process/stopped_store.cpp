@@ -12,7 +12,6 @@ namespace {
 
 namespace mvcc = storage::mvcc;
 namespace raft = storage::raft;
-using failure = tl::unexpected<std::string>;
 
 constexpr std::size_t read_bytes = 4 << 20;
 
@@ -35,7 +34,7 @@ raft::log_index committed(const storage::log::raft_log& log, raft::server_id own
   return alone ? log.last_index() : std::max(log.hard().commit, log.snapshot().index);
 }
 
-tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint64_t own) try {
+error_or<> apply_rest(store::shard_files& files, std::uint64_t own) try {
   const auto last = committed(*files.log, {files.identity.member != 0 ? files.identity.member : own});
   auto& state = *files.state;
   read_log(*files.log, raft::log_index{state.applied_index()} + 1, last + 1, [&](const raft::entry& e) {
@@ -56,8 +55,7 @@ tl::expected<void, std::string> apply_rest(store::shard_files& files, std::uint6
 }
 
 /// The view keeps the files open.
-tl::expected<storage::backup::source, std::string> view_of(const std::shared_ptr<store::shard_files>& files,
-                                                           std::uint32_t id) {
+error_or<storage::backup::source> view_of(const std::shared_ptr<store::shard_files>& files, std::uint32_t id) {
   auto all = files->state->snapshot();
   if (!all) return failure(all.error().text());
   auto* looked_at = all->get();
@@ -66,7 +64,7 @@ tl::expected<storage::backup::source, std::string> view_of(const std::shared_ptr
 }
 
 /// One of several members may have stopped before a type had arrived there.
-tl::expected<void, std::string> check_complete(const policies::cluster::shard_map& map, const stopped_store& all) {
+error_or<> check_complete(const policies::cluster::shard_map& map, const stopped_store& all) {
   for (auto& [type, at] : map.types)
     for (auto& s : all.shards)
       if (s.which.id == at.shard && s.which.revision < at.since)
@@ -78,15 +76,14 @@ tl::expected<void, std::string> check_complete(const policies::cluster::shard_ma
 
 } // namespace
 
-tl::expected<policies::cluster::shard_map, std::string> map_in(mvcc::state& state) {
+error_or<policies::cluster::shard_map> map_in(mvcc::state& state) {
   auto found = state.range({.keys = {std::string(policies::cluster::shard_map_key), {}}});
   if (!found) return failure(found.error().detail);
   if (found->kvs.empty()) return policies::cluster::shard_map{};
   return policies::cluster::decode_shard_map(*found->kvs.front()->value);
 }
 
-tl::expected<std::shared_ptr<store::shard_files>, std::string> open_shard_of(const std::string& path,
-                                                                             std::uint64_t own) {
+error_or<std::shared_ptr<store::shard_files>> open_shard_of(const std::string& path, std::uint64_t own) {
   store::store_config config;
   config.path = path;
   if (!std::filesystem::exists(path + "/FORMAT")) return failure(fmt::format("there is no store in {}", path));
@@ -98,15 +95,15 @@ tl::expected<std::shared_ptr<store::shard_files>, std::string> open_shard_of(con
   }
   if ((*files)->log->last_index().value < (*files)->identity.admitted)
     return failure(fmt::format("the repair of {} has not finished, so its data is incomplete: use another node", path));
-  if (auto ok = apply_rest(**files, own); !ok) return failure(fmt::format("read {}: {}", path, ok.error()));
+  if (auto ok = apply_rest(**files, own); !ok) return failure(fmt::format("read {}", path), ok.error());
   return std::move(*files);
 }
 
-tl::expected<stopped_store, std::string> open_stopped(const std::string& path, std::uint64_t own) {
+error_or<stopped_store> open_stopped(const std::string& path, std::uint64_t own) {
   auto first = open_shard_of(path, own);
   if (!first) return tl::unexpected(first.error());
   auto map = map_in(*(*first)->state);
-  if (!map) return failure(fmt::format("read {}: {}", path, map.error()));
+  if (!map) return failure(fmt::format("read {}", path), map.error());
   for (auto& m : map->moves)
     return failure(fmt::format("{} is being moved from shard {} to {}: start the cluster and let the move finish",
                                m.type, m.from, m.to));
@@ -124,7 +121,7 @@ tl::expected<stopped_store, std::string> open_stopped(const std::string& path, s
     auto files = s.id == 0 ? std::move(first) : open_shard_of(fmt::format("{}-{}", path, s.id), own);
     if (!files) return tl::unexpected(files.error());
     auto view = view_of(*files, s.id);
-    if (!view) return failure(fmt::format("read shard {}: {}", s.id, view.error()));
+    if (!view) return failure(fmt::format("read shard {}", s.id), view.error());
     out.shards.push_back(std::move(*view));
   }
   if (auto ok = check_complete(*map, out); !ok) return tl::unexpected(ok.error());

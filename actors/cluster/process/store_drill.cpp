@@ -4,12 +4,12 @@
 #include "actors/store/member/shard_files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
-#include "policies/cluster/backup_history.hpp"
-#include "policies/cluster/join/identity.hpp"
+#include "policies/backup/interface/backup_history.hpp"
+#include "policies/cluster/interface/join_identity.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/text/base64.hpp"
-#include "storage/backup/exporter.hpp"
+#include "storage/backup/writer.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -135,7 +135,7 @@ private:
 
 drilled_store drill_store(storage::backup::reader::source from, const std::string& data_dir,
                           std::uintmax_t free_bytes_min) try {
-  // The node's lock on the data directory excludes other processes.
+  // A drill's thread may outlive the actor that started it. The lock on the data directory excludes other processes.
   static std::mutex running;
   const std::unique_lock lock(running, std::try_to_lock);
   if (!lock) throw command_error("another restore drill is running on this node; try again when it has finished");

@@ -1,27 +1,104 @@
 #include "actors/cluster/settings/controller.hpp"
-#include "actors/cluster/settings/objects.hpp"
+#include "actors/cluster/join/context.hpp"
+#include "actors/cluster/settings/catalog.hpp"
 #include "actors/cluster/settings/records.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
-#include "policies/cluster/settings/status.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "policies/cluster/settings/rollout.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
 
+// Reads and writes the API objects of the settings. Failures throw `join::rejection` or `request_error`.
+
+/// The ConfigMap and the Secret.
+struct settings_objects {
+  object_handle config_map{}, secret{}; ///< Null if the object does not exist
+
+  /// Returns the data of both. A deleted object keeps its part of the `previous` data.
+  [[nodiscard]] stored_settings::value_map data(const stored_settings::value_map& previous) const;
+};
+
 namespace {
 
-constexpr health::problem_kind settings_reverted{
-    "SettingsReverted", "Correct or remove the value with 'troupe config set' or 'troupe config unset'."};
-constexpr health::problem_kind settings_invalid{
-    "SettingsInvalid",
-    "Correct the ConfigMap or Secret kube-system/troupe-settings. The previous settings still apply."};
-constexpr health::problem_kind settings_pending{
-    "SettingsPending", "Run 'troupe config get', and start, upgrade or remove the hosts that it names.",
-    std::chrono::seconds(5)};
-constexpr health::problem_kind settings_not_reconciled{
-    "SettingsNotReconciled", "Check the store with 'troupe store members'. Hosts keep their current settings.",
-    std::chrono::seconds(60)};
+stored_settings::value_map settings_part(stored_settings::value_map values, bool is_secret) {
+  std::erase_if(values, [&](const auto& each) { return settings_catalog().of(each.first).is_credential != is_secret; });
+  return values;
+}
+
+apiserver::resource_client settings_resource(const join::registrar_context& context, bool is_secret) {
+  if (!context.api_server) join::reject(api::service_unavailable("the API server is not ready"));
+  return context.api_client().resource({"", "v1", is_secret ? "secrets" : "configmaps"});
+}
+
+api::json::object settings_object_with(const object_handle& seen, bool is_secret, std::string_view name,
+                                       stored_settings::value_map data) {
+  api::json::object out{{"apiVersion", "v1"}, {"kind", is_secret ? "Secret" : "ConfigMap"}};
+  out["metadata"] = api::json::object{{"namespace", stored_settings::object_namespace}, {"name", name}};
+  if (seen) out = seen->body();
+  if (is_secret)
+    for (auto& each : data)
+      each.second = text::encode_base64(each.second);
+  out.erase("binaryData");
+  out["data"] = stored_settings::to_json(data);
+  return out;
+}
+
+[[noreturn]] void reject_settings_reply(const apiserver::reply& reply) {
+  std::string message(reply.message());
+  join::reject(reply.code >= 429 ? api::service_unavailable(std::move(message)) : api::bad_request(std::move(message)));
+}
+
+} // namespace
+
+stored_settings::value_map settings_objects::data(const stored_settings::value_map& previous) const {
+  auto out = secret ? stored_settings::data_of(secret->body(), true) : settings_part(previous, true);
+  out.merge(config_map ? stored_settings::data_of(config_map->body(), false) : settings_part(previous, false));
+  return out;
+}
+
+task<object_handle> get_settings_object(const join::registrar_context& context, bool is_secret, std::string_view name) {
+  const auto resource = settings_resource(context, is_secret);
+  const auto reply = co_await resource.get(stored_settings::object_namespace, name);
+  if (reply->code == 404) co_return object_handle();
+  if (!reply->ok()) reject_settings_reply(*reply);
+  co_return reply->object;
+}
+
+/// Creates or updates an object unless it has this data. Returns false if it has changed since it was read as `seen`.
+task<bool> put_settings_object(const join::registrar_context& context, bool is_secret, std::string_view name,
+                               object_handle seen, stored_settings::value_map data) {
+  if (seen ? stored_settings::data_of(seen->body(), is_secret) == data : data.empty()) co_return true;
+  const auto resource = settings_resource(context, is_secret);
+  auto object = settings_object_with(seen, is_secret, name, std::move(data));
+  shared<apiserver::reply> reply;
+  if (seen)
+    reply = co_await resource.update(std::move(object));
+  else
+    reply = co_await resource.create(std::move(object));
+  if (!reply->ok() && reply->code != 409) reject_settings_reply(*reply);
+  co_return reply->ok();
+}
+
+task<settings_objects> read_settings_objects(const join::registrar_context& context) {
+  settings_objects out;
+  out.config_map = co_await get_settings_object(context, false, stored_settings::object_name);
+  out.secret = co_await get_settings_object(context, true, stored_settings::object_name);
+  co_return out;
+}
+
+task<bool> write_settings_objects(const join::registrar_context& context, const settings_objects& seen,
+                                  const stored_settings::value_map& data) {
+  const auto name = stored_settings::object_name;
+  const bool written = co_await put_settings_object(context, true, name, seen.secret, settings_part(data, true));
+  if (!written) co_return false;
+  co_return co_await put_settings_object(context, false, name, seen.config_map, settings_part(data, false));
+}
+
+namespace {
 
 constexpr int settings_attempts_max = 8;
 constexpr std::size_t settings_report_bytes_max = std::size_t{16} << 10;
@@ -113,7 +190,8 @@ task<join::answer> settings_controller_state::change(const join::question& reque
       co_return join::json_response(stored_settings::describe(next));
     auto version = next.state.stable;
     if (!is_undo) version = join::or_bad_request(next.edited(objects.data(next.state.desired.requested), set, unset));
-    if (const auto accepted = next.propose(version); !accepted) join::reject(api::bad_request(accepted.error()));
+    if (const auto accepted = next.propose(version); !accepted)
+      join::reject(api::bad_request(accepted.error().message()));
     next.state.invalid.clear();
     next.retry();
     next.advance(caf::timespan::zero());
@@ -180,7 +258,7 @@ task<> settings_controller_state::run() {
     } catch (const request_error& failure) {
       error = failure.what();
     }
-    settings_not_reconciled.set(*self, "", error);
+    health::reporter(*self).set(health::settings_not_reconciled, "", error);
     if (error.empty()) continue;
     is_unsettled = true;
     observed = 0; // Hosts could not report either, so this time does not count against them.
@@ -219,9 +297,10 @@ task<> settings_controller_state::reconcile() {
 void settings_controller_state::report(const stored_settings::rollout& current) {
   const auto& state = current.state;
   const auto stalled = stored_settings::stalled_hosts(current);
-  settings_reverted.set(*self, "", state.failure.empty() ? "" : "a change of settings was reverted: " + state.failure);
-  settings_invalid.set(*self, "", state.invalid);
-  settings_pending.set(*self, "", stalled);
+  health::reporter(*self).set(health::settings_reverted, "",
+                              state.failure.empty() ? "" : "a change of settings was reverted: " + state.failure);
+  health::reporter(*self).set(health::settings_invalid, "", state.invalid);
+  health::reporter(*self).set(health::settings_pending, "", stalled);
   is_unsettled = state.active || state.holder != 0 || !stalled.empty() || !state.invalid.empty();
 }
 

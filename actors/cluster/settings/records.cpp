@@ -1,5 +1,6 @@
 #include "actors/cluster/settings/records.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -11,8 +12,8 @@ std::string settings_report_key(std::uint64_t node) {
   return fmt::format("{}hosts/{}", stored_settings::store_prefix, node);
 }
 
-tl::expected<api::json::object, std::string> open_settings_record(const shards::cipher_ptr& cipher,
-                                                                  const store::mvcc::key_value& record) {
+error_or<api::json::object> open_settings_record(const shards::cipher_ptr& cipher,
+                                                 const store::mvcc::key_value& record) {
   return shards::object_of(cipher, record).map([](const api::object_ptr& object) {
     return api::json::object(object->body(), api::json::storage_ptr());
   });
@@ -56,7 +57,7 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   const auto* map = &before.shard_map.map;
   const auto put = [&](const std::string& key, const api::json::object& document) {
     if (const auto usable = shards::check_encryption_key(config.cipher, map, "secrets"); !usable)
-      join::reject(api::internal_error(usable.error()));
+      join::reject(api::internal_error(usable.error().message()));
     join::replace(txn, key, before.revision_of(key),
                   *shards::value_of(config.cipher, map, "secrets", key, api::json::serialize(document)));
   };

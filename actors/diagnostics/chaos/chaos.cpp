@@ -45,14 +45,14 @@ void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each)
       static_cast<void>(slow(caf::actor_cast<caf::actor>(a), each, milliseconds(what.for_ms)));
 }
 
-chaos_state::outcome chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
+error_or<> chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
   if (under_way.size() >= faults_max)
-    return tl::unexpected(fmt::format("too many active faults (the limit is {})", faults_max));
+    return failure(fmt::format("too many active faults (the limit is {})", faults_max));
   if (std::find(what.addresses.begin(), what.addresses.end(), config.node_ip) != what.addresses.end())
-    return tl::unexpected(std::string("the node cannot be partitioned from a node that has the same IP address"));
+    return failure("the node cannot be partitioned from a node that has the same IP address");
   auto number = ++last;
   milliseconds time(what.for_ms);
-  outcome done;
+  error_or<> done;
   const bool ways = chaos_rules::of_ways(what.what);
   const bool late = ways || what.what == fault_kind::crash || what.what == fault_kind::pause;
   if (what.what == fault_kind::container_kill) done = config.how.kill_container(chance);
@@ -63,12 +63,15 @@ chaos_state::outcome chaos_state::begin(const chaos_rules::order& what, const st
   if (what.what == fault_kind::container_kill) return {};
   under_way.emplace(number, fault{what, by, now(self) + time + (late ? config.farewell : milliseconds(0))});
   if (late) {
-    self->delayed_send(self, config.farewell, start_atom::value, number);
+    self->after("begin_fault", config.farewell, [this, number] {
+      begin_late(number);
+      reconcile();
+    });
     return {};
   }
   if (what.what == fault_kind::slow_actor) slow_actors(what, milliseconds(what.amount_ms));
   adjust();
-  self->delayed_send(self, time, stop_atom::value, number);
+  end_after(time, number);
   return {};
 }
 
@@ -81,7 +84,7 @@ void chaos_state::begin_late(std::uint64_t number) {
   if (chaos_rules::of_ways(what.what)) {
     const auto percent = what.what == fault_kind::loss ? what.percent : 100;
     auto cut = config.how.cut(number, what.addresses, what.what != fault_kind::one_way, time, percent);
-    if (cut) return self->delayed_send(self, time, stop_atom::value, number);
+    if (cut) return end_after(time, number);
     spdlog::error("chaos: not_cut why=\"{}\"", cut.error());
   } else if (auto held = config.how.hold(time); !held) {
     spdlog::error("chaos: not_paused why=\"{}\"", held.error());
@@ -92,39 +95,39 @@ void chaos_state::begin_late(std::uint64_t number) {
 json::object chaos_state::begin_on_app(const json::object& question, const std::string& by) {
   const auto* document = api::find(question, {"app"});
   const auto order = chaos_rules::app::read_order(document ? *document : json::value());
-  if (!order) return {{"error", order.error()}};
+  if (!order) return {{"error", order.error().message()}};
   const milliseconds time(order->for_ms);
   const app_faults::entry entry{.order = *order, .user = by, .until = now(self) + time};
   if (!on_apps.has(*order))
-    if (const auto begun = begin_entry(entry); !begun) return {{"error", begun.error()}};
+    if (const auto begun = begin_entry(entry); !begun) return {{"error", begun.error().message()}};
   return {{"done", entry.text()}};
 }
 
-chaos_state::outcome chaos_state::begin_entry(const app_faults::entry& entry) {
+error_or<> chaos_state::begin_entry(const app_faults::entry& entry) {
   auto begun = on_apps.begin(++last, entry, config.how, *config.where->api);
   if (on_apps.active().contains(last))
-    self->delayed_send(self, milliseconds(entry.order.for_ms), stop_atom::value, last);
+    end_after(milliseconds(entry.order.for_ms), last);
   return begun;
 }
 
-std::string chaos_state::begin_on_new_pod(const json::object& pod) {
-  std::string error;
+error_or<> chaos_state::apply_to_new_pod(const json::object& pod) {
+  error_or<> applied;
   const auto entries = on_apps.faults_for(pod, now(self));
   for (const auto& entry : entries)
     if (const auto begun = begin_entry(entry); !begun) {
-      error = fmt::format("{}: {}", entry.text(), begun.error());
-      on_apps.note_failure(entry.order.id, error);
+      applied = troupe::failure(entry.text(), begun.error());
+      on_apps.note_failure(entry.order.id, applied.error().message());
     }
   if (!entries.empty()) reconcile();
-  return error;
+  return applied;
 }
 
 void chaos_state::reconcile() {
   if (const auto undone = config.how.undo_abandoned(); undone) {
-    problems.clear("FaultNotUndone");
+    problems.clear(health::fault_not_undone);
   } else {
-    problems.raise({"FaultNotUndone", {}, undone.error(), "Delete the pod that the file names."});
-    if (!std::exchange(retry_scheduled, true)) self->delayed_send(self, std::chrono::seconds(10), tick_atom::value);
+    problems.raise(health::fault_not_undone, {}, undone.error().message());
+    retry_undo.start(std::chrono::seconds(10));
   }
   std::map<std::string, std::string> active;
   const auto add = [&](const std::string& subject, const std::string& text, const std::string& user) {
@@ -137,10 +140,9 @@ void chaos_state::reconcile() {
     if (f.order.selector.empty())
       add(f.order.pod.empty() ? f.order.target : fmt::format("pods/{}/{}", f.order.ns, f.order.pod), f.text(), f.user);
   for (const auto& [subject, cause] : reported)
-    if (!active.contains(subject)) problems.clear("FaultInjected", subject);
+    if (!active.contains(subject)) problems.clear(health::fault_injected, subject);
   for (const auto& [subject, cause] : active)
-    if (reported[subject] != cause)
-      problems.raise({"FaultInjected", subject, cause, "Wait for it to end, or run 'troupe chaos heal'.", true});
+    if (reported[subject] != cause) problems.raise(health::fault_injected, subject, cause);
   reported = std::move(active);
 }
 
@@ -157,6 +159,13 @@ void chaos_state::end(std::uint64_t number) {
   spdlog::warn("chaos: ends fault=\"{}\"", chaos_rules::describe(what));
 }
 
+void chaos_state::end_after(milliseconds delay, std::uint64_t number) {
+  self->after("end_fault", delay, [this, number] {
+    end(number);
+    reconcile();
+  });
+}
+
 void chaos_state::heal() {
   on_apps.end_all();
   while (!under_way.empty()) end(under_way.begin()->first);
@@ -167,8 +176,8 @@ json::object chaos_state::answer(const json::object& question) {
   std::string by(api::string_at(question, {"by"}));
   if (what == "begin") {
     auto wanted = chaos_rules::read_order(question);
-    auto begun = wanted ? begin(*wanted, by) : outcome(tl::unexpect, wanted.error());
-    if (!begun) return {{"error", begun.error()}};
+    auto begun = wanted ? begin(*wanted, by) : error_or<>(tl::unexpect, wanted.error().message());
+    if (!begun) return {{"error", begun.error().message()}};
     return {{"done", chaos_rules::describe(*wanted)}};
   }
   if (what == "beginApp") return begin_on_app(question, by);
@@ -176,7 +185,7 @@ json::object chaos_state::answer(const json::object& question) {
   if (what == "heal") {
     auto count = under_way.size() + on_apps.active().size();
     heal();
-    if (const auto undone = config.how.undo_abandoned(); !undone) return {{"error", undone.error()}};
+    if (const auto undone = config.how.undo_abandoned(); !undone) return {{"error", undone.error().message()}};
     if (count == 0) return {{"done", "no fault was active"}};
     return {{"done", fmt::format("{} fault{} stopped", count, count == 1 ? " was" : "s were")}};
   }
@@ -205,18 +214,9 @@ chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr
             self->state.reconcile();
             return json::serialize(response);
           },
-          [=](make_atom, const std::string& pod) { return self->state.begin_on_new_pod(api::parse_or_empty(pod)); },
-          [=](tick_atom) {
-            self->state.retry_scheduled = false;
-            self->state.reconcile();
-          },
-          [=](start_atom, std::uint64_t number) {
-            self->state.begin_late(number);
-            self->state.reconcile();
-          },
-          [=](stop_atom, std::uint64_t number) {
-            self->state.end(number);
-            self->state.reconcile();
+          [=](make_atom, const std::string& pod) {
+            const auto applied = self->state.apply_to_new_pod(api::parse_or_empty(pod));
+            return std::string(applied ? "" : applied.error().message());
           }};
 }
 

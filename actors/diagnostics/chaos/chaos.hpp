@@ -6,6 +6,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <chrono>
 #include <map>
@@ -23,18 +24,17 @@ struct chaos_config {
 struct chaos_state {
   static inline const char* name = "chaos";
   using self_pointer = stateful<chaos_state, chaos_actor::base>*;
-  using outcome = tl::expected<void, std::string>;
-  explicit chaos_state(self_pointer s) : self(s) {}
+  explicit chaos_state(self_pointer s) : self(s), retry_undo(s->core(), "retry_undo", [this] { reconcile(); }) {}
   ~chaos_state() { heal(); } ///< Nothing that it has begun outlives it.
 
   [[nodiscard]] api::json::object answer(const api::json::object& question);
-  [[nodiscard]] outcome begin(const policies::chaos::order& what, const std::string& by);
+  [[nodiscard]] error_or<> begin(const policies::chaos::order& what, const std::string& by);
   /// What an answer could not get out of: it begins after that.
   void begin_late(std::uint64_t number);
   void end(std::uint64_t number);
   void heal();
-  /// Applies the faults on selectors to a new pod. Returns an error message, or an empty string.
-  [[nodiscard]] std::string begin_on_new_pod(const api::json::object& pod);
+  /// Applies the faults on selectors to a new pod. Tries all of them, and returns the last error.
+  [[nodiscard]] error_or<> apply_to_new_pod(const api::json::object& pod);
   /// Undoes abandoned faults, and lists the active ones as health problems. It follows each change.
   void reconcile();
 
@@ -51,10 +51,11 @@ struct chaos_state {
   std::uint64_t last = 0;
   health::reporter problems;
   std::map<std::string, std::string> reported; ///< The causes of FaultInjected, by subject
-  bool retry_scheduled = false;
+  actor_timer retry_undo;
 
 private:
-  [[nodiscard]] outcome begin_entry(const app_faults::entry& entry);
+  void end_after(std::chrono::milliseconds delay, std::uint64_t number);
+  [[nodiscard]] error_or<> begin_entry(const app_faults::entry& entry);
   [[nodiscard]] api::json::object begin_on_app(const api::json::object& question, const std::string& by);
   /// Makes disk and clock as wrong as the faults that are under way want.
   void adjust() const;

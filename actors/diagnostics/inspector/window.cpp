@@ -21,8 +21,7 @@ void refuse(const net::http::responder& to, int code, std::string reason, std::s
 
 } // namespace
 
-tl::expected<net::http::server*, std::string> window::server(bool refuses) {
-  std::lock_guard guard(mutex_);
+error_or<net::http::server*> window::server(bool refuses) {
   auto& slot = refuses ? refusing_ : server_;
   if (slot) return slot.get();
   net::http::server_config c;
@@ -40,7 +39,7 @@ void window::receive(const net::link::connection_ptr& c) {
   auto& subject = c->peer();
   auto may = visitor_of({subject.common_name, subject.organizations, subject.dns_names}, host_);
   auto to = server(may == visitor::refused);
-  auto local = to ? c->relay() : tl::expected<int, std::string>(tl::make_unexpected(to.error()));
+  auto local = to ? c->relay() : error_or<int>(tl::make_unexpected(to.error()));
   if (!local) {
     spdlog::warn("inspector: visitor_not_served address={} why=\"{}\"", c->address(), local.error());
     return c->close();
@@ -55,21 +54,10 @@ void window::receive(const net::link::connection_ptr& c) {
   (*to)->adopt(*local, std::move(who));
 }
 
-void window::set(inspector_actor who) {
-  std::lock_guard guard(mutex_);
-  inspector_ = std::move(who);
-}
-
 void window::stop() {
-  std::unique_ptr<net::http::server> last[2];
-  {
-    std::lock_guard guard(mutex_);
-    inspector_ = nullptr;
-    last[0] = std::move(server_);
-    last[1] = std::move(refusing_);
-  }
-  for (auto& each : last)
-    if (each) each->stop(); // Its thread may be in `ask`, which takes the lock.
+  set({});
+  for (auto* slot : {&server_, &refusing_})
+    if (const auto running = std::exchange(*slot, nullptr)) running->stop();
 }
 
 void window::ask(net::http::request r, net::http::responder to) const {
@@ -82,11 +70,7 @@ void window::ask(net::http::request r, net::http::responder to) const {
                               "certificate or one of system:masters",
                               shown.common_name, host_.name));
   }
-  inspector_actor target;
-  {
-    std::lock_guard guard(mutex_);
-    target = inspector_;
-  }
+  const auto target = inspector_.get();
   if (!target) return refuse(to, 503, "ServiceUnavailable", "the inspector of this node is unavailable; try again");
   apiserver::user who{shown.common_name, {}, shown.organizations, {}};
   auto x = std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)});

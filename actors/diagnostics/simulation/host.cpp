@@ -3,10 +3,9 @@
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/lifecycle/lifecycle.hpp"
 #include "actors/cluster/lifecycle/node_keys.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/links.hpp"
-#include "actors/cluster/link/middleman.hpp"
+#include "actors/cluster/link/wire_types.hpp"
 #include "actors/diagnostics/simulation/caller.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "actors/framework/api_client/client.hpp"
@@ -40,11 +39,12 @@ struct client_state : caller_state<apiserver::reply> {
   static inline const char* name = "client";
 };
 
-caf::behavior client(stateful<client_state>* self, directory::directory_actor directory, shared<apiserver::call> what,
-                     caf::timespan limit, std::function<void(const apiserver::reply*)> done) {
+task_actor::behavior_type client(stateful<client_state, task_actor::base>* self, directory::directory_actor directory,
+                                 shared<apiserver::call> what, caf::timespan limit,
+                                 std::function<void(const apiserver::reply*)> done) {
   self->state.done = std::move(done);
   start_task(self->state.call(self->core(), directory, roles::api_server, &apiserver::client::execute, what, limit));
-  return {[](tick_atom) {}};
+  return no_messages();
 }
 
 struct starter_state {
@@ -109,9 +109,9 @@ host::host(network& wires, machine& hardware, host_config config)
 
 void host::start(std::string token) {
   started_ = true;
-  system_->spawn([this, token = std::move(token)](stateful<starter_state>* self) -> caf::behavior {
+  system_->spawn([this, token = std::move(token)](stateful<starter_state, task_actor::base>* self) {
     start_task(run_start(self->core(), token));
-    return {[](tick_atom) {}};
+    return no_messages();
   });
 }
 
@@ -120,6 +120,9 @@ task<> host::run_start(actor_core& self, std::string token) {
   try {
     const auto prepared = co_await boot(context, machine_, token);
     if (directory_) spawn_cluster(prepared);
+  } catch (const command_error& error) {
+    failure_ = error.what();
+    if (error.code() == error_code::cloned) control_->requested = cluster::process_exit::cloned;
   } catch (const std::runtime_error& error) {
     failure_ = error.what();
   }
@@ -176,15 +179,12 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
   parts.authority_pem = node_->loaded->authority_pem();
   if (runs(cluster::component::apiserver)) parts.api = api_parts();
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
-  const auto set_serving = [this] {
-    if (!control_->serving.exchange(true)) actors::notify(control_->lifecycle.get(), changed_atom::value);
-  };
-  parts.offline = {machine_.offline_state, set_serving};
-  parts.ready = [this, set_serving] {
+  parts.offline = {machine_.offline_state, [this] { control_->set_serving(); }};
+  parts.ready = [this] {
     ready_ = true;
-    set_serving();
+    control_->set_serving();
   };
-  parts.restart = [this](const node_list&) { control_->placement_needs_restart = true; };
+  parts.restart = [this](const node_list&) { control_->set_reassigned(); };
   const cluster::lifecycle_parts lifecycle{env_, node_};
   supervisor::supervisor_config top{"cluster", {cluster::links_child(lifecycle, transport_, nullptr)}};
   add_children(top.children, cluster::assemble(config, std::move(parts)));

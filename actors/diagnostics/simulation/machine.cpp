@@ -3,34 +3,106 @@
 #include "actors/cluster/lifecycle/node_join.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "policies/text/error.hpp"
+#include <set>
+#include <utility>
 
 namespace troupe::actors::simulation {
 
+bool memory_disk::exists(const path& file) { return files_.contains(file.native()) || !list(file).value().empty(); }
+
+error_or<std::string> memory_disk::load(const path& file) {
+  const auto found = files_.find(file.native());
+  if (found == files_.end()) return troupe::failure("open " + file.string() + ": No such file or directory");
+  return found->second.content;
+}
+
+std::optional<std::int64_t> memory_disk::stamp(const path& file) {
+  const auto found = files_.find(file.native());
+  return found == files_.end() ? std::nullopt : std::optional(found->second.stamp);
+}
+
+error_or<std::vector<std::string>> memory_disk::list(const path& directory) {
+  const auto prefix = directory.native() + "/";
+  std::set<std::string> names;
+  for (auto at = files_.lower_bound(prefix); at != files_.end() && at->first.starts_with(prefix); ++at)
+    names.insert(at->first.substr(prefix.size(), at->first.find('/', prefix.size()) - prefix.size()));
+  return std::vector<std::string>(names.begin(), names.end());
+}
+
+error_or<> memory_disk::begin_change(const path& file) {
+  if (!changes_left_) return {};
+  if (*changes_left_ > 0) {
+    --*changes_left_;
+    return {};
+  }
+  if (const auto failed = std::exchange(power_failed_, nullptr)) failed();
+  return troupe::failure("write " + file.string() + ": the power has failed");
+}
+
+error_or<> memory_disk::save_private(const path& file, std::string_view content) {
+  return begin_change(file).map([&] {
+    auto& saved = files_[file.native()];
+    if (saved.content != content) saved.previous = std::exchange(saved.content, content);
+    saved.stamp = ++changes_;
+  });
+}
+
+error_or<> memory_disk::remove(const path& file) {
+  if (!exists(file)) return {};
+  return begin_change(file).map([&] {
+    std::erase_if(files_, [&](const auto& each) { return (each.first + "/").starts_with(file.native() + "/"); });
+  });
+}
+
+void memory_disk::fail_power_after(std::uint64_t count, std::function<void()> failed) {
+  changes_left_ = count;
+  power_failed_ = std::move(failed);
+}
+
+void memory_disk::damage(const path& file, file_fault kind, policies::chaos::chance& random) {
+  auto& saved = files_.at(file.native());
+  saved.stamp = ++changes_;
+  const auto position = random.below(saved.content.size());
+  if (kind == file_fault::emptied) saved.content.clear();
+  if (kind == file_fault::truncated) saved.content.resize(position);
+  if (kind == file_fault::corrupted && !saved.content.empty()) saved.content[position] ^= 1;
+  if (kind == file_fault::outdated && !saved.previous.empty()) saved.content = saved.previous;
+  if (kind == file_fault::deleted) files_.erase(file.native());
+}
+
 namespace {
+
+using https_call_actor = caf::typed_actor<
+    /// Sends the request. Responds when the call has ended, or at its timeout.
+    caf::replies_to<call_atom>::with<bool>,
+    /// From the network: the call has ended.
+    caf::reacts_to<close_atom>>;
 
 struct https_call_state {
   static inline const char* name = "https_call";
   std::optional<response_promise<bool>> promise;
 };
 
-/// Responds when the network reports the end of the call, or at its timeout.
-caf::behavior https_call(stateful<https_call_state>* self, caf::timespan timeout,
-                         const std::function<void(const weak_handle<>&)>& send) {
+https_call_actor::behavior_type https_call(stateful<https_call_state, https_call_actor::base>* self,
+                                           caf::timespan timeout,
+                                           const std::function<void(const weak_handle<https_call_actor>&)>& send) {
+  const auto finish = [self] {
+    self->state.promise.value().deliver(true);
+    self->quit();
+  };
   return {[=](call_atom) -> caf::result<bool> {
-            self->delayed_send(self, timeout, close_atom::value);
-            send(caf::actor(self));
+            self->after("timeout", timeout, finish);
+            send(https_call_actor(self));
             return self->state.promise.emplace(self->make_promise<bool>());
           },
-          [=](close_atom) {
-            self->state.promise.value().deliver(true);
-            self->quit();
-          }};
+          [finish](close_atom) { finish(); }};
 }
 
-task<cluster::cluster_result> result_of(actor_core& caller, caf::actor call,
-                                        std::shared_ptr<cluster::cluster_result> result) {
+task<error_or<cluster::cluster_response>> result_of(actor_core& caller, https_call_actor call,
+                                                    std::shared_ptr<error_or<cluster::cluster_response>> result) {
   constexpr caf::timespan timeout = std::chrono::hours(1);
-  co_await send_request(caller, call, timeout, call_atom::value).as<bool>();
+  co_await send_request(caller, call, timeout, call_atom::value);
   co_return *result;
 }
 
@@ -50,10 +122,10 @@ public:
   cluster::node_stores& stores() override { return *this; }
   std::chrono::system_clock::time_point now() override { return clock_.now(); }
   guarded_clock* clock() override { return &clock_; }
-  task<cluster::cluster_result> send(actor_core* caller, cluster::cluster_request request) override {
-    const auto result = std::make_shared<cluster::cluster_result>(tl::unexpect, "timed out");
-    const std::function begin = [this, request, result](const weak_handle<>& call) {
-      wires_.call(port_, request, [call, result](const cluster::cluster_result& received) {
+  task<error_or<cluster::cluster_response>> send(actor_core* caller, cluster::cluster_request request) override {
+    const auto result = std::make_shared<error_or<cluster::cluster_response>>(tl::unexpect, "timed out");
+    const std::function begin = [this, request, result](const weak_handle<https_call_actor>& call) {
+      wires_.call(port_, request, [call, result](const error_or<cluster::cluster_response>& received) {
         *result = received;
         call.notify(close_atom::value);
       });

@@ -1,9 +1,32 @@
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/framework/base/send.hpp"
+#include "net/certificates/certificate.hpp"
+#include "policies/api/trust_anchors.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <caf/io/scribe.hpp>
 
 namespace troupe::actors::simulation {
+
+bool tls_verifier::accepts(const std::string& trusted, const std::string& certificate, api::time_point now,
+                           net::certificates::purpose use) {
+  const auto [result, is_new] =
+      results_.try_emplace({certificate, trusted, std::chrono::floor<std::chrono::hours>(now)});
+  if (is_new) result->second = net::certificates::verify(certificate, trusted, use, now).has_value();
+  return result->second;
+}
+
+bool tls_verifier::accepts_api_server(const std::string& trusted, const cluster::pki& server, api::time_point now) {
+  return trusted.empty() || accepts(trusted, server.server.certificate_pem, now, net::certificates::purpose::server) ||
+         (!server.ring.cross_certificates.empty() &&
+          net::certificates::is_successor(server.authority.certificate_pem, policies::trust::certificates_in(trusted),
+                                          server.ring.cross_certificates));
+}
+
+const net::certificates::certificate_facts& tls_verifier::facts_of(const std::string& certificate) {
+  if (!facts_.contains(certificate)) facts_[certificate] = net::certificates::inspect(certificate).value();
+  return facts_.at(certificate);
+}
 
 using caf::io::connection_handle;
 using std::chrono::microseconds;
@@ -20,16 +43,15 @@ constexpr int tries_max = 8, lost_percent_max = 95;
 /// One end of a wire as the actors of a link hold it.
 class network::wire_channel final : public net::link::channel {
 public:
-  wire_channel(network& n, std::shared_ptr<wire> w, int side)
-      : network_(n), wire_(std::move(w)), side_(side) {
+  wire_channel(network& n, std::shared_ptr<wire> w, int side) : network_(n), wire_(std::move(w)), side_(side) {
     const auto& s = n.tls_.facts_of(wire_->ends[1 - side].certificate);
     peer_ = {s.common_name, s.organizations, s.dns_names};
   }
   const net::link::peer_subject& peer() const noexcept override { return peer_; }
   std::string address() const override { return wire_->ends[1 - side_].process->address + ":6440"; }
-  tl::expected<int, std::string> attach(net::link::judge j, std::function<void()> closed) override {
+  error_or<int> attach(net::link::judge j, std::function<void()> closed) override {
     auto& mine = wire_->ends[side_];
-    if (!mine.open) return tl::make_unexpected("the connection is closed");
+    if (!mine.open) return failure("the connection is closed");
     mine.handle = ++network_.handles_;
     auto handle = connection_handle::from_int(mine.handle);
     auto& mpx = *mine.process->multiplexer;
@@ -81,10 +103,8 @@ network::moment network::sent_again(std::uint64_t from, std::uint64_t to, moment
   auto bad = bad_.find({from, to});
   if (bad == bad_.end()) return sum;
   const auto percent = static_cast<std::uint32_t>(std::min(bad->second, lost_percent_max));
-  for (int n = 0; n < tries_max && chance_.percent(percent); ++n) {
-    sum += timeout;
-    timeout = std::min(timeout * 2, resend_max);
-  }
+  for (int n = 0; n < tries_max && chance_.percent(percent); ++n)
+    sum += policies::queueing::backoff_delay(timeout, resend_max, n);
   return sum;
 }
 
@@ -92,7 +112,7 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   if (!alive(from)) return;
   auto refuse = [this, from, to](const char* why) {
     if (!alive(from)) return;
-    if (auto m = from->minder()) actors::notify(m, open_atom::value, std::string(why), to);
+    if (auto m = from->minder()) actors::notify(m, link::dial_error_atom::value, std::string(why), to);
   };
   if (lost) return refuse("timed out");
   auto target = processes_.find(to);
@@ -108,7 +128,8 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   auto w = std::make_shared<wire>();
   w->ends[0].process = from;
   w->ends[1].process = target->second;
-  for (auto& each : w->ends) each.certificate = each.process->keys->node.certificate_pem;
+  for (auto& each : w->ends)
+    each.certificate = each.process->keys->node.certificate_pem;
   wires_.push_back(w);
   note(from->node * 1'000 + to);
   if (auto m = from->minder())
@@ -129,12 +150,12 @@ void network::close_untrusted(const process_ptr& process) {
 }
 
 void network::call(const process_ptr& from, const cluster::cluster_request& request,
-                   const std::function<void(const cluster::cluster_result&)>& done) {
+                   const std::function<void(const error_or<cluster::cluster_response>&)>& done) {
   const auto address = request.server.host == "127.0.0.1" ? from->address : request.server.host;
   const auto found = std::ranges::find_if(processes_, [&](const auto& p) { return p.second->address == address; });
-  if (found == processes_.end()) return done(tl::unexpected<std::string>("connection refused"));
+  if (found == processes_.end()) return done(failure("connection refused"));
   const auto to = found->second;
-  const auto respond = [=, this](const cluster::cluster_result& result) {
+  const auto respond = [=, this](const error_or<cluster::cluster_response>& result) {
     const auto resent = sent_again(to->node, from->node, resend_min);
     after(delay() + resent, [=, this] {
       if (alive(from) && !to->paused && !is_cut(to->node, from->node)) done(result);
@@ -144,10 +165,9 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
   // The request follows the handshakes of TCP and TLS.
   after(from == to ? moment{} : delay() * 5 + late, [=, this] {
     if (!alive(from) || to->paused || is_cut(from->node, to->node) || is_cut(to->node, from->node)) return;
-    if (!alive(to) || !to->serve) return respond(tl::unexpected<std::string>("connection refused"));
+    if (!alive(to) || !to->serve) return respond(failure("connection refused"));
     const auto& [trusted, own] = request.credentials;
-    if (!tls_.accepts_api_server(trusted, *to->keys, from->now()))
-      return respond(tl::unexpected<std::string>("certificate verify failed"));
+    if (!tls_.accepts_api_server(trusted, *to->keys, from->now())) return respond(failure("certificate verify failed"));
     join::question received{request.method, request.path, request.body};
     received.address = from->address;
     if (own && tls_.accepts(to->keys->authority_pem, own->certificate_pem, to->now())) {
@@ -155,8 +175,10 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
       received.node = policies::cluster::identity_of({facts.common_name, facts.organizations, facts.dns_names});
     }
     to->serve(std::move(received), [respond](const join::answer* response) {
-      if (response) respond(cluster::cluster_response{response->code, response->body});
-      else respond(tl::unexpected<std::string>("connection closed"));
+      if (response)
+        respond(cluster::cluster_response{response->code, response->body});
+      else
+        respond(failure("connection closed"));
     });
   });
 }
@@ -229,8 +251,10 @@ bool network::collect(wire& w, int side) {
   if (any) {
     auto bytes = std::exchange(*mine.written, {});
     auto* from = reinterpret_cast<const unsigned char*>(bytes.data());
-    if (mine.filter->outbound({from, bytes.size()})) send(w, 1 - side, std::move(bytes));
-    else shut(w, side);
+    if (mine.filter->outbound({from, bytes.size()}))
+      send(w, 1 - side, std::move(bytes));
+    else
+      shut(w, side);
   }
   if (!mine.open || !*mine.given_up) return any;
   shut(w, side); // The broker gave up.
@@ -241,7 +265,8 @@ bool network::collect(moment now) {
   now_ = now;
   bool any = false;
   for (std::size_t i = 0; i < wires_.size(); ++i)
-    for (int side : {0, 1}) any |= collect(*wires_[i], side);
+    for (int side : {0, 1})
+      any |= collect(*wires_[i], side);
   std::erase_if(wires_, [](auto& w) {
     return !w->ends[0].open && !w->ends[1].open && w->ends[0].arriving.empty() && w->ends[1].arriving.empty();
   });
@@ -284,7 +309,8 @@ network::moment network::next() const {
 
 void network::deliver(moment now) {
   now_ = now;
-  while (!later_.empty() && later_.begin()->first <= now) later_.extract(later_.begin()).mapped()();
+  while (!later_.empty() && later_.begin()->first <= now)
+    later_.extract(later_.begin()).mapped()();
   for (std::size_t i = 0; i < wires_.size(); ++i) {
     auto w = wires_[i];
     for (int side : {0, 1}) {

@@ -7,6 +7,7 @@ namespace troupe::actors {
 using call_atom = caf::atom_constant<caf::atom("call")>;
 using cancel_atom = caf::atom_constant<caf::atom("cancel")>;
 using changed_atom = caf::atom_constant<caf::atom("changed")>;
+using components_atom = caf::atom_constant<caf::atom("components")>;
 using close_atom = caf::atom_constant<caf::atom("close")>;
 using credit_atom = caf::atom_constant<caf::atom("credit")>;
 using data_atom = caf::atom_constant<caf::atom("data")>;
@@ -25,7 +26,6 @@ using peer_atom = caf::atom_constant<caf::atom("peer")>;
 using read_atom = caf::atom_constant<caf::atom("read")>;
 using remove_atom = caf::atom_constant<caf::atom("remove")>;
 using restart_atom = caf::atom_constant<caf::atom("restart")>;
-using retry_atom = caf::atom_constant<caf::atom("retry")>;
 using run_atom = caf::atom_constant<caf::atom("run")>;
 using spawn_atom = caf::atom_constant<caf::atom("spawn")>;
 using start_atom = caf::atom_constant<caf::atom("start")>;

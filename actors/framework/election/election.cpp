@@ -15,8 +15,6 @@ namespace {
 
 using policies::election::election_step;
 
-constexpr auto stuck_reason = "ElectionStuck";
-
 } // namespace
 
 election_state::~election_state() {
@@ -26,10 +24,7 @@ election_state::~election_state() {
 }
 
 void election_state::report_stuck(const std::string& cause) const {
-  problems.raise({stuck_reason, "leases.coordination.k8s.io/kube-system/" + config.rules.lease, cause,
-                  "Check the store with 'troupe store members', and that no admission webhook or policy rejects "
-                  "Leases in kube-system."},
-                 std::chrono::seconds(30));
+  problems.raise(health::election_stuck, "leases.coordination.k8s.io/kube-system/" + config.rules.lease, cause);
 }
 
 void election_state::changed(const informer::update& u) {
@@ -45,7 +40,7 @@ void election_state::changed(const informer::update& u) {
   }
   if (!seen && !u.replace) return; // Most changes are those of the nodes' leases.
   if (!seen) elector->observed({}, u.revision, now);
-  if (elector->holder() != config.rules.identity) problems.clear_all(stuck_reason);
+  if (elector->holder() != config.rules.identity) problems.clear_all(health::election_stuck);
   turn();
 }
 
@@ -112,7 +107,8 @@ void election_state::group_down(const caf::down_msg& msg) {
 
 void election_state::resign() {
   elector->resign();
-  self->delayed_send(self, config.release_timeout, cancel_atom::value);
+  // A Lease that is not released in time expires by itself.
+  self->after("release_timeout", config.release_timeout, [this] { self->quit(); });
 }
 
 void election_state::stop() {
@@ -141,7 +137,7 @@ void election_state::turn() {
 
 void election_state::arm(policies::election::instant at) {
   auto delay = std::max<caf::timespan>(at - self->clock().now(), std::chrono::milliseconds(1));
-  self->delayed_send(self, delay, tick_atom::value, ++timer);
+  timer.restart(delay);
 }
 
 task<> election_state::write(election_step step) {
@@ -150,10 +146,11 @@ task<> election_state::write(election_step step) {
   const bool is_new = step.what == election_step::kind::create;
   const auto pending = is_new ? leases.create(std::move(step.document)) : leases.update(std::move(step.document));
   const auto response = co_await pending.or_error();
-  if (const auto failure = apiserver::failure_text(response); failure.empty()) {
-    problems.clear_all(stuck_reason);
+  if (const auto written = apiserver::check_response(response); written) {
+    problems.clear_all(health::election_stuck);
     elector->written((*response)->object, self->clock().now());
   } else {
+    const auto& failure = written.error().message();
     if (response)
       spdlog::debug("election: refused lease={} code={} message=\"{}\"", config.rules.lease, (*response)->code,
                     failure);
@@ -204,11 +201,6 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
         self->state.members_changed(*nodes);
-      },
-      // The Lease was not given back in time: it runs out by itself.
-      [=](cancel_atom) { self->quit(); },
-      [=](tick_atom, std::uint64_t of) {
-        if (of == self->state.timer) self->state.turn();
       },
   };
 }

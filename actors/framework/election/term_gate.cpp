@@ -8,6 +8,7 @@
 #include "actors/framework/informer/dated.hpp"
 #include "policies/framework/election/term.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -21,15 +22,18 @@ namespace terms = policies::election;
 constexpr std::string_view api_role = "apiserver", informer_roles = "informer/";
 constexpr caf::timespan fence_timeout = std::chrono::seconds(10);
 constexpr std::chrono::seconds blocked_grace{30};
-constexpr auto blocked_reason = "LeaderBlocked";
 
 bool is_fencing_disabled() { return active(policies::mutations::bug::unfenced_leader); }
 
 /// Starts low, because an informer that was just created gets its cache within milliseconds.
-caf::timespan gate_backoff(unsigned failures) { return std::chrono::milliseconds(1LL << std::min(failures, 9U)); }
+caf::timespan gate_backoff(unsigned failures) {
+  return policies::queueing::backoff_delay(std::chrono::milliseconds(1), std::chrono::milliseconds(512), failures);
+}
 
 /// Starts low, because an informer that is still opening its watch can miss the bookmark that it waits for.
-caf::timespan catch_up_timeout(unsigned timeouts) { return std::chrono::milliseconds(250LL << std::min(timeouts, 6U)); }
+caf::timespan catch_up_timeout(unsigned timeouts) {
+  return policies::queueing::backoff_delay(std::chrono::milliseconds(250), std::chrono::seconds(16), timeouts);
+}
 
 struct term_gate_state {
   static inline const char* name = "term_gate";
@@ -93,7 +97,7 @@ void term_gate_state::unsubscribe(const std::string& role, const caf::actor& sub
   found->second.subscribers.erase(subscriber);
   if (!found->second.subscribers.empty() || role == api_role) return;
   roles.erase(found);
-  problems.clear(blocked_reason, role.substr(informer_roles.size()));
+  problems.clear(health::leader_blocked, role.substr(informer_roles.size()));
   dependencies(self, directory).forget(roles::informer_of(role.substr(informer_roles.size())));
 }
 
@@ -114,7 +118,7 @@ void term_gate_state::informer_changed(const std::string& role, const informer::
   entry.provider = provider;
   entry.attempt = 0;
   entry.failures = 0;
-  if (!provider) problems.clear(blocked_reason, role.substr(informer_roles.size()));
+  if (!provider) problems.clear(health::leader_blocked, role.substr(informer_roles.size()));
   reveal(role, is_fencing_disabled() ? caf::actor_cast<caf::strong_actor_ptr>(provider) : nullptr);
   start_task(catch_up(role));
 }
@@ -128,18 +132,20 @@ task<> term_gate_state::fence() {
   const auto result = co_await apiserver::client(self->core(), api, fence_timeout).execute(request).or_error();
   if (attempt != fence_attempt) co_return;
   const auto subject = "leases.coordination.k8s.io/" + lease.text();
-  auto failure = apiserver::failure_text(result);
-  if (failure.empty()) {
+  auto outcome = apiserver::check_response(result);
+  if (outcome) {
     const auto& response = *result;
     if (!std::exchange(fenced, true)) unfenced = response->warnings;
     std::erase_if(unfenced, [&](const auto& type) { return std::ranges::count(response->warnings, type) == 0; });
     for (const auto& [role, entry] : roles)
       if (entry.attempt == 0) start_task(catch_up(role));
-    if (unfenced.empty()) co_return problems.clear(blocked_reason, subject);
-    failure = "the shard of " + unfenced.front() + " does not respond";
+    if (unfenced.empty()) co_return problems.clear(health::leader_blocked, subject);
+    outcome = failure("the shard of " + unfenced.front() + " does not respond");
   }
-  report(subject, "cannot fence the previous leader: " + failure);
-  self->delayed_send(self, gate_backoff(++fence_failures), retry_atom::value, attempt);
+  report(subject, "cannot fence the previous leader: " + outcome.error().message());
+  self->after("fence", gate_backoff(++fence_failures), [this, attempt] {
+    if (attempt == fence_attempt) start_task(fence());
+  });
 }
 
 task<> term_gate_state::catch_up(std::string role) {
@@ -154,18 +160,18 @@ task<> term_gate_state::catch_up(std::string role) {
   if (!is_current(role, attempt)) co_return;
   entry = &roles.at(role);
   if (reached) {
-    problems.clear(blocked_reason, type);
+    problems.clear(health::leader_blocked, type);
     co_return reveal(role, caf::actor_cast<caf::strong_actor_ptr>(entry->provider));
   }
   if (reached.error() == caf::sec::request_timeout) ++entry->timeouts;
   report(type, fmt::format("cannot bring its cache of {} up to date: {}", type, text_of(reached.error())));
-  self->delayed_send(self, gate_backoff(++entry->failures), retry_atom::value, role, attempt);
+  self->after("catch_up", gate_backoff(++entry->failures), [this, role, attempt] {
+    if (is_current(role, attempt)) start_task(catch_up(role));
+  });
 }
 
 void term_gate_state::report(const std::string& subject, const std::string& cause) const {
-  problems.raise({blocked_reason, subject, fmt::format("the leader of {} {}", lease.name, cause),
-                  "Check with 'troupe store shards' that every shard has a leader."},
-                 blocked_grace);
+  problems.raise(health::leader_blocked, subject, fmt::format("the leader of {} {}", lease.name, cause), blocked_grace);
 }
 
 void term_gate_state::forward(const shared<apiserver::call>& request) {
@@ -214,12 +220,6 @@ caf::behavior term_gate(term_gate_state::self_pointer self, const directory::dir
       [&s](lookup_atom lookup, const std::string& role) { return s.self->delegate(s.directory, lookup, role); },
       [&s](offer_atom offer, const std::string& role, const caf::strong_actor_ptr& provider) {
         s.self->send(s.directory, offer, role, provider);
-      },
-      [&s](retry_atom, std::uint64_t attempt) {
-        if (attempt == s.fence_attempt) start_task(s.fence());
-      },
-      [&s](retry_atom, const std::string& role, std::uint64_t attempt) {
-        if (s.is_current(role, attempt)) start_task(s.catch_up(role));
       },
       [self](stop_atom) { self->quit(); },
   };

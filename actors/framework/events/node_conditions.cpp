@@ -40,17 +40,16 @@ void node_conditions_state::changed(const informer::update& u) {
 void node_conditions_state::write() {
   if (waiting || !server || !node) return;
   auto patch = policies::node::component_conditions_patch(*node, failures, now());
-  constexpr const char* reason = "NodeUpdateFailing";
-  if (!patch) return health::reporter(*self).clear(reason, "conditions");
+  if (!patch) return health::reporter(*self).clear(health::node_update_failing, "conditions");
   waiting = true;
   auto call =
       apiserver::strategic_patch(apiserver::node(node_name), {"", "v1", "nodes"}, node->key(), *patch, "status");
   auto resume = [=, this](bool ok, std::string_view error) {
-    if (!ok)
-      health::reporter(*self).raise(
-          {reason, "conditions", std::string(error), "Check the API server and its webhooks."},
-          std::chrono::minutes(1));
-    self->delayed_send(self, std::chrono::seconds(ok ? 1 : 5), retry_atom::value);
+    if (!ok) health::reporter(*self).raise(health::node_update_failing, "conditions", error);
+    self->after("resume", std::chrono::seconds(ok ? 1 : 5), [this] {
+      waiting = false;
+      write();
+    });
   };
   apiserver::client(self->core(), server, std::chrono::seconds(5))
       .execute(call)
@@ -76,10 +75,6 @@ caf::behavior node_conditions(node_conditions_state::self_pointer self, const di
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](status_atom, const std::string& type, const std::string& reason, const std::string& message) {
         self->state.failures[type] = {reason, message};
-        self->state.write();
-      },
-      [self](retry_atom) {
-        self->state.waiting = false;
         self->state.write();
       },
   };

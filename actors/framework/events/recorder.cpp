@@ -33,8 +33,7 @@ recorder_state::pending recorder_state::write_queue::take() {
 
 void recorder_state::drop(const std::string& cause) {
   ++dropped;
-  problems.record({"EventsDropped", "", "some Events were not stored: " + cause,
-                   "Workloads are not affected. If this continues, check the API server's load and webhooks.", true});
+  problems.record(health::events_dropped, "", "some Events were not stored: " + cause);
 }
 
 void recorder_state::record_audit(const report& r) {
@@ -58,12 +57,13 @@ void recorder_state::record(const report& r) {
 }
 
 void recorder_state::push() {
-  if (api && !audit_under_way && !audits.empty() && !retry_armed) {
+  if (api && !audit_under_way && !audits.empty() && !retry_timer.is_pending()) {
     auto next = audits.take();
     audit_under_way = true;
     send(std::move(next));
   }
-  while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() && !retry_armed) {
+  while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() &&
+         !retry_timer.is_pending()) {
     auto next = waiting.take();
     send(std::move(next));
   }
@@ -104,7 +104,7 @@ void recorder_state::finished(pending& p, const apiserver::reply& reply) {
   } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
     drop(std::string(reply.message()));
     spdlog::error("events: audit_refused code={} message=\"{}\"", reply.code, corev1::event(p.write.event).message());
-  } else if (reply.code != 404 && reply.code != 409 && reply.message().find("being terminated") == std::string::npos) {
+  } else if (reply.code != 404 && reply.code != 409 && !apiserver::has_status_cause(reply, "NamespaceTerminating")) {
     drop(std::string(reply.message())); // The Events of a namespace that is being deleted are no loss.
   }
 }
@@ -119,11 +119,7 @@ void recorder_state::failed(pending& p) {
   wait_a_while();
 }
 
-void recorder_state::wait_a_while() {
-  if (retry_armed) return;
-  retry_armed = true;
-  self->delayed_send(self, config.retry_after, retry_atom::value);
-}
+void recorder_state::wait_a_while() { retry_timer.start(config.retry_after); }
 
 namespace {
 
@@ -146,10 +142,6 @@ recorder_actor::behavior_type recorder(recorder_state::self_pointer self, enviro
   tell_state(self, [self] { return describe(self->state); });
   return {
     [self](event_atom, const shared<report>& r) { self->state.record(*r); },
-    [self](retry_atom) {
-      self->state.retry_armed = false;
-      self->state.push();
-    },
   };
 }
 

@@ -3,11 +3,11 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "actors/framework/informer/difference.hpp"
 #include "actors/framework/informer/state.hpp"
-#include "actors/framework/watch/checksum.hpp"
+#include "actors/framework/watch/interface.hpp"
 #include "policies/api/partial_object.hpp"
 #include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -18,8 +18,6 @@
 namespace troupe::actors::informer {
 
 namespace {
-
-constexpr auto stale_reason = "InformerStale";
 
 /// A subscriber that names a node sees the pods that are bound to it, or the Node itself.
 std::string_view node_of(const object_handle& object) {
@@ -59,7 +57,7 @@ void informer_state::cache_changed(const watch_cache::watch_cache_actor& provide
   next_watch();
   cache = provider;
   failures = 0;
-  health.clear_all(stale_reason);
+  health.clear_all(health::informer_stale);
   fail_readers(make_error(errc::unavailable, "the watch cache of " + config.type.text()));
   if (cache) start_task(list_and_watch());
 }
@@ -94,26 +92,32 @@ task<> informer_state::list_and_watch() {
     report_failure(opened.error());
     co_return retry();
   }
-  health.clear_all(stale_reason);
+  health.clear_all(health::informer_stale);
   if (!readers.empty()) request_bookmark(); // Their request may have ended with the previous watch.
 }
 
 void informer_state::retry() {
-  auto delay = config.retry_delay * (1 << std::min(failures, 8u));
-  ++failures;
-  self->delayed_send(self, std::min(delay, config.retry_max), retry_atom::value, watch);
+  const auto delay = policies::queueing::backoff_delay(config.retry_delay, config.retry_max, std::min(failures++, 8U));
+  self->after("retry_watch", delay, [this, number = watch] {
+    if (number == watch && cache) start_task(list_and_watch());
+  });
+}
+
+void informer_state::schedule_bookmark() {
+  self->after("bookmark", config.bookmark_interval, [this] {
+    if (cache && resumable) request_bookmark();
+    schedule_bookmark();
+  });
 }
 
 void informer_state::report_failure(const caf::error& e) {
   constexpr std::chrono::seconds grace{60};
-  health.raise({stale_reason, config.type.text(), "this node does not receive changes of the type: " + text_of(e),
-                "Run 'troupe doctor' on a control-plane node."},
-               grace);
+  health.raise(health::informer_stale, config.type.text(),
+               "this node does not receive changes of the type: " + text_of(e), grace);
 }
 
 void informer_state::rebuild(const std::string& cause) {
-  health.record({"InformerInconsistent", config.type.text(), "the informer was rebuilt because " + cause,
-                 "Its subscribers receive the missed changes. Report this as a bug, with the node's log."});
+  health.record(health::informer_inconsistent, config.type.text(), "the informer was rebuilt because " + cause);
   relist();
 }
 
@@ -143,7 +147,8 @@ task<shared<watch_cache::list_result>> informer_state::list() {
       const auto kept = to_keep(item);
       const object_handle known{kept ? objects.find(kept->key()) : nullptr};
       const bool unchanged =
-          known && known->is_partial() == kept->is_partial() && known->resident_fields() == kept->resident_fields();
+          known && known->is_partial() == kept->is_partial() &&
+              text::equal_json(known->resident_fields(), kept->resident_fields());
       all.items.push_back(unchanged ? known : kept);
     }
   }
@@ -400,7 +405,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
-  if (settings.resumes) self->delayed_send(self, settings.bookmark_interval, tick_atom::value);
+  if (settings.resumes) self->state.schedule_bookmark();
   auto role = roles::watch_cache_of(type);
   if (!settings.cache_role.empty()) role = typed_role<watch_cache::watch_cache_actor>(settings.cache_role);
   dependencies(self, directory).watch(role, [self](const auto& provider) { self->state.cache_changed(provider); });
@@ -413,14 +418,6 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       [=](event_atom, const shared<watch_cache::event_batch>& batch) { self->state.events(*batch); },
       [=](read_atom, std::int64_t at_least) { return self->state.read(at_least); },
       [=](load_atom, const shared<update>& saved) { self->state.restore(*saved); },
-      [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.cache) start_task(self->state.list_and_watch());
-      },
-      [=](tick_atom) {
-        auto& s = self->state;
-        if (s.cache && s.resumable) s.request_bookmark();
-        self->delayed_send(self, s.config.bookmark_interval, tick_atom::value);
-      },
   };
 }
 

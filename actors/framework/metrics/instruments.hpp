@@ -1,5 +1,6 @@
 #pragma once
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -15,6 +16,7 @@ namespace troupe::actors::metrics {
 /// Name, kind and help text of everything that is counted under one name.
 struct family {
   std::string_view name, type, help;
+  bool permanent = false; ///< Keeps each series until the process exits. The label values must be few.
 };
 using label_list = std::vector<std::pair<std::string, std::string>>;
 
@@ -52,6 +54,7 @@ private:
   struct entry {
     std::weak_ptr<cell> one;
     std::weak_ptr<histogram> many;
+    std::shared_ptr<void> retained; ///< Set in a permanent family
   };
   struct group {
     family what;
@@ -59,6 +62,21 @@ private:
   };
   mutable std::mutex mutex_;
   mutable std::map<std::string_view, group> all_;
+};
+
+/// Records its own lifetime in a histogram.
+class scoped_timer {
+public:
+  explicit scoped_timer(histogram& durations) : durations_(durations) {}
+  scoped_timer(const scoped_timer&) = delete;
+  scoped_timer& operator=(const scoped_timer&) = delete;
+  ~scoped_timer() {
+    durations_.observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count());
+  }
+
+private:
+  histogram& durations_;
+  std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
 };
 
 } // namespace troupe::actors::metrics

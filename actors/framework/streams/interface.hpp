@@ -1,17 +1,17 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include <algorithm>
 #include <caf/actor.hpp>
 #include <caf/meta/type_name.hpp>
+#include <caf/typed_actor.hpp>
 #include <cstdint>
+#include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
 /// How bytes of exec, attach, logs and port-forward travel between the actor that holds the client's connection and the
-/// actor that holds the process, the file or the socket. Both ends are untyped actors, monitor each other, and speak:
-///
-///   (data_atom, channel, std::string)      bytes; the sender has used that much of its credit on this direction
-///   (credit_atom, std::uint32_t bytes)     the receiver has passed on so many bytes: the sender may send as many more
-///   (close_atom, channel)                  end of that channel (half-close); the end of `status` ends the session
+/// actor that holds the process, the file or the socket. Both ends implement `end_actor` and monitor each other.
 ///
 /// Each direction starts with `initial_credit` bytes over all channels. A sender without credit stops reading its
 /// source, so a slow client stops the process at its pipe instead of filling memory. An end that dies ends the session.
@@ -19,6 +19,15 @@ namespace troupe::actors::streams {
 
 /// Numbered as in Kubernetes' channel protocols (v4/v5.channel.k8s.io).
 enum class channel : std::uint8_t { in = 0, out = 1, err = 2, status = 3, resize = 4 };
+
+/// One end of a session. The handle of the other end is untyped, because it comes in a released message.
+using end_actor = caf::typed_actor<
+    /// Bytes of a channel. They use up as much of the sender's credit.
+    caf::reacts_to<data_atom, channel, std::string>,
+    /// Half-closes a channel. The end of `status` ends the session.
+    caf::reacts_to<close_atom, channel>,
+    /// The other end has passed on that many bytes, so this end may send as many more.
+    caf::reacts_to<credit_atom, std::uint32_t>>;
 
 constexpr std::uint32_t initial_credit = 256 * 1024;
 /// Data messages are not larger than this.
@@ -50,5 +59,41 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
            x.tty, x.follow, x.previous, x.timestamps, x.tail_lines, x.limit_bytes, x.since_seconds, x.since_time,
            x.port);
 }
+
+/// What flows to the other end of a session. A source that was told to pause still delivers what was under way: it
+/// waits here until the credit covers it.
+class outgoing {
+public:
+  void push(std::string bytes) {
+    if (!bytes.empty()) queue_.push_back(std::move(bytes));
+  }
+  /// The other end has passed on so many bytes.
+  void grant(std::uint32_t bytes) { credit_ += bytes; }
+
+  /// The next message to send, at most `chunk_limit` bytes; none when all was sent or the credit is used up.
+  [[nodiscard]] std::optional<std::string> next() {
+    if (queue_.empty() || credit_ == 0) return std::nullopt;
+    auto& front = queue_.front();
+    auto size = std::min({front.size() - at_, chunk_limit, static_cast<std::size_t>(credit_)});
+    auto out = front.substr(at_, size);
+    credit_ -= size;
+    at_ += size;
+    if (at_ == front.size()) {
+      queue_.pop_front();
+      at_ = 0;
+    }
+    return out;
+  }
+
+  /// Nothing waits.
+  [[nodiscard]] bool empty() const { return queue_.empty(); }
+  /// The source should pause.
+  [[nodiscard]] bool full() const { return !queue_.empty() || credit_ == 0; }
+
+private:
+  std::deque<std::string> queue_;
+  std::size_t at_ = 0; ///< of the front: where the unsent bytes begin
+  std::uint64_t credit_ = initial_credit;
+};
 
 } // namespace troupe::actors::streams

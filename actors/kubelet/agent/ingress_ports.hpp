@@ -2,7 +2,9 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod_list.hpp"
 #include "policies/api/views/core_v1.hpp"
-#include <mutex>
+#include "policies/text/error.hpp"
+#include <atomic>
+#include <memory>
 #include <set>
 
 namespace troupe::actors::kubelet {
@@ -13,16 +15,16 @@ class ingress_port_guard {
 public:
   /// Returns whether the node serves Ingresses.
   bool update(corev1::node node);
-  /// Why the pod cannot get a sandbox now, or an empty string.
-  [[nodiscard]] std::string conflict(corev1::pod pod) const;
+  /// Fails if the pod cannot get a sandbox now.
+  [[nodiscard]] error_or<> check(corev1::pod pod) const;
   /// Reports the running pod that had a port before the first Ingress, if there is one.
   void report(const health::reporter& problems, const std::string& subject, const pod_list& pods) const;
 
 private:
   [[nodiscard]] std::uint16_t port_taken_by(corev1::pod pod) const;
 
-  mutable std::mutex mutex_;
-  std::set<std::uint16_t> ports_;
+  using port_set = std::set<std::uint16_t>;
+  std::atomic<std::shared_ptr<const port_set>> ports_{std::make_shared<const port_set>()};
 };
 
 } // namespace troupe::actors::kubelet

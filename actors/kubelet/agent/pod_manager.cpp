@@ -21,14 +21,12 @@ namespace troupe::actors::kubelet {
 namespace rules = policies::node;
 
 namespace {
-constexpr health::problem_kind containers_not_listed{
-    "ContainersNotListed", "Check the container runtime and the log of the node.", std::chrono::seconds(30)};
 constexpr auto restart_delay = std::chrono::seconds(1);
 
 /// Runs an informer for ClusterTrustBundles while a pod is subscribed to it.
 struct trust_bundles_state {
   static inline const char* name = "kubelet_trust_bundles";
-  using self_pointer = stateful<trust_bundles_state>*;
+  using self_pointer = stateful<trust_bundles_state, publisher_actor::base>*;
   explicit trust_bundles_state(self_pointer s) : self(s) {}
 
   void subscribe(const caf::actor& pod) {
@@ -63,7 +61,8 @@ struct trust_bundles_state {
   std::size_t pods = 0;
 };
 
-caf::behavior trust_bundles_actor(trust_bundles_state::self_pointer self, const directory::directory_actor& directory) {
+publisher_actor::behavior_type trust_bundles_actor(trust_bundles_state::self_pointer self,
+                                                   const directory::directory_actor& directory) {
   auto& s = self->state;
   s.host_directory = directory;
   self->set_down_handler([&s](caf::down_msg&) { s.on_pod_down(); });
@@ -84,7 +83,7 @@ pod_manager::entry* pod_manager::find(std::string_view uid) {
 }
 
 void pod_manager::entry::mark_gone() {
-  if (!std::exchange(gone, true)) actors::notify(actor, changed_atom::value, object_handle{});
+  if (!std::exchange(gone, true)) actors::notify(actor, pod_deleted_atom::value);
 }
 
 std::vector<object_handle> pod_manager::forward_changes(const informer::update& u,
@@ -117,7 +116,7 @@ std::vector<object_handle> pod_manager::forward_changes(const informer::update& 
       }
       if (now_there->revision() == found->second.pod->revision()) continue;
       found->second.pod = now_there;
-      actors::notify(found->second.actor, changed_atom::value, now_there);
+      actors::notify(found->second.actor, pod_updated_atom::value, now_there);
     } else {
       found->second.mark_gone();
     }
@@ -141,7 +140,7 @@ void pod_manager::add(const object_handle& object, const shared<runtime::invento
   std::vector<runtime::container_status> runs;
   if (existing) {
     for (auto& s : existing->sandboxes) {
-      context_.ctx->users->keep(s.config.uid, s.config.first_user); // A new pod must not get this range.
+      context_.users.keep(s.config.uid, s.config.first_user); // A new pod must not get this range.
       if (s.ready && (!context_.adopted || s.config.uid == uid)) found_running_.insert(s.config.uid);
       if (s.config.uid == uid) sandboxes.push_back(s);
     }
@@ -157,9 +156,11 @@ void pod_manager::add(const object_handle& object, const shared<runtime::invento
 void pod_manager::start_pod_actor(entry& target, const std::optional<rules::refusal>& rejection,
                                   runtime::inventory existing) {
   target.stage = rejection ? admission_stage::rejected : admission_stage::admitted;
+  const bool host_users = corev1::pod(*target.pod).spec().host_users().value_or(true);
+  const std::int64_t first_user = host_users ? 0 : context_.users.take(std::string(target.pod->uid()));
   target.actor = context_.self->spawn<caf::monitored>(pod, context_.ctx, pod_parent_actor(context_.self), target.pod,
                                                       std::move(existing.sandboxes), std::move(existing.containers),
-                                                      rejection, checkpoints_);
+                                                      rejection, checkpoints_, first_user);
   subscribe_to_trust_bundles(target);
 }
 
@@ -169,7 +170,7 @@ std::string pod_manager::on_actor_down(const caf::down_msg& down) {
   if (!down.reason) {
     auto uid = found->first;
     context_.ctx->probes->forget(uid);
-    context_.ctx->users->give_back(uid);
+    context_.users.give_back(uid);
     found_running_.erase(uid);
     checkpoints_.erase({"", uid});
     pods_.erase(found);
@@ -186,7 +187,8 @@ std::string pod_manager::on_actor_down(const caf::down_msg& down) {
 
 task<shared<runtime::inventory>> pod_manager::read_inventory() {
   const auto listing = co_await context_.cri().list().or_error();
-  containers_not_listed.set(context_.problems, context_.node_subject(), listing ? "" : text_of(listing.error()));
+  context_.problems.set(health::containers_not_listed, context_.node_subject(),
+                        listing ? "" : text_of(listing.error()));
   co_return listing.value_or(shared<runtime::inventory>());
 }
 
@@ -247,7 +249,7 @@ void pod_manager::reserve_room(entry& candidate, const rules::refusal& obstacle,
     const rules::refusal cause{std::string(rules::preempted_reason), std::string(rules::preempted_message)};
     if (!victim.actor) start_pod_actor(victim, cause);
     victim.stage = admission_stage::preempted;
-    actors::notify(victim.actor, stop_atom::value, cause.reason, cause.message);
+    actors::notify(victim.actor, preempt_atom::value);
   }
   if (std::exchange(candidate.stage, admission_stage::reserved) == admission_stage::reserved) return;
   events::record(context_.config().recorder, context_.node_user(), "kubelet", context_.config().facts.name,
@@ -344,7 +346,7 @@ void pod_manager::publish_pods() {
 void pod_manager::subscribe_to_trust_bundles(const entry& pod) {
   if (!context_.config().disk || !policies::node::uses_trust_bundles(*pod.pod)) return;
   if (!trust_bundles_) trust_bundles_ = context_.self->spawn<caf::linked>(trust_bundles_actor, context_.host_directory);
-  actors::notify(trust_bundles_, watch_atom::value, pod.actor);
+  actors::notify(trust_bundles_, watch_atom::value, any_actor(pod.actor).handle());
 }
 
 bool finished_pods::forget_changed(const informer::update& update) {

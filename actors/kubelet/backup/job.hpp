@@ -1,13 +1,66 @@
 #pragma once
+#include "actors/framework/base/memory.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/kubelet/backup/channel.hpp"
-#include "actors/kubelet/backup/hook.hpp"
+#include "actors/kubelet/context.hpp"
 #include "actors/kubelet/volumes/volume_agents.hpp"
+#include "net/http/message.hpp"
+#include "net/http/responder.hpp"
+#include "policies/api/json.hpp"
+#include "policies/framework/command_error.hpp"
+#include <atomic>
+#include <deque>
+#include <mutex>
 
 namespace troupe::actors::kubelet {
 
+struct backup_hook {
+  std::string label{}, container{}; ///< A name for errors, and the container's ID
+  std::vector<std::string> command{};
+  std::chrono::milliseconds timeout{};
+};
+
+/// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
+using backup_hook_actor = caf::typed_actor<
+    /// Responds when the command has ended. A failed command is `runtime_failed` with a text for the user.
+    caf::reacts_to<run_atom>>;
+
+/// The command waits until `previous` has exited, which keeps a post hook behind the pre hook that it undoes.
+/// `previous` may be null.
+[[nodiscard]] backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
+                                                  backup_hook_actor previous);
+
+inline constexpr const char* backup_memory_owner = "volume_backup";
+/// The control plane stores no larger file.
+inline constexpr std::size_t repository_file_bytes_max = std::size_t{64} << 20;
+
+struct repository_request {
+  net::http::request request{};
+  net::http::responder responder{};
+  memory_account memory{};
+};
+
+/// Connects the thread of a backup job and restic's HTTP server with the agent.
+struct backup_channel {
+  void report(std::string_view field, std::string_view value) {
+    const std::lock_guard guard(mutex);
+    status[field] = value;
+  }
+  void throw_if_canceled() const {
+    if (canceled) throw command_error("the operation was canceled");
+  }
+
+  std::atomic<bool> canceled{false};
+  std::mutex mutex; ///< Guards the members below
+  api::json::object status;
+  std::deque<repository_request> requests; ///< At most one for each of restic's connections
+};
+
 /// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
 inline constexpr const char* backup_journal_name = ".backup-journal";
+
+using backup_job_actor = caf::typed_actor<
+    /// Ends a wait for a hook. The sender first sets `backup_channel::canceled`, which stops the steps that block.
+    caf::reacts_to<cancel_atom>>;
 
 /// The context of one job on a node. It has its own thread, and its methods throw on failure.
 class backup_job {
@@ -20,6 +73,8 @@ public:
   [[nodiscard]] runtime::client cri() const;
   [[nodiscard]] health::reporter problems() const { return health::reporter(core_.self()); }
   [[nodiscard]] probe_pauses::instant steady_now() const { return core_.self().clock().now(); }
+  [[nodiscard]] actor_core& core() const { return core_; }
+  void interrupt_wait();
   /// Stops waiting for the hook if the job is canceled.
   task<> run_pre_hook(backup_hook hook);
   [[nodiscard]] std::string path_of(const api::json::value& volume) const;
@@ -33,7 +88,7 @@ public:
   void load_journal();
   void save_journal() const;
   /// Thaws the pods and runs the post hooks. Returns the error of a hook, which is not repeated.
-  task<std::string> resume_pods();
+  task<error_or<>> resume_pods();
   /// Also deletes the journal, unless a pod must still be resumed.
   void remove_scratch_directories();
 
@@ -41,15 +96,20 @@ public:
   const std::shared_ptr<backup_channel> channel;
 
 private:
-  hook_result_ptr queue_hook(const backup_hook& hook);
+  using hook_callback = std::function<void(error_or<>)>;
+  void queue_hook(const backup_hook& hook, const hook_callback& finish);
+  /// Runs `callback` as soon as the job is canceled. It replaces the previous one.
+  void on_cancel(std::function<void()> callback);
   /// Waits for the timeout of a pre hook that an earlier process started, because no runtime reports its end.
   task<> outlast_pre_hook(backup_hook post);
-  /// Returns false if the hook is still running `grace` after the job was canceled.
-  task<bool> await_hook(hook_result_ptr result, std::chrono::milliseconds grace);
+  /// Fails with `canceled` if the hook is still running `grace` after the job was canceled.
+  task<error_or<>> run_hook(backup_hook hook, caf::timespan grace);
+  void abandon_hook(const std::string& label, caf::timespan grace, const hook_callback& finish);
 
   actor_core& core_;
-  std::map<std::string, hook_result_ptr> last_hooks_; ///< By container ID
+  std::map<std::string, backup_hook_actor> last_hooks_; ///< By container ID
   std::optional<probe_pauses::instant> canceled_at_;
+  std::function<void()> on_cancel_;
   api::json::object journal_;
 };
 
@@ -62,7 +122,7 @@ task<api::json::array> restore_volume(backup_job& job, api::json::array volumes)
 void prune_repositories(backup_job& job, const api::json::array& volumes);
 
 /// Starts an actor that cleans up after an earlier job, runs the request, cleans up again and exits.
-[[nodiscard]] caf::actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
-                                          std::shared_ptr<backup_channel> channel, api::json::object request);
+[[nodiscard]] backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
+                                                std::shared_ptr<backup_channel> channel, api::json::object request);
 
 } // namespace troupe::actors::kubelet

@@ -29,7 +29,7 @@ struct staged_volume {
 struct volume_writer {
   std::string uid{}, name{}, freezer{}, hook_container{};
   policies::node::pod_backup_rules rules{};
-  std::vector<std::string> containers{}; ///< The names of those that run
+  std::map<std::string, std::string> containers{}; ///< The IDs of those that run, by name
 
   [[nodiscard]] backup_hook hook(std::string_view kind, const std::vector<std::string>& command) const {
     if (hook_container.empty())
@@ -51,7 +51,7 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
       if (uid == container.config.labels.end() || uid->second != pod->uid()) continue;
       if (container.state != runtime::container_state::running) continue;
       writer.uid = uid->second;
-      writer.containers.push_back(container.config.name);
+      writer.containers[container.config.name] = container.id;
       if (container.config.name == writer.rules.container) writer.hook_container = container.id;
       const auto groups = runtime::files::read(fmt::format("/proc/{}/cgroup", container.pid));
       if (writer.freezer.empty()) writer.freezer = policies::node::freezer_file(groups.value_or(""), writer.uid);
@@ -65,7 +65,7 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
 std::string replaced_sub_path(const volume_writer& writer, const std::string& directory,
                               const std::vector<std::string>& points) {
   for (const auto& container : writer.containers) {
-    const auto pins = fmt::format("/{}/containers/{}/subpaths/", writer.uid, container);
+    const auto pins = fmt::format("/{}/containers/{}/subpaths/", writer.uid, container.first);
     for (const auto& point : points) {
       if (point.find(pins) == std::string::npos) continue;
       std::error_code error;
@@ -133,7 +133,8 @@ void update_staged_copies(const backup_job& job, std::vector<staged_volume>& sta
   }
 }
 
-void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, const std::vector<volume_writer>& writers) {
+task<> copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged,
+                         const std::vector<volume_writer>& writers) {
   std::vector<std::string> freezers;
   auto timeout = std::chrono::milliseconds::max();
   for (const auto& writer : writers) {
@@ -159,6 +160,7 @@ void copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged, cons
   if (!freezers.empty()) pause_probes(timeout + thaw_margin);
   {
     const cgroup_freeze freeze(std::move(freezers), timeout);
+    co_await freeze.wait_until_frozen(job.core());
     update_staged_copies(job, staged, mode, &freeze);
   }
   pause_probes(thaw_margin);
@@ -172,11 +174,10 @@ std::string repair_repository(const backup_job& job, const restic_runner& restic
   if (!restic.accepts(command)) command = {"rebuild-index"};
   if (!restic.run(command).contains("damaged")) return {};
   std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
-  job.problems().record({"VolumeBackupDamaged",
-                         fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
-                                     api::string_at(volume, {"name"})),
-                         warning,
-                         "Check the destination's disk and lifecycle rules. New backups upload the lost data again."});
+  job.problems().record(health::volume_backup_data_lost,
+                        fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
+                                    api::string_at(volume, {"name"})),
+                        warning);
   return warning;
 }
 
@@ -257,19 +258,26 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
     job.channel->report("progress", "running " + hook.label);
     co_await job.run_pre_hook(hook);
   }
-  copy_while_frozen(job, staged, writers);
+  co_await copy_while_frozen(job, staged, writers);
   const auto afterwards = co_await find_volume_writers(job, volumes);
   for (const auto& writer : afterwards)
     if (std::ranges::find(writers, writer.uid, &volume_writer::uid) == writers.end())
       throw command_error(fmt::format("pod {} started during the backup; try again", writer.name));
   if (caveat.empty()) caveat = check_pod_mounts(job, volumes, afterwards);
-  const auto failure = co_await job.resume_pods();
+  for (const auto& writer : writers)
+    if (!writer.rules.pre_hook.empty() &&
+        std::ranges::count(afterwards, writer.containers, &volume_writer::containers) == 0)
+      caveat = fmt::format("a container of pod {} stopped or started after its pre hook began", writer.name);
+  const auto resumed = co_await job.resume_pods();
   job.save_journal();
-  if (!failure.empty()) throw command_error(failure);
+  unwrap(resumed);
   auto results = upload_staged_copies(job, staged, caveat);
-  // Without a running pod, only the previous backup shows whether the volume needs a hook.
+  // A debug pod has no hook, so a volume needs its hook until a pod sets the annotation to an empty value.
   const bool has_hook = std::ranges::any_of(writers, [](const auto& each) { return !each.rules.pre_hook.empty(); });
-  if (!writers.empty())
+  const bool waives_hook = std::ranges::any_of(pods, [](const auto& pod) {
+    return api::string_at(pod->annotations(), {"troupe.dev/backup-pre-hook"}, "unset").empty();
+  });
+  if (has_hook || waives_hook)
     for (auto& each : results)
       each.as_object()["hook"] = has_hook;
   co_return results;

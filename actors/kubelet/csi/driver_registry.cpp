@@ -1,7 +1,8 @@
 #include "actors/kubelet/csi/driver_registry.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "net/csi/client.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <spdlog/spdlog.h>
@@ -14,16 +15,6 @@ namespace volumes = policies::volumes;
 
 namespace {
 
-constexpr health::problem_kind csi_sync_failed{"CSISyncFailed", "Check the API server and its admission webhooks.",
-                                               std::chrono::seconds(60)};
-constexpr health::problem_kind csi_node_outdated{
-    "CSINodeOutdated", "Remove the driver from the node's CSINode, or start the driver again."};
-constexpr health::problem_kind plugin_registration_failed{
-    "PluginRegistrationFailed", "Check the plugin's pod. If the plugin was uninstalled, remove the socket.",
-    std::chrono::seconds(120), true};
-
-constexpr std::chrono::milliseconds first_pause{500};
-constexpr std::chrono::seconds longest_pause{15};
 /// The first check of a CSIDriver follows after the shortest period that the API accepts.
 constexpr std::chrono::seconds first_limit_check{10}, limit_check_interval{60};
 constexpr std::uint64_t looks_between_entries = 60;
@@ -45,8 +36,8 @@ std::map<std::string, std::string> sockets_in(const std::string& folder) {
 } // namespace
 
 task<> run_periodic(caf::local_actor& self, task<> steps, std::string subject) {
-  const auto error = co_await kubelet::error_of(std::move(steps));
-  csi_sync_failed.set(self, subject, error);
+  const auto done = co_await kubelet::try_steps(std::move(steps));
+  health::reporter(self).set(health::csi_sync_failed, subject, done ? "" : done.error().message());
 }
 
 bool driver_registry::scan() {
@@ -54,7 +45,7 @@ bool driver_registry::scan() {
   std::vector<std::string> left;
   for (auto& [socket, each] : sockets_) {
     auto found = there.find(socket);
-    if (!each.busy && found == there.end()) plugin_registration_failed.set(self_, socket, "");
+    if (!each.busy && found == there.end()) health::reporter(self_).set(health::plugin_registration_failed, socket, "");
     if (!each.busy && (found == there.end() || found->second != each.identity)) left.push_back(socket);
   }
   for (auto& socket : left)
@@ -92,20 +83,20 @@ task<> driver_registry::register_plugin(std::string socket) {
     sockets_[socket].busy = false;
     sockets_[socket].registered = is_other_plugin;
     if (!is_other_plugin) co_return;
-    plugin_registration_failed.set(self_, socket, "");
+    health::reporter(self_).set(health::plugin_registration_failed, socket, "");
     if (config_.others) config_.others(socket, true);
     co_return;
   }
-  auto registration = kubelet::error_of(register_driver(socket));
-  const auto problem = co_await registration;
+  auto registration = kubelet::try_steps(register_driver(socket));
+  const auto done = co_await registration;
   auto& each = sockets_[socket];
   each.busy = false;
-  each.registered = problem.empty();
-  plugin_registration_failed.set(self_, socket, problem);
+  each.registered = done.has_value();
+  health::reporter(self_).set(health::plugin_registration_failed, socket, done ? "" : done.error().message());
   if (each.registered) co_return;
-  spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config_.node, socket, problem);
-  each.backoff = std::clamp<caf::timespan>(2 * each.backoff, first_pause, longest_pause);
-  each.next = env_.now() + std::chrono::duration_cast<api::duration>(each.backoff);
+  spdlog::warn("drivers: registration_failed node={} socket={} why=\"{}\"", config_.node, socket,
+               done.error().message());
+  each.next = env_.now() + std::chrono::duration_cast<api::duration>(each.backoff.next());
 }
 
 task<> driver_registry::register_driver(std::string socket) {
@@ -118,17 +109,17 @@ task<> driver_registry::register_driver(std::string socket) {
     if (config_.others) config_.others(socket, true);
     co_return;
   }
-  auto written = kubelet::error_of(write_node_objects(d));
-  const auto problem = co_await written;
-  if (problem.empty()) {
+  auto written = kubelet::try_steps(write_node_objects(d));
+  const auto done = co_await written;
+  if (done) {
     drivers_[d->about.name] = d;
     limits_[d->about.name] = {env_.now(), env_.now() + first_limit_check};
     sockets_[socket].driver = d;
     spdlog::info("drivers: registered node={} driver={}", config_.node, d->about.name);
   }
   const auto notify_driver = [&] {
-    const auto notified = welcome(socket, problem);
-    if (!problem.empty()) throw step_error(problem);
+    const auto notified = welcome(socket, done ? "" : done.error().message());
+    kubelet::or_throw(done);
     kubelet::or_throw(notified);
   };
   co_await workers_.run(socket, notify_driver);
@@ -137,7 +128,8 @@ task<> driver_registry::register_driver(std::string socket) {
 /// Tells the API of the driver: first the Node, whose labels say where it is, then its CSINode.
 task<> driver_registry::write_node_objects(driver_ptr d) {
   const auto node = co_await api_.get(kubelet::api_paths::nodes, "", config_.node);
-  if (const auto error = volumes::registration_error(*node, d->about); !error.empty()) throw step_error(error);
+  if (auto valid = volumes::check_driver_registration(*node, d->about); !valid)
+    throw step_error(valid.error().message());
   if (const auto changes = volumes::node_changes(*node, d->about); !changes.empty()) {
     const auto patch = apiserver::merge_patch(api_.user(), kubelet::api_paths::nodes, node->key(), changes);
     co_await api_.execute_checked(patch);
@@ -146,17 +138,17 @@ task<> driver_registry::write_node_objects(driver_ptr d) {
   // Drivers that register at the same time conflict, and a registrar exits if it is notified of an error.
   for (int attempts_left = 5;; --attempts_left) {
     const auto present = co_await api_.execute(get_csi_node);
-    if (!present->ok() && present->code != 404) throw step_error(apiserver::failure_text(present));
+    if (!present->ok() && present->code != 404) throw step_error(apiserver::failure_message(present));
     const auto* stored = present->ok() ? &*present->object : nullptr;
     const bool outdated = stored && volumes::has_outdated_entry(*stored, d->about);
     const auto body =
         outdated ? volumes::without_driver(*stored, d->about.name) : volumes::with_driver(stored, *node, d->about);
-    if (stored && body == stored->body()) break;
+    if (stored && text::equal_json(body, stored->body())) break;
     const auto write = stored ? apiserver::update(api_.user(), csi_nodes_path, body)
                               : apiserver::create(api_.user(), csi_nodes_path, body);
     const auto reply = co_await api_.execute(write);
     if (reply->ok() && !outdated) break;
-    if (!reply->ok() && reply->code != 409) throw step_error(apiserver::failure_text(reply));
+    if (!reply->ok() && reply->code != 409) throw step_error(apiserver::failure_message(reply));
     if (attempts_left == 0) throw step_error("the CSINode keeps changing");
   }
 }
@@ -175,12 +167,12 @@ task<> driver_registry::unregister(std::string socket) {
     }
   drivers_.erase(removed);
   limits_.erase(removed);
-  csi_sync_failed.set(self_, removed, "");
-  csi_sync_failed.set(self_, "csidrivers/" + removed, "");
+  health::reporter(self_).set(health::csi_sync_failed, removed, "");
+  health::reporter(self_).set(health::csi_sync_failed, "csidrivers/" + removed, "");
   spdlog::info("drivers: left node={} driver={}", config_.node, removed);
-  auto removal = kubelet::error_of(remove_from_csi_node(removed));
-  const auto error = co_await removal;
-  if (!error.empty()) csi_node_outdated.record(self_, removed, error);
+  auto removal = kubelet::try_steps(remove_from_csi_node(removed));
+  const auto done = co_await removal;
+  if (!done) health::reporter(self_).record(health::csi_node_outdated, removed, done.error().message());
 }
 
 task<> driver_registry::remove_from_csi_node(std::string driver_name) {
@@ -200,7 +192,7 @@ task<api::object_ptr> driver_registry::read_csi_driver(std::string driver_name) 
   const auto call = apiserver::get(api_.user(), {"storage.k8s.io", "v1", "csidrivers"}, {"", driver_name});
   const auto reply = co_await api_.execute(call);
   if (reply->ok()) co_return reply->object.pointer();
-  if (reply->code != 404) throw step_error(apiserver::failure_text(reply));
+  if (reply->code != 404) throw step_error(apiserver::failure_message(reply));
   co_return api::object_ptr();
 }
 
@@ -218,7 +210,7 @@ task<> driver_registry::check_limit(driver_ptr d) {
 
 task<> driver_registry::update_limit(driver_ptr d) {
   if (!drivers_.contains(d->about.name) || std::exchange(limits_[d->about.name].busy, true)) co_return;
-  net::csi::answer<net::csi::v1::NodeGetInfoResponse> info;
+  error_or<net::csi::v1::NodeGetInfoResponse> info;
   const auto read_info = [&] { info = d->client->call(net::csi::v1::NodeGetInfoRequest{}); };
   co_await workers_.run(d->about.name, read_info);
   const auto current = find(d->about.name);

@@ -6,6 +6,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
+#include "policies/text/digest.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -23,7 +24,7 @@ constexpr std::string_view record_name = "/vol_data.json"; // As kubelets call i
 
 /// Where the node keeps one volume: its mount for all pods, and who holds it.
 std::string place_of(const std::string& home, std::string_view driver, std::string_view handle) {
-  return fmt::format("{}/plugins/kubernetes.io/csi/{}/{}", home, driver, volumes::hash_of(handle));
+  return fmt::format("{}/plugins/kubernetes.io/csi/{}/{}", home, driver, text::sha256_hex(handle));
 }
 std::string stage_of(const std::string& place) { return place + "/globalmount"; }
 std::string holders_of(const std::string& place) { return place + "/pods"; }
@@ -57,14 +58,14 @@ void create_record(const std::string& directory, const std::string& mount_point,
 /// Calls the driver, and records whether the call must be undone. A driver that rejects a volume, such as one that does
 /// not exist, may also reject every call to undo it. The pod could then never be deleted.
 template <class Request>
-outcome<void> mount_and_record(const driver& by, const Request& request, const std::string& directory) {
+error_or<> mount_and_record(const driver& by, const Request& request, const std::string& directory) {
   auto record = read_record(directory);
   const bool is_first = record.contains(mounted_key);
   record[mounted_key] = "uncertain";
   if (is_first) write_record(directory, record);
   const auto done = by.client->call(request);
   if (done) record.erase(mounted_key);
-  if (!done && volumes::is_final_error(done.error())) record[mounted_key] = "no";
+  if (!done && volumes::is_final_error(done.error().code())) record[mounted_key] = "no";
   if (is_first) write_record(directory, record);
   if (!done) return tl::unexpected(done.error());
   return {};
@@ -147,11 +148,11 @@ text_map pod_attributes(const mount_order& o) {
 }
 
 /// File work throws; a user is told the same either way.
-template <class T, class Work> outcome<T> guarded(Work work) {
+template <class T, class Work> error_or<T> guarded(Work work) {
   try {
     return work();
   } catch (const std::exception& e) {
-    return tl::unexpected(std::string(e.what()));
+    return failure(std::string(e.what()));
   }
 }
 
@@ -172,7 +173,7 @@ std::string directory_of(const kubelet::volume_use& use) {
   return fmt::format("{}/volumes/kubernetes.io~csi/{}", use.directory, use.what.volume->name());
 }
 
-outcome<std::optional<driver>> meet(const std::string& socket) {
+error_or<std::optional<driver>> meet(const std::string& socket) {
   net::csi::client door(socket);
   auto info = door.call(net::csi::registration::InfoRequest{});
   if (!info) return tl::unexpected(std::move(info.error()));
@@ -180,7 +181,7 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   // The registrar logs the reason and restarts.
   const auto reject = [&](const std::string& reason) {
     const auto notified = welcome(socket, reason);
-    return tl::unexpected(notified ? reason : reason + "; the plugin was not notified: " + notified.error());
+    return tl::unexpected(notified ? reason : reason + "; the plugin was not notified: " + notified.error().message());
   };
   auto& versions = info->supported_versions();
   if (std::ranges::none_of(versions, [](auto& v) { return v.starts_with("1.") || v.starts_with("v1."); }))
@@ -190,13 +191,13 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   out.endpoint = info->endpoint().empty() ? socket : info->endpoint();
   out.client = std::make_shared<net::csi::client>(out.endpoint);
   auto node = out.client->call(v1::NodeGetInfoRequest{});
-  if (!node) return reject(node.error());
+  if (!node) return reject(node.error().message());
   out.about.node_id = node->node_id();
   out.about.volumes_max = node->max_volumes_per_node();
   auto& segments = node->accessible_topology().segments();
   out.about.topology = {segments.begin(), segments.end()};
   auto can = out.client->call(v1::NodeGetCapabilitiesRequest{});
-  if (!can) return reject(can.error());
+  if (!can) return reject(can.error().message());
   using rpc = v1::NodeServiceCapability::RPC;
   for (auto& each : can->capabilities()) {
     auto type = each.rpc().type();
@@ -208,7 +209,7 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   return out;
 }
 
-outcome<void> welcome(const std::string& socket, const std::string& problem) {
+error_or<> welcome(const std::string& socket, const std::string& problem) {
   net::csi::registration::RegistrationStatus status;
   status.set_plugin_registered(problem.empty());
   status.set_error(problem);
@@ -216,8 +217,8 @@ outcome<void> welcome(const std::string& socket, const std::string& problem) {
   return {};
 }
 
-outcome<void> stage(const mount_order& o, bool already_staged) {
-  return guarded<void>([&]() -> outcome<void> {
+error_or<> stage(const mount_order& o, bool already_staged) {
+  return guarded<void>([&]() -> error_or<> {
     auto handle = handle_in(o);
     auto& name = o.by->about.name;
     bool persistent = o.use->what.claim != nullptr;
@@ -235,7 +236,7 @@ outcome<void> stage(const mount_order& o, bool already_staged) {
     create_record(place, stage_of(place), {{"driverName", name}, {"volumeHandle", handle}});
     fs::create_directories(holders_of(place));
     if (is_reserved_by_another_pod(o, holders_of(place)))
-      return tl::make_unexpected("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
+      return failure("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
     kubelet::write_file(fmt::format("{}/{}", holders_of(place), o.use->pod->uid()), "", 0600);
     if (!o.by->stages || already_staged) return {};
     fs::create_directories(stage_of(place));
@@ -250,8 +251,8 @@ outcome<void> stage(const mount_order& o, bool already_staged) {
   });
 }
 
-outcome<std::string> publish(const mount_order& o) {
-  return guarded<std::string>([&]() -> outcome<std::string> {
+error_or<std::string> publish(const mount_order& o) {
+  return guarded<std::string>([&]() -> error_or<std::string> {
     auto handle = handle_in(o);
     auto target = target_of(directory_of(*o.use));
     v1::NodePublishVolumeRequest r;
@@ -275,7 +276,7 @@ outcome<std::string> publish(const mount_order& o) {
   });
 }
 
-outcome<void> grow(const mount_order& o) {
+error_or<> grow(const mount_order& o) {
   if (!o.by->expands) return {};
   auto handle = handle_in(o);
   v1::NodeExpandVolumeRequest r;
@@ -304,8 +305,8 @@ std::vector<held_volume> held_by(const std::string& pod_directory) {
   return out;
 }
 
-outcome<bool> release(const std::string& home, const held_volume& volume, const driver* by) {
-  return guarded<bool>([&]() -> outcome<bool> {
+error_or<bool> release(const std::string& home, const held_volume& volume, const driver* by) {
+  return guarded<bool>([&]() -> error_or<bool> {
     const kubelet::standard_directory standard(home);
     // The bind mount of a subPath would keep the file system in use while the driver disconnects its device.
     const auto sub_paths = volume.pod + "/containers";

@@ -1,10 +1,10 @@
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/csi/client.hpp"
-#include "net/devices/dra_client.hpp"
+#include "net/devices/client.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
@@ -12,43 +12,99 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
-/// Claims are prepared and unprepared by workers, those of one claim one after another. A claim's file is written
-/// before its drivers are asked and removed after they have let go, so that nothing stays prepared after a crash.
 namespace troupe::actors::devices {
 
 namespace {
 
-constexpr health::problem_kind claim_record_unreadable{
-    "ClaimRecordUnreadable", "Release the devices with their DRA driver, and remove the file."};
+using policies::devices::claim_health;
+
+std::vector<claim_health::report> health_reports_of(const net::devices::dra::HealthResponse& response) {
+  std::vector<claim_health::report> out;
+  for (const auto& each : response.devices()) {
+    auto level = claim_health::level::unknown;
+    if (each.health() == net::devices::dra::HealthResponse::HEALTHY) level = claim_health::level::healthy;
+    if (each.health() == net::devices::dra::HealthResponse::UNHEALTHY) level = claim_health::level::unhealthy;
+    out.push_back(
+        {each.device().pool_name(), each.device().device_name(), level, each.message(), each.timeout_seconds()});
+  }
+  return out;
+}
+
+} // namespace
+
+void health_monitor::connect(const std::string& driver, const std::string& socket) {
+  if (!streams_.contains(driver))
+    streams_[driver] = std::make_shared<net::devices::dra_health_stream>(socket, on_update_);
+}
+
+void health_monitor::disconnect(const std::string& driver) {
+  streams_.erase(driver);
+  health_.forget(driver);
+  problems_.set(health::device_health_unavailable, driver, "");
+}
+
+void health_monitor::subscribe(const object_handle& pod, const caf::actor& receiver) {
+  subscriptions_[std::string(pod->uid())] = {pod, receiver};
+}
+
+void health_monitor::read_streams(api::time_point now) {
+  std::vector<std::string> failed;
+  for (auto& [driver, stream] : streams_) {
+    if (!stream) continue;
+    const auto update = stream->take();
+    if (!update.report && update.error.empty()) continue;
+    problems_.set(health::device_health_unavailable, driver, update.is_unsupported ? "" : update.error);
+    if (update.report) {
+      health_.update(driver, health_reports_of(*update.report), now);
+      continue;
+    }
+    health_.forget(driver);
+    stream.reset();
+    if (!update.is_unsupported) failed.push_back(driver);
+  }
+  for (const auto& driver : failed)
+    streams_.erase(driver);
+}
+
+void health_monitor::sync(const std::map<std::string, policies::dra::held_claim>& claims, api::time_point now) {
+  read_streams(now);
+  std::erase_if(subscriptions_, [](const auto& each) { return !each.second.receiver.lock(); });
+  for (auto& [uid, each] : subscriptions_) {
+    auto current = health_.status_of(*each.pod, claims, now);
+    if (current.empty() || current == each.reported.containers) continue;
+    each.reported.containers = std::move(current);
+    each.receiver.notify(kubelet::device_health_atom::value, share(kubelet::device_health(each.reported)));
+  }
+}
+
+// Claims are prepared and unprepared by workers, those of one claim one after another. A claim's file is written
+// before its drivers are asked and removed after they have let go, so that nothing stays prepared after a crash.
+
+namespace {
 
 using kubelet::step_error;
 using policies::dra::held_claim;
 
 const apiserver::resource_path resource_claims_path{"resource.k8s.io", "v1", "resourceclaims"};
 
-void throw_if_failed(const std::string& error) {
-  if (!error.empty()) throw step_error(error);
-}
-
 std::string claim_file(const std::string& home, const held_claim& claim) {
   return fmt::format("{}/claims/{}.json", home, claim.uid);
 }
 
-/// These three block, and say what went wrong.
-std::string keep_claim(const std::string& home, const held_claim& claim) {
-  const auto done = runtime::files::write_durably(claim_file(home, claim), api::json::serialize(claim.document()));
-  return done ? "" : done.error();
+/// These three block.
+error_or<> keep_claim(const std::string& home, const held_claim& claim) {
+  return runtime::files::write_durably(claim_file(home, claim), api::json::serialize(claim.document()));
 }
 
-std::string prepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request,
-                       const std::string& driver_name, std::vector<held_claim::prepared_device>& out) {
+error_or<> prepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request,
+                      const std::string& driver_name, std::vector<held_claim::prepared_device>& out) {
   auto answer = driver.prepare(request);
-  if (!answer) return "NodePrepareResources: " + answer.error();
+  if (!answer) return failure("NodePrepareResources", answer.error());
   auto& claim = request.claims(0);
   for (auto& entry : answer->claims()) {
     if (entry.uid() != claim.uid()) continue;
     if (auto& why = entry.result().error(); !why.empty())
-      return fmt::format("NodePrepareResources failed for ResourceClaim {}: {}", claim.name(), why);
+      return failure(fmt::format("NodePrepareResources failed for ResourceClaim {}: {}", claim.name(), why));
     for (auto& each : entry.result().devices())
       out.push_back({{each.request_names().begin(), each.request_names().end()},
                      {each.cdi_device_ids().begin(), each.cdi_device_ids().end()},
@@ -58,19 +114,20 @@ std::string prepare_at(const net::devices::dra_client& driver, const net::device
                      each.share_id()});
     return {};
   }
-  return "NodePrepareResources skipped 1 ResourceClaims";
+  return failure("NodePrepareResources skipped 1 ResourceClaims");
 }
 
-std::string unprepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request) {
+error_or<> unprepare_at(const net::devices::dra_client& driver, const net::devices::dra::Request& request) {
   auto answer = driver.unprepare(request);
-  if (!answer) return "NodeUnprepareResources: " + answer.error();
+  if (!answer) return failure("NodeUnprepareResources", answer.error());
   auto& claim = request.claims(0);
   for (auto& entry : answer->claims()) {
     if (entry.uid() != claim.uid()) continue;
     auto& why = entry.result().error();
-    return why.empty() ? why : fmt::format("NodeUnprepareResources failed for ResourceClaim {}: {}", claim.name(), why);
+    if (why.empty()) return {};
+    return failure(fmt::format("NodeUnprepareResources failed for ResourceClaim {}: {}", claim.name(), why));
   }
-  return "NodeUnprepareResources skipped 1 ResourceClaims";
+  return failure("NodeUnprepareResources skipped 1 ResourceClaims");
 }
 
 net::devices::dra::Request request_about(const held_claim& claim) {
@@ -101,11 +158,6 @@ api::json::object describe_claims(const claims_state& s) {
           {"claims", listed(s.held, [](auto& each) { return each.second.document(); })}};
 }
 
-constexpr health::problem_kind claim_cleanup_failed{"ClaimCleanupFailed", "Check that the DRA driver runs on the node.",
-                                                    std::chrono::seconds(300)};
-constexpr health::problem_kind resource_slices_not_removed{"ResourceSlicesNotRemoved",
-                                                           "Check the API server and its admission webhooks."};
-
 /// It becomes the name of a file and part of a field selector.
 bool is_driver_name(std::string_view name) {
   auto plain = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
@@ -134,7 +186,7 @@ greeting meet_driver(const std::string& socket, const std::string& home) {
   else if (out.driver.service.empty())
     problem = "the plugin supports neither v1.DRAPlugin nor v1beta1.DRAPlugin";
   else if (auto kept = runtime::files::make_directories(home + "/drivers/" + out.name, 0700); !kept)
-    problem = kept.error();
+    problem = kept.error().message();
   net::csi::registration::RegistrationStatus status;
   status.set_plugin_registered(problem.empty());
   status.set_error(problem);
@@ -153,7 +205,7 @@ void claims_state::load() {
     if (file == claim.uid + ".json")
       held[claim.uid] = claim;
     else if (file.ends_with(".json"))
-      claim_record_unreadable.record(*self, file, "its devices will not be unprepared");
+      health::reporter(*self).record(health::claim_record_unreadable, file, "its devices will not be unprepared");
   }
   for (auto& driver_name : runtime::files::names(config.home + "/drivers"))
     drivers[driver_name].away_since = env->now();
@@ -184,7 +236,7 @@ task<> claims_state::prepare_claim(const held_claim& wanted) {
   auto clients = clients_for(wanted, drivers); // A missing driver fails the request before it waits for the lane.
   const auto home = config.home;
   auto claim = wanted;
-  std::string error;
+  error_or<> done;
   const auto read_state = [&] {
     clients = clients_for(wanted, drivers);
     if (const auto found = held.find(wanted.uid); found != held.end()) claim = found->second;
@@ -192,18 +244,18 @@ task<> claims_state::prepare_claim(const held_claim& wanted) {
     claim.drivers.insert(wanted.drivers.begin(), wanted.drivers.end());
   };
   const auto call_drivers = [&] {
-    throw_if_failed(keep_claim(home, claim));
+    kubelet::or_throw(keep_claim(home, claim));
     std::vector<held_claim::prepared_device> given;
     for (auto driver_name = wanted.drivers.begin(); const auto& each : clients)
-      if (error.empty()) error = prepare_at(each, request_about(claim), *driver_name++, given);
-    if (!error.empty()) return;
+      if (done) done = prepare_at(each, request_about(claim), *driver_name++, given);
+    if (!done) return;
     claim.prepared = true;
     claim.devices = std::move(given);
-    error = keep_claim(home, claim);
+    done = keep_claim(home, claim);
   };
   co_await workers->run(wanted.uid, read_state, call_drivers);
   held[claim.uid] = claim;
-  throw_if_failed(error);
+  kubelet::or_throw(done);
 }
 
 shared<kubelet::device_grant> claims_state::grant(const api::object& pod, const std::string& container) const {
@@ -240,9 +292,9 @@ task<> claims_state::release_claim(std::string pod, std::string uid) {
     if (claim.pods.empty()) clients = clients_for(claim, drivers);
   };
   const auto call_drivers = [&] {
-    if (!claim.pods.empty()) return throw_if_failed(keep_claim(home, claim));
+    if (!claim.pods.empty()) return kubelet::or_throw(keep_claim(home, claim));
     for (const auto& each : clients)
-      throw_if_failed(unprepare_at(each, request_about(claim)));
+      kubelet::or_throw(unprepare_at(each, request_about(claim)));
     // After a failure the file stays, so that the claim is unprepared again.
     (void)net::owned::directory(home + "/claims").remove(claim.uid + ".json");
   };
@@ -289,21 +341,18 @@ task<> claims_state::greet(std::string socket) {
 }
 
 task<> claims_state::release_orphan(std::string pod) {
-  auto released = kubelet::error_of(release(pod));
-  const auto error = co_await released;
-  claim_cleanup_failed.set(*self, pod, error);
-  if (!error.empty()) orphans.insert(pod);
+  auto released = kubelet::try_steps(release(pod));
+  const auto done = co_await released;
+  health::reporter(*self).set(health::claim_cleanup_failed, pod, done ? "" : done.error().message());
+  if (!done) orphans.insert(pod);
   arm();
 }
 
 void claims_state::arm() {
-  if (armed || (drivers.empty() && silent.empty() && orphans.empty())) return;
-  armed = true;
-  self->delayed_send(self, config.interval, tick_atom::value);
+  if (!drivers.empty() || !silent.empty() || !orphans.empty()) timer.start(config.interval);
 }
 
 void claims_state::look() {
-  armed = false;
   for (auto& socket : std::exchange(silent, {}))
     start_task(greet(socket));
   for (auto& pod : std::exchange(orphans, {}))
@@ -334,7 +383,7 @@ task<> claims_state::wipe(std::string driver_name) {
   try {
     co_await api.execute_checked(removal);
   } catch (const kubelet::step_error& error) {
-    co_return resource_slices_not_removed.record(*self, driver_name, error.what());
+    co_return health::reporter(*self).record(health::resource_slices_not_removed, driver_name, error.what());
   }
   auto found = drivers.find(driver_name);
   if (found == drivers.end() || !found->second.away_since) co_return;
@@ -377,7 +426,6 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
       },
       [self](read_atom) { return share(held_claims(self->state.held)); },
       [self](offer_atom, const std::string& socket, bool there) { self->state.offered(socket, there); },
-      [self](tick_atom) { self->state.look(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.workers->done(worker, lane, next);
       },

@@ -1,10 +1,11 @@
 #include "actors/kubelet/devices/pod_resources.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
-#include "actors/kubelet/devices/pod_resources_report.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/kubelet/pod/pod_record.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::actors::devices {
@@ -26,8 +27,10 @@ namespace {
 
 using net::devices::socket_server;
 
-constexpr health::problem_kind pod_resources_unavailable{"PodResourcesUnavailable",
-                                                         "Correct the cause and restart the node."};
+using pod_resources_actor = caf::typed_actor<
+    /// From the socket's thread. The response goes to the call's responder.
+    caf::reacts_to<call_atom, shared<pod_resources_call>>>;
+
 constexpr std::chrono::seconds snapshot_timeout{10};
 constexpr std::size_t pod_resources_calls_max = 32, pod_resources_request_max = 4096;
 
@@ -38,10 +41,11 @@ socket_server::response rpc_failure(net::rpc::code code, std::string message) {
 struct pod_resources_state {
   static inline const char* name = "pod_resources";
   using verb = pod_resources_call::verb;
-  explicit pod_resources_state(stateful<pod_resources_state>* actor) : self(actor) {}
+  explicit pod_resources_state(stateful<pod_resources_state, pod_resources_actor::base>* actor) : self(actor) {}
 
   [[nodiscard]] auto forward(verb method) const {
-    return [method, me = weak_handle<>(self)](const std::string& request, const socket_server::responder& respond) {
+    return [method, me = weak_handle<pod_resources_actor>(self)](const std::string& request,
+                                                                 const socket_server::responder& respond) {
       if (request.size() > pod_resources_request_max)
         return respond(rpc_failure(net::rpc::code::resource_exhausted, "the request is too large"));
       me.notify(call_atom::value, share(pod_resources_call{method, request, respond}));
@@ -56,7 +60,8 @@ struct pod_resources_state {
                                   {"/v1.PodResourcesLister/GetAllocatableResources", forward(verb::allocatable)},
                                   {"/v1alpha1.PodResourcesLister/List", forward(verb::list)}});
     });
-    if (!opened) return pod_resources_unavailable.set(*self, config.home, opened.error());
+    if (!opened)
+      return health::reporter(*self).set(health::pod_resources_unavailable, config.home, opened.error().message());
     server = std::move(*opened);
   }
 
@@ -64,7 +69,7 @@ struct pod_resources_state {
     const auto ledger = co_await self->request(config.devices, snapshot_timeout, read_atom::value);
     if (call->method == verb::allocatable) co_return report_allocatable(*ledger).SerializeAsString();
     if (!pod_source) co_return rpc_failure(net::rpc::code::unavailable, "the kubelet is not running");
-    const auto pods = co_await self->request(pod_source, snapshot_timeout, read_atom::value);
+    const auto pods = co_await self->request(pod_source, snapshot_timeout, kubelet::synced_pods_atom::value);
     const auto claims = co_await self->request(config.claims, snapshot_timeout, read_atom::value);
     if (call->method == verb::list) {
       podresources::ListResponse all;
@@ -95,15 +100,16 @@ struct pod_resources_state {
     call->respond(response);
   }
 
-  stateful<pod_resources_state>* self;
+  stateful<pod_resources_state, pod_resources_actor::base>* self;
   pod_resources_config config;
   caf::typed_actor<kubelet::reads_active_pods> pod_source;
   std::size_t open_calls = 0;
   std::unique_ptr<socket_server> server;
 };
 
-caf::behavior pod_resources(stateful<pod_resources_state>* self, const directory::directory_actor& directory,
-                            pod_resources_config config) {
+pod_resources_actor::behavior_type pod_resources(stateful<pod_resources_state, pod_resources_actor::base>* self,
+                                                 const directory::directory_actor& directory,
+                                                 pod_resources_config config) {
   auto& state = self->state;
   state.config = std::move(config);
   dependencies(self, directory).bind(roles::local_kubelet(state.config.node), state.pod_source);
@@ -114,9 +120,72 @@ caf::behavior pod_resources(stateful<pod_resources_state>* self, const directory
 
 } // namespace
 
-caf::actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
-                               pod_resources_config config) {
+any_actor spawn_pod_resources(caf::actor_system& system, const directory::directory_actor& directory,
+                              pod_resources_config config) {
   return system.spawn(pod_resources, directory, std::move(config));
+}
+
+namespace {
+
+/// Like the kubelet, this adds one entry for each device and NUMA node.
+void report_devices(google::protobuf::RepeatedPtrField<podresources::Devices>& out, const std::string& resource,
+                    const policies::devices::id_set& ids, const policies::devices::ledger& ledger) {
+  for (const auto& id : ids) {
+    const auto nodes = ledger.numa_nodes_of(resource, id);
+    for (std::size_t i = 0; i < std::max<std::size_t>(nodes.size(), 1); ++i) {
+      auto& entry = *out.Add();
+      entry.set_resource(resource);
+      entry.add_ids(id);
+      if (!nodes.empty()) entry.mutable_topology()->add_nodes()->set_id(nodes[i]);
+    }
+  }
+}
+
+podresources::Claim report_claim(const policies::dra::held_claim& claim) {
+  podresources::Claim out;
+  out.set_name(claim.name);
+  out.set_namespace_(claim.ns);
+  for (const auto& prepared : claim.devices) {
+    auto& device = *out.add_devices();
+    device.set_driver(prepared.driver);
+    device.set_pool(prepared.pool);
+    device.set_name(prepared.name);
+    device.set_share_id(prepared.share_id);
+    for (const auto& name : prepared.cdi_devices)
+      device.add_cdi_devices()->set_name(name);
+  }
+  return out;
+}
+
+} // namespace
+
+podresources::Pod report_pod(const api::object& pod, const policies::devices::ledger& ledger,
+                             const held_claims& claims) {
+  using policies::node::container_kind;
+  const std::string uid(pod.uid());
+  podresources::Pod out;
+  out.set_name(std::string(pod.name()));
+  out.set_namespace_(std::string(pod.ns()));
+  for (const auto& each : policies::node::containers_of(pod)) {
+    if (each.kind == container_kind::init || each.kind == container_kind::ephemeral) continue;
+    auto& container = *out.add_containers();
+    container.set_name(std::string(each.name()));
+    for (const auto* allocated : ledger.of(uid, each.name()))
+      report_devices(*container.mutable_devices(), allocated->resource, allocated->devices, ledger);
+    for (const auto& entry : policies::dra::claims_of(pod.body())) {
+      if (policies::dra::requests_used_by(pod, each.spec, entry).empty()) continue;
+      for (const auto& [claim_uid, claim] : claims)
+        if (claim.name == entry.claim && claim.pods.contains(uid)) *container.add_claims() = report_claim(claim);
+    }
+  }
+  return out;
+}
+
+podresources::AllocatableResponse report_allocatable(const policies::devices::ledger& ledger) {
+  podresources::AllocatableResponse out;
+  for (const auto& [resource, amount] : ledger.amounts())
+    report_devices(*out.mutable_devices(), resource, ledger.healthy(resource), ledger);
+  return out;
 }
 
 } // namespace troupe::actors::devices

@@ -3,13 +3,13 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
-#include "policies/kubelet/offline/local_addresses.hpp"
-#include "policies/kubelet/offline/saved_objects.hpp"
 #include "policies/kubelet/offline/state_file.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -19,14 +19,6 @@ namespace troupe::actors::kubelet {
 namespace offline = policies::offline;
 
 namespace {
-
-constexpr health::problem_kind offline_state_not_removed{
-    "OfflineStateNotRemoved", "Delete the file from the data directory. It can contain Secrets."};
-constexpr health::problem_kind offline_state_not_saved{"OfflineStateNotSaved",
-                                                       "Check the node's disk for errors and free space."};
-
-constexpr health::problem_kind offline_state_repaired{
-    "FileRepaired", "Check the disk for errors, and for other processes that change the data directory."};
 
 constexpr caf::timespan damage_check_interval = std::chrono::seconds(20);
 /// Collects the checkpoints of pods that start together.
@@ -40,7 +32,7 @@ shared<informer::update> restored_update(const api::group_resource& type, const 
 
 bool same_objects(const api::object_table& a, const api::object_table& b) {
   return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](const auto& x, const auto& y) {
-           return x == y || x->body() == y->body();
+           return x == y || text::equal_json(x->body(), y->body());
          });
 }
 
@@ -56,7 +48,7 @@ public:
   /// Returns the saved objects of `types`. A file that cannot be used is reported, and the next write replaces it.
   [[nodiscard]] tables load(const std::vector<api::group_resource>& types, const health::reporter& problems);
   /// After a failure, removes the file if it is outdated, because it could start pods that were deleted.
-  [[nodiscard]] state_disk::outcome save(tables state);
+  [[nodiscard]] error_or<> save(tables state);
   /// Makes the next `save` rewrite the file.
   void request_rewrite() { appendable_ = false; }
 
@@ -79,8 +71,7 @@ state_log::tables state_log::load(const std::vector<api::group_resource>& types,
   if (bytes && bytes->empty()) return {};
   auto file = bytes.and_then([&](const std::string& content) { return offline::decode_file(owner_, content); });
   if (!file) {
-    problems.record({"OfflineStateIgnored", std::string(offline_state_file), file.error(),
-                     "Connect the node to the control plane. It then replaces the file."});
+    problems.record(health::offline_state_ignored, offline_state_file, file.error().message());
     return {};
   }
   if (file->torn) spdlog::warn("offline: incomplete_write_skipped file={}", offline_state_file);
@@ -94,11 +85,11 @@ state_log::tables state_log::load(const std::vector<api::group_resource>& types,
   return written_;
 }
 
-state_disk::outcome state_log::save(tables state) {
+error_or<> state_log::save(tables state) {
   auto bytes = appendable_ ? offline::encode_changes(written_, state) : std::string();
   const bool rewrite = !appendable_ || bytes_ + bytes.size() > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes);
   if (rewrite) bytes = offline::encode_file(owner_, state);
-  state_disk::outcome done;
+  error_or<> done;
   if (!bytes.empty()) done = rewrite ? disk_->replace(bytes) : disk_->append(bytes);
   appendable_ = done.has_value();
   if (done) {
@@ -108,7 +99,8 @@ state_disk::outcome state_log::save(tables state) {
     written_ = std::move(state);
   } else if (!offline::may_keep_saved(written_, std::move(state))) {
     if (const auto removed = disk_->remove(); !removed)
-      return tl::unexpected(done.error() + "; the outdated file cannot be removed: " + removed.error());
+      return tl::unexpected(done.error().message() +
+                            "; the outdated file cannot be removed: " + removed.error().message());
     written_.clear();
     bytes_ = 0;
     obsolete_secret_ = false;
@@ -116,9 +108,13 @@ state_disk::outcome state_log::save(tables state) {
   return done;
 }
 
+using offline_state_inside = checkpoint_store_actor::extend<
+    /// From the informers of the saved types.
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
+
 struct offline_state_state {
   static inline const char* name = "offline_state";
-  using self_pointer = stateful<offline_state_state>*;
+  using self_pointer = stateful<offline_state_state, offline_state_inside::base>*;
   explicit offline_state_state(self_pointer s) : self(s) {}
 
   void start(const directory::directory_actor& directory);
@@ -129,6 +125,7 @@ struct offline_state_state {
   void schedule_write();
   void write();
   void schedule_erase();
+  void erase_obsolete_secrets();
   void on_restore_timer();
   void publish();
   [[nodiscard]] api::json::object describe() const;
@@ -144,7 +141,10 @@ struct offline_state_state {
   caf::timespan waited{0};
   std::string write_error;
   bool restoring = false, dirty = false;
-  bool write_scheduled = false, erase_scheduled = false, publish_scheduled = false;
+  actor_timer write_timer{self->core(), "write", [this] { write(); }};
+  actor_timer erase_timer{self->core(), "erase", [this] { erase_obsolete_secrets(); }};
+  actor_timer publish_timer{self->core(), "publish", [this] { publish(); }};
+  actor_timer restore_timer{self->core(), "restore", [this] { on_restore_timer(); }};
 };
 
 void offline_state_state::start(const directory::directory_actor& directory) {
@@ -154,9 +154,12 @@ void offline_state_state::start(const directory::directory_actor& directory) {
   log = state_log(config.parts.disk, config.owner);
   known = log.load(saved_types, health::reporter(*self));
   known.try_emplace(offline::checkpoints_type);
-  if (known.size() > 1) self->delayed_send(self, config.restore_delay, load_atom::value);
+  if (known.size() > 1) restore_timer.start(config.restore_delay);
   schedule_erase();
-  self->delayed_send(self, damage_check_interval, tick_atom::value);
+  const auto check_damage = [this] {
+    if (log.is_damaged()) schedule_write();
+  };
+  periodic_call{self->core(), "check_damage", damage_check_interval, check_damage}.start();
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, api_server);
   for (const auto& type : config.types)
@@ -203,7 +206,7 @@ bool offline_state_state::apply_nodes(const informer::update& update) {
     const auto key = (change.after ? change.after : change.before)->key();
     const auto before = nodes.find(key);
     const auto after = change.after ? offline::without_heartbeats(*change.after) : nullptr;
-    if (before && after && before->body() == after->body()) continue;
+    if (before && after && text::equal_json(before->body(), after->body())) continue;
     after ? nodes.put(after) : nodes.erase(key);
     changed = true;
   }
@@ -216,40 +219,43 @@ void offline_state_state::on_checkpoint(const object_handle& checkpoint) {
   checkpoints.put(checkpoint);
   schedule_write();
   if (api::is_terminal(*checkpoint) && !(before && api::is_terminal(*before))) record_ended_pod();
-  if (restoring && !std::exchange(publish_scheduled, true)) self->delayed_send(self, republish_delay, run_atom::value);
+  if (restoring) publish_timer.start(republish_delay);
 }
 
 void offline_state_state::schedule_write() {
   dirty = true;
-  if (std::exchange(write_scheduled, true)) return;
-  self->delayed_send(self, write_error.empty() ? config.write_delay : config.retry_delay, write_atom::value);
+  write_timer.start(write_error.empty() ? config.write_delay : config.retry_delay);
 }
 
 void offline_state_state::write() {
   if (!std::exchange(dirty, false)) return;
   if (log.is_damaged()) {
-    offline_state_repaired.record(*self, offline_state_file,
-                                  "the file was changed or deleted, so the node rewrites it");
+    health::reporter(*self).record(health::file_repaired, offline_state_file,
+                                   "the file was changed or deleted, so the node rewrites it");
     log.request_rewrite();
   }
   auto state = offline::objects_to_save(known);
   known[offline::checkpoints_type] = state[offline::checkpoints_type];
   const auto done = log.save(std::move(state));
-  write_error = done ? std::string() : done.error();
-  offline_state_not_saved.set(*self, offline_state_file, write_error);
+  write_error = done ? std::string() : done.error().message();
+  health::reporter(*self).set(health::offline_state_not_saved, offline_state_file, write_error);
   done ? schedule_erase() : schedule_write();
 }
 
 void offline_state_state::schedule_erase() {
-  if (log.has_obsolete_secret() && !std::exchange(erase_scheduled, true))
-    self->delayed_send(self, config.erase_delay, remove_atom::value);
+  if (log.has_obsolete_secret()) erase_timer.start(config.erase_delay);
+}
+
+void offline_state_state::erase_obsolete_secrets() {
+  if (!log.has_obsolete_secret()) return;
+  log.request_rewrite();
+  schedule_write();
 }
 
 void offline_state_state::on_restore_timer() {
   if (live.size() == config.types.size()) return;
   waited += config.restore_delay;
-  if (api_server && waited < config.linked_restore_delay)
-    return self->delayed_send(self, config.restore_delay, load_atom::value);
+  if (api_server && waited < config.linked_restore_delay) return restore_timer.start(config.restore_delay);
   restoring = true;
   spdlog::warn("offline: using_saved_state reason=\"the control plane is unreachable\"");
   publish();
@@ -280,8 +286,9 @@ api::json::object offline_state_state::describe() const {
           {"objects", std::move(objects)}};
 }
 
-caf::behavior offline_state_actor(offline_state_state::self_pointer self, const directory::directory_actor& directory,
-                                  offline_config config) {
+offline_state_inside::behavior_type offline_state_actor(offline_state_state::self_pointer self,
+                                                        const directory::directory_actor& directory,
+                                                        offline_config config) {
   auto& s = self->state;
   s.config = std::move(config);
   self->set_exit_handler([self](caf::exit_msg& exit) {
@@ -297,26 +304,6 @@ caf::behavior offline_state_actor(offline_state_state::self_pointer self, const 
         actors::notify(kubelet, changed_atom::value, restored_update(type, s.known[type]));
       },
       [&s](write_atom, const object_handle& checkpoint) { s.on_checkpoint(checkpoint); },
-      // The remaining messages are timers.
-      [&s](write_atom) {
-        s.write_scheduled = false;
-        s.write();
-      },
-      [&s](tick_atom) {
-        s.self->delayed_send(s.self, damage_check_interval, tick_atom::value);
-        if (s.log.is_damaged()) s.schedule_write();
-      },
-      [&s](remove_atom) {
-        s.erase_scheduled = false;
-        if (!s.log.has_obsolete_secret()) return;
-        s.log.request_rewrite();
-        s.schedule_write();
-      },
-      [&s](load_atom) { s.on_restore_timer(); },
-      [&s](run_atom) {
-        s.publish_scheduled = false;
-        s.publish();
-      },
   };
 }
 
@@ -324,11 +311,12 @@ struct discard_state {
   static inline const char* name = "discard_offline_state";
 };
 
-caf::behavior discard(stateful<discard_state>* self, const std::shared_ptr<state_disk>& disk) {
+task_actor::behavior_type discard(stateful<discard_state, task_actor::base>* self,
+                                  const std::shared_ptr<state_disk>& disk) {
   if (const auto removed = disk->remove(); !removed)
-    offline_state_not_removed.record(*self, offline_state_file, removed.error());
+    health::reporter(*self).record(health::offline_state_not_removed, offline_state_file, removed.error().message());
   self->quit();
-  return {};
+  return task_actor::behavior_type::make_empty_behavior();
 }
 
 } // namespace

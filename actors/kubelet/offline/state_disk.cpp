@@ -19,36 +19,36 @@ public:
   explicit state_file(const std::string& data_dir)
       : directory_(data_dir), path_(data_dir + "/" + std::string(offline_state_file)) {}
 
-  tl::expected<std::string, std::string> read() override {
+  error_or<std::string> read() override {
     known_ = stamp();
     if (!files::exists(path_)) return std::string();
     auto bytes = files::read(path_, std::numeric_limits<std::size_t>::max());
-    if (!bytes) return files::failure("read " + path_);
+    if (!bytes) return files::errno_failure("read " + path_);
     return std::move(*bytes);
   }
 
   bool is_damaged() override { return stamp() != known_; }
 
-  outcome replace(std::string_view bytes) override {
+  error_or<> replace(std::string_view bytes) override {
     const auto replaced = storage::files::replace(path_, bytes, storage::files::durability::power_failure);
     known_ = stamp();
     return storage::files::with_message(replaced);
   }
 
-  outcome append(std::string_view bytes) override {
+  error_or<> append(std::string_view bytes) override {
     const net::process::fd file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC));
-    if (!file) return files::failure("open " + path_);
+    if (!file) return files::errno_failure("open " + path_);
     while (!bytes.empty()) {
       const auto written = ::write(file.number(), bytes.data(), bytes.size());
-      if (written < 0) return files::failure("write " + path_);
+      if (written < 0) return files::errno_failure("write " + path_);
       bytes.remove_prefix(static_cast<std::size_t>(written));
     }
-    if (::fdatasync(file.number()) != 0) return files::failure("sync " + path_);
+    if (::fdatasync(file.number()) != 0) return files::errno_failure("sync " + path_);
     known_ = stamp();
     return {};
   }
 
-  outcome remove() override {
+  error_or<> remove() override {
     const net::owned::directory data(directory_);
     const std::string name(offline_state_file);
     // An interrupted `replace` leaves the second file.

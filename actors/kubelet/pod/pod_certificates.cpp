@@ -1,8 +1,7 @@
 #include "actors/kubelet/pod/pod_certificates.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -19,10 +18,6 @@ constexpr api::duration first_signer_poll = std::chrono::milliseconds(50), signe
 constexpr api::duration certificate_check_interval = std::chrono::seconds(30);
 /// `troupe inspect why` needs a recent Event.
 constexpr api::duration certificate_warning_interval = std::chrono::minutes(10);
-
-constexpr health::problem_kind certificate_not_refreshed{
-    "PodCertificateNotRefreshed", "Check the signer. If it has rejected the request, recreate the pod.",
-    std::chrono::seconds(0), true};
 
 apiserver::resource_path pod_requests_path() { return {"certificates.k8s.io", "v1", "podcertificaterequests"}; }
 
@@ -71,7 +66,7 @@ task<> pod_certificates::run() {
     }
   } catch (const task_cancelled&) {
     gauges_.clear();
-    certificate_not_refreshed.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::pod_certificate_not_refreshed, context_.subject(), "");
   }
 }
 
@@ -94,7 +89,7 @@ task<> pod_certificates::sync() {
     }
   }
   if (!changed) co_return;
-  context_.self->send(context_.self, changed_atom::value);
+  context_.self->defer("certificate_decided", context_.reload);
   if (!context_.saves_checkpoints()) co_return;
   for (const auto& state : states_)
     if (state.credential) context_.checkpoint.certificates[state.id] = state.credential.value();
@@ -152,7 +147,7 @@ void pod_certificates::report() {
   if (!context_.record.sandbox_ready) return;
   const auto warning = node::refresh_warning(states_, now, steady - context_.seen_since);
   if (warning.reason.empty() && warning_reason_.empty()) return;
-  certificate_not_refreshed.set(*context_.self, context_.subject(), warning.message);
+  health::reporter(*context_.self).set(health::pod_certificate_not_refreshed, context_.subject(), warning.message);
   if (warning.reason == warning_reason_ && steady - warned_at_ < certificate_warning_interval) return;
   warning_reason_ = warning.reason;
   warned_at_ = steady;

@@ -1,8 +1,7 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
@@ -16,9 +15,6 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-constexpr health::problem_kind volume_not_adopted{
-    "VolumeNotAdopted", "Check the volume's driver or server. The pod's containers cannot restart.",
-    std::chrono::seconds(120), true};
 constexpr std::chrono::seconds plugin_backoff{10};
 /// The volumes of pods that have just stopped may still be detaching, which makes room on the node.
 constexpr std::chrono::minutes attach_limit_grace{2};
@@ -55,7 +51,7 @@ task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
   // This repeats if another container has called `recheck_remote_volumes` in the meantime.
   while (!all_published()) {
     auto volumes = node::claimed_volumes(*context_.pod_with_used_volumes(), source_of(found));
-    if (!volumes) throw volume_error(volumes.error());
+    if (!volumes) throw volume_error(volumes.error().message());
     std::vector<shared<volume_use>> missing;
     for (auto& volume : *volumes)
       if (!published_.contains(volume.name)) missing.push_back(use_of(std::move(volume), containers_run));
@@ -75,29 +71,32 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
     co_await plugin.prepare(use);
     path = co_await plugin.publish(use);
   } catch (const request_error& error) {
-    reject_at_attach_limit(user_text(error.cause()));
+    if (code_of(error.cause()) == errc::attach_limit) reject_at_attach_limit();
     const char* step = block ? "MapVolume.SetUpDevice" : "MountVolume.SetUp";
-    throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
+    throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())),
+                       block);
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
-  if (!block && !remote) context_.ctx->claims->put(std::string(context_.pod->uid()), {use->what.name, claim, path});
+  if (!block && !remote)
+    actors::notify(context_.ctx->meter, add_volume_atom::value, std::string(context_.pod->uid()), use->what.name, claim,
+                   path);
   if (uses_drivers()) expand_if_due(use->what);
 }
 
 /// The pod's controller then replaces it, and the scheduler knows the node's lower limit by now.
-void pod_claims::reject_at_attach_limit(std::string_view error) const {
+void pod_claims::reject_at_attach_limit() const {
   auto& record = context_.record;
-  if (error != policies::volumes::attach_limit_error || !record.sandbox_busy || !record.reason.empty()) return;
+  if (!record.sandbox_busy || !record.reason.empty()) return;
   if (context_.steady_now() - context_.seen_since < attach_limit_grace) return;
   record.reason = "VolumeAttachmentLimitExceeded";
-  record.message = fmt::format("Pod was rejected: {}", error);
+  record.message = fmt::format("Pod was rejected: {}", policies::volumes::attach_limit_error);
   context_.event(true, record.reason, record.message);
 }
 
 void pod_claims::adopt(const shared<found_objects>& found) {
   if (all_published() && next_adoption_ != api::time_point{})
-    volume_not_adopted.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::volume_not_adopted, context_.subject(), "");
   if (all_published() || next_adoption_ > context_.steady_now()) return;
   next_adoption_ = context_.steady_now() + plugin_backoff;
   start_task(run_adoption(found));
@@ -106,11 +105,11 @@ void pod_claims::adopt(const shared<found_objects>& found) {
 task<> pod_claims::run_adoption(shared<found_objects> found) {
   try {
     co_await publish(found, true);
-    volume_not_adopted.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::volume_not_adopted, context_.subject(), "");
   } catch (const volume_error& error) {
-    volume_not_adopted.set(*context_.self, context_.subject(), error.what());
+    health::reporter(*context_.self).set(health::volume_not_adopted, context_.subject(), error.what());
     next_adoption_ = context_.steady_now() + plugin_backoff;
-    context_.set_timer(plugin_backoff, retry_atom::value);
+    context_.self->after("retry_volume_plugin", plugin_backoff, retry_);
   }
 }
 
@@ -141,7 +140,7 @@ task<> pod_claims::expand_one(shared<volume_use> use) {
                    fmt::format("NodeExpandVolume failed for volume \"{}\" : {}", name, user_text(error.cause())));
     // The failure is written to the PVC, and that change must not start the next attempt at once.
     next_expansion_[use->what.name] = context_.steady_now() + plugin_backoff;
-    context_.set_timer(plugin_backoff, retry_atom::value);
+    context_.self->after("retry_volume_plugin", plugin_backoff, retry_);
   }
 }
 
@@ -161,7 +160,7 @@ task<> pod_claims::unpublish() {
   const auto& config = context_.config();
   co_await context_.volume_plugin(config.drivers).unpublish(context_.directory());
   for (const auto& each : published_)
-    context_.ctx->claims->erase(std::string(context_.pod->uid()), each.first);
+    actors::notify(context_.ctx->meter, remove_volume_atom::value, std::string(context_.pod->uid()), each.first);
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,7 +1,12 @@
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/framework/base/error.hpp"
+#include "policies/kubelet/pod/container_config.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/termination.hpp"
+#include "policies/runtime/interface/cgroup.hpp"
 #include <algorithm>
+#include <fmt/format.h>
+#include <map>
 #include <utility>
 
 namespace troupe::actors::kubelet {
@@ -41,7 +46,7 @@ void pod_containers::resume_probes() {
     for (auto each : list) {
       const auto found = context_.record.containers.find(each.name());
       if (found == context_.record.containers.end() || !found->second.running() || !each.state().running()) continue;
-      if (each.container_id() != context_.record.runtime + "://" + found->second.current->id) continue;
+      if (each.container_id() != context_.record.runtime + "://" + found->second.current.value().id) continue;
       found->second.started = each.started().value_or(false);
       found->second.ready = each.ready();
       reported.insert(found->first);
@@ -54,7 +59,7 @@ void pod_containers::resume_probes() {
 
 bool pod_containers::is_running(const std::string& container, const runtime::container_id& id) const {
   const auto& state = context_.record.of(container);
-  return state.running() && state.current->id == id.value;
+  return state.running() && state.current.value().id == id.value;
 }
 
 void pod_containers::on_event(const runtime::container_event& event) {
@@ -70,7 +75,7 @@ void pod_containers::on_event(const runtime::container_event& event) {
 void pod_containers::on_running(const std::string& container, node::container_run run) {
   auto& state = context_.record_of(container);
   if (state.current && state.current->id == run.id && state.current->state != node::run_state::created) return;
-  if (state.exited() && state.current->id != run.id) state.previous = std::move(state.current);
+  if (state.exited() && state.current.value().id != run.id) state.previous = std::move(state.current);
   state.current = std::move(run);
   stopping_.erase(container);
   state.stale = false;
@@ -87,7 +92,7 @@ void pod_containers::on_running(const std::string& container, node::container_ru
 
 void pod_containers::on_exited(const std::string& container, node::container_run run) {
   auto& state = context_.record_of(container);
-  if (state.exited() && state.current->id == run.id) return;
+  if (state.exited() && state.current.value().id == run.id) return;
   if (state.current && state.current->id != run.id) state.stale = false;
   if (state.exited()) state.previous = std::move(state.current);
   prober_.stop_probes(run.id);
@@ -95,7 +100,7 @@ void pod_containers::on_exited(const std::string& container, node::container_run
   const char* type = kind == node::container_kind::app         ? "container"
                      : kind == node::container_kind::ephemeral ? "ephemeral_container"
                                                                : "init_container";
-  context_.ctx->lifecycle->count(
+  lifecycle_counts::increment(
       lifecycle_counts::terminated_containers,
       {{"container_type", type}, {"exit_code", std::to_string(run.exit_code)}, {"reason", run.reason}});
   run.replaced = std::exchange(state.replacing, false);
@@ -108,8 +113,8 @@ void pod_containers::on_exited(const std::string& container, node::container_run
 void pod_containers::on_sandbox_removed() {
   for (auto& [container, state] : context_.record.containers) {
     if (state.running()) {
-      state.current->mark_lost();
-      state.current->finished = context_.now();
+      state.current.value().mark_lost();
+      state.current.value().finished = context_.now();
       prober_.stop_probes_of(container);
     }
     state.started = state.ready = state.hooked = state.holds_next = false;
@@ -135,7 +140,7 @@ task<> pod_containers::refresh(std::string container, runtime::container_id id) 
   auto& state = context_.record_of(container);
   state.busy = state.holds_next = false;
   if (!is_running(container, id)) co_return context_.sync();
-  auto lost = *state.current;
+  auto lost = state.current.value();
   lost.mark_lost();
   lost.finished = context_.now();
   on_exited(container, std::move(lost));
@@ -146,10 +151,12 @@ task<> pod_containers::run_post_start(std::string container) {
   state.started = state.ready = false;
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().post_start();
-  const runtime::container_id id{state.current->id};
+  const runtime::container_id id{state.current.value().id};
   if (!hook) co_return on_post_start_done(container, id, true);
-  if (hook.sleep())
-    co_return context_.set_timer(std::chrono::seconds(hook.sleep().seconds()), start_atom::value, container, id);
+  if (hook.sleep()) {
+    const auto finish = [this, container, id] { on_post_start_done(container, id, true); };
+    co_return context_.self->after("post_start_sleep", std::chrono::seconds(hook.sleep().seconds()), finish);
+  }
   const auto action = node::hook_check(hook, spec);
   const auto timeout = hook.exec() ? hook_command_timeout : hook_request_timeout;
   const auto result = co_await prober_.run_check(action, id.value, timeout);
@@ -172,13 +179,15 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   const auto& state = context_.record.of(container);
   if (!state.running() || !stopping_.insert(container).second) return;
   context_.event(false, "Killing", std::move(message), container);
-  const runtime::container_id id{state.current->id};
+  const runtime::container_id id{state.current.value().id};
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().pre_stop();
   if (!hook || grace <= 0) return start_task(kill_container(container, id, std::max<std::int64_t>(0, grace)));
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
-    return context_.set_timer(std::chrono::seconds(delay), stop_atom::value, container, id, grace - delay);
+    return context_.self->after("pre_stop_sleep", std::chrono::seconds(delay), [=, this] {
+      start_task(kill_container(container, id, std::max<std::int64_t>(2, grace - delay)));
+    });
   }
   start_task(run_pre_stop(container, id, node::hook_check(hook, spec), grace));
 }
@@ -199,6 +208,94 @@ task<> pod_containers::kill_container(std::string container, runtime::container_
     co_return context_.wake_in(kill_backoff);
   }
   if (is_running(container, id)) co_await refresh(container, id);
+}
+
+namespace {
+constexpr api::duration resize_backoff = std::chrono::seconds(10);
+} // namespace
+
+void pod_resizer::sync() {
+  if (busy_ || !context_.record.sandbox_ready || !context_.record.reason.empty()) return;
+  const auto plan = node::plan_resize(*context_.pod, context_.record);
+  if (plan.empty()) {
+    context_.record.resize_reason.clear();
+    context_.record.resize_error.clear();
+    failed_generation_ = 0;
+    return;
+  }
+  if (std::ranges::any_of(plan.restart, [this](const auto& each) { return containers_.is_stopping(each); })) return;
+  const auto generation = context_.pod->generation();
+  if (const auto left = retry_at_ - context_.steady_now(); left > api::duration{} && generation == failed_generation_)
+    return context_.wake_in(left);
+  start_task(resize(generation));
+}
+
+task<> pod_resizer::resize(std::int64_t generation) {
+  busy_ = true;
+  const auto timeout = context_.config().call_timeout;
+  const auto room =
+      co_await context_.request(context_.kubelet, timeout, runtime::resize_atom::value, context_.pod).or_error();
+  if (!room) co_return back_off(context_.pod->generation());
+  const auto reason = std::get<0>(*room), message = std::get<1>(*room);
+  if (reason.empty()) co_return start_task(apply());
+  if (context_.record.resize_reason != reason || failed_generation_ != generation)
+    context_.event(true, "Resize" + reason, node::resize_pending_text(*context_.pod, {reason, message}));
+  context_.record.resize_reason = reason;
+  context_.record.resize_message = message;
+  back_off(generation);
+}
+
+void pod_resizer::back_off(std::int64_t generation) {
+  busy_ = false;
+  failed_generation_ = generation;
+  retry_at_ = context_.steady_now() + resize_backoff;
+  context_.wake_in(resize_backoff);
+  context_.report();
+}
+
+task<> pod_resizer::apply() {
+  const auto& config = context_.config();
+  context_.record.resize_reason.clear();
+  const auto plan = node::plan_resize(*context_.pod, context_.record);
+  runtime::pod_limits limits{context_.record.sandbox_id, node::pod_limits(*context_.pod), {}};
+  // The pod's cgroup shrinks in a second pass, when the containers with the old limits have stopped.
+  if (!plan.restart.empty() && context_.record.limits)
+    limits.pod = policies::oci::wider(*context_.record.limits, limits.pod);
+  const auto pod_resources = context_.view().spec().resources().document();
+  std::map<std::string, api::json::object> resources; // By the ID of the run.
+  for (const auto& container : plan.adapt) {
+    const auto spec = context_.spec_of(container);
+    const auto& run = context_.record.of(container).current;
+    if (!run) continue;
+    limits.containers[run->id] = node::container_limits(*context_.pod, spec, node::memory_of(config.facts));
+    resources[run->id] = spec.resources().document();
+  }
+  const auto request = share(std::move(limits));
+  try {
+    co_await context_.cri().resize(request);
+  } catch (const request_error& error) {
+    context_.record.resize_error = user_text(error.cause());
+    context_.event(true, "ResizeError", "Error resizing pod: " + context_.record.resize_error);
+    back_off(context_.pod->generation());
+    co_return;
+  }
+  busy_ = false;
+  context_.record.resize_error.clear();
+  context_.record.limits = request->pod;
+  context_.record.resources = pod_resources;
+  for (const auto& container : plan.adapt) {
+    auto& state = context_.record_of(container);
+    const auto resized = state.current ? resources.find(state.current->id) : resources.end();
+    if (!state.running() || resized == resources.end()) continue;
+    state.resources = resized->second;
+    state.pod_resources = pod_resources;
+  }
+  for (const auto& container : plan.restart) {
+    if (auto& state = context_.record_of(container); state.running()) state.replacing = true; // Not a crash.
+    containers_.stop(container, node::grace_seconds(*context_.pod),
+                     fmt::format("Container {} resize requires restart", container));
+  }
+  context_.sync();
 }
 
 } // namespace troupe::actors::kubelet

@@ -74,11 +74,12 @@ void pod_context::event(bool warning, std::string_view reason, std::string messa
 
 void pod_context::count_start() {
   counts_start_error_ = !view().spec().host_users().value_or(true);
-  if (counts_start_error_) ctx->lifecycle->count(lifecycle_counts::user_namespaced_pods);
+  if (counts_start_error_) lifecycle_counts::increment(lifecycle_counts::user_namespaced_pods);
 }
 
 void pod_context::count_start_error() {
-  if (std::exchange(counts_start_error_, false)) ctx->lifecycle->count(lifecycle_counts::user_namespaced_pod_errors);
+  if (std::exchange(counts_start_error_, false))
+    lifecycle_counts::increment(lifecycle_counts::user_namespaced_pod_errors);
 }
 
 void pod_context::save_checkpoint() const {
@@ -91,15 +92,9 @@ api::time_point pod_context::steady_now() const {
 
 void pod_context::wake_in(api::duration delay) {
   const auto when = steady_now() + delay;
-  if (next_wake_ != api::time_point{} && next_wake_ <= when && next_wake_ > steady_now()) return;
+  if (wake_timer_.is_pending() && next_wake_ <= when && next_wake_ > steady_now()) return;
   next_wake_ = when;
-  self->delayed_send(self, caf::timespan(std::max(delay, api::duration(1000))), tick_atom::value, ++wake_generation_);
-}
-
-void pod_context::on_wake(std::uint64_t generation) {
-  if (generation != wake_generation_) return;
-  next_wake_ = {};
-  sync();
+  wake_timer_.restart(std::max(delay, api::duration(1000)));
 }
 
 } // namespace troupe::actors::kubelet

@@ -3,8 +3,9 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/fd.hpp"
-#include "policies/kubelet/volumes/atomic_layout.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
+#include "policies/text/error.hpp"
 #include "storage/files/replace.hpp"
 #include <cerrno>
 #include <cstdio>
@@ -14,7 +15,6 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <iterator>
-#include <mutex>
 #include <set>
 #include <sstream>
 #include <stdexcept>
@@ -54,8 +54,8 @@ std::optional<volume_files> present_files(const fs::path& root) {
   return out;
 }
 
-void require(const net::owned::outcome& done) {
-  if (!done) throw std::runtime_error(done.error());
+void require(const error_or<>& done) {
+  if (!done) throw std::runtime_error(done.error().message());
 }
 
 /// The kubelet checks a pod's volumes again after a boot, so they need no sync.
@@ -71,7 +71,7 @@ void make_open_directories(const fs::path& path, std::int64_t group = -1) {
 /// Every user of every container may write into an emptyDir.
 void open_to_all(const std::string& path, std::int64_t group) {
   const auto volume = net::owned::directory(path).self();
-  if (!volume) throw std::runtime_error(volume.error());
+  if (!volume) throw std::runtime_error(volume.error().message());
   if (group >= 0)
     if (auto done = volume->set_owner(-1, group); !done && errno != EPERM) require(done);
   require(volume->set_mode(group < 0 ? 0777 : 02777));
@@ -90,9 +90,6 @@ void write_new(const fs::path& path, const volume_file& file, std::int64_t group
     fail("chown", path.string());
   if (::fchmod(out.number(), group >= 0 ? file.mode | group_readable : file.mode) != 0) fail("chmod", path.string());
 }
-
-/// Serializes the updates of content volumes with the workers that create mount points in them.
-std::mutex content_mutex;
 
 /// Keeps the inode of `to`, and so the mounts on it.
 void copy_in_place(const fs::path& from, const fs::path& to) {
@@ -173,8 +170,8 @@ void make_host_path(const policies::node::volume_place& place) {
     return "";
   };
   auto found = type_of();
-  if (auto complaint = policies::node::host_path_complaint(place.path, place.host_path_type, found); !complaint.empty())
-    throw std::runtime_error(complaint);
+  if (auto valid = policies::node::check_host_path_type(place.path, place.host_path_type, found); !valid)
+    throw std::runtime_error(valid.error().message());
   if (!found.empty()) return;
   // Without a type a missing path becomes a directory, as container runtimes do.
   if (place.host_path_type == "FileOrCreate") {
@@ -221,7 +218,6 @@ void write_file(const std::string& path, const std::string& bytes, std::uint32_t
 }
 
 void write_content(const std::string& root_path, const volume_files& files, std::int64_t group, api::time_point now) {
-  const std::lock_guard guard(content_mutex);
   fs::path root(root_path);
   auto present = present_files(root);
   auto wanted = files;
@@ -246,9 +242,8 @@ void write_content(const std::string& root_path, const volume_files& files, std:
 }
 
 void create_content_mount_point(const std::string& root, const std::string& path, bool is_directory) {
-  if (const auto error = policies::node::content_path_error(path); !error.empty())
-    throw std::runtime_error("cannot create a nested mount point: " + error);
-  const std::lock_guard guard(content_mutex);
+  if (auto valid = policies::node::check_content_path(path); !valid)
+    throw std::runtime_error("cannot create a nested mount point: " + valid.error().message());
   if (!fs::exists(root)) throw std::runtime_error("the pod has terminated");
   // A mount behind a link would land in the current version of the files, which the next update deletes.
   fs::path prefix;

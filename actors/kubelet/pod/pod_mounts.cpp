@@ -65,7 +65,7 @@ bool bind(int fd, const std::string& pins, const std::string& name) {
   // The volume may have responded only after the pod was deleted.
   if (!fs::exists(fs::path(pins).parent_path())) throw std::runtime_error("the pod has terminated");
   // The mount of an earlier attempt goes first: creating the pin would otherwise truncate the file in the volume.
-  if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error());
+  if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error().message());
   fs::remove(pin); // The subPath may have changed between a file and a directory.
   struct stat st {};
   if (::fstat(fd, &st) != 0) return false;
@@ -119,7 +119,7 @@ void bind_directory(const std::string& source, const std::string& target) {
   // If the source was replaced, a mount on top of the old one would propagate to the old directory.
   const fs::path path(target);
   if (auto done = net::owned::directory(path.parent_path()).unmount(path.filename().string()); !done)
-    throw std::runtime_error(done.error());
+    throw std::runtime_error(done.error().message());
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) == 0) return;
   throw std::runtime_error(fmt::format("bind {}: {}", target, std::strerror(errno)));
 }
@@ -132,7 +132,7 @@ void mount_huge_pages(const std::string& path, const std::string& page_size, std
     throw std::runtime_error(fmt::format("mount of huge pages at {}: {}", path, std::strerror(errno)));
 }
 
-resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>& mounts, const std::string& pins) {
+mount_resolution resolve_mounts(const std::vector<policies::node::planned_mount>& mounts, const std::string& pins) {
   resolved_mounts out;
   std::size_t number = 0;
   for (auto& m : mounts) {
@@ -155,11 +155,12 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     }
     out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
   }
+  std::vector<content_mount_point> points;
   for (const auto& nested : policies::node::nested_mounts(mounts))
     if (const auto& source = out[nested.inner].host_path; mounts[nested.outer].sub_path.empty())
-      create_content_mount_point(out[nested.outer].host_path, nested.path, source.empty() || fs::is_directory(source));
-  return policies::node::without_redundant_mounts(out,
-                                                  [](const auto& path) { return fs::weakly_canonical(path).string(); });
+      points.push_back({out[nested.outer].host_path, nested.path, source.empty() || fs::is_directory(source)});
+  const auto canonical = [](const auto& path) { return fs::weakly_canonical(path).string(); };
+  return {policies::node::without_redundant_mounts(out, canonical), std::move(points)};
 }
 
 } // namespace troupe::actors::kubelet

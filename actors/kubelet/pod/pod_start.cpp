@@ -1,7 +1,7 @@
 #include "actors/kubelet/pod/pod_start.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/client.hpp"
-#include "actors/framework/metrics/scoped_timer.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "actors/kubelet/device_plugins.hpp"
 #include "actors/kubelet/interface/sandbox_hook.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
@@ -9,15 +9,15 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
-#include "actors/kubelet/pod/pod_eviction.hpp"
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "actors/kubelet/pod/pod_sandbox.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
+#include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/kubelet/pod/pod_volumes.hpp"
-#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
-#include "policies/kubelet/pod/env_file.hpp"
-#include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/kubelet/pod/environment.hpp"
+#include "policies/kubelet/pod/resize.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <optional>
@@ -42,7 +42,7 @@ task<> allocate_devices(pod_context& context) {
   const auto& config = context.config();
   if (!config.devices || !wants_devices(*context.pod)) co_return;
   try {
-    const auto allocating = context.request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod);
+    const auto allocating = context.request(context.kubelet, config.runtime_timeout, allocate_atom::value, context.pod);
     co_await context.abandon_on_deletion(allocating);
   } catch (const request_error& error) {
     const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
@@ -141,10 +141,10 @@ private:
     const auto& recorded = kubelet_metrics::instance();
     const metrics::scoped_timer timer(name_.empty() ? *recorded.sandbox_starts : *recorded.container_starts);
     if (name_.empty()) {
-      if (const auto reason = node::sandbox_complaint(*context_.pod, config_.abilities); !reason.empty())
-        throw pod_sandbox::creation_failed(reason);
-      if (const auto reason = context_.ctx->ingress_ports->conflict(*context_.pod); !reason.empty())
-        throw pod_sandbox::creation_failed(reason);
+      if (auto valid = node::check_sandbox_support(*context_.pod, config_.abilities); !valid)
+        throw pod_sandbox::creation_failed(valid.error().message());
+      if (const auto allowed = context_.ctx->ingress_ports->check(*context_.pod); !allowed)
+        throw pod_sandbox::creation_failed(allowed.error().message());
       co_await allocate_devices(context_);
       co_await services_.volumes.mount();
       co_await services_.resource_claims.prepare();
@@ -318,8 +318,8 @@ private:
     return found;
   }
 
-  template <class T> [[nodiscard]] T checked(tl::expected<T, std::string> result) const {
-    if (!result) throw failed(config_error, result.error());
+  template <class T> [[nodiscard]] T checked(error_or<T> result) const {
+    if (!result) throw failed(config_error, result.error().message());
     return std::move(*result);
   }
 
@@ -338,7 +338,7 @@ private:
 
 void watch_device_health(pod_context& context) {
   if (context.config().devices && wants_devices(*context.pod))
-    actors::notify(context.config().devices, watch_atom::value, std::string(context.pod->uid()),
+    actors::notify(context.config().devices, watch_health_atom::value, std::string(context.pod->uid()),
                    context.self->core().subscriber());
 }
 

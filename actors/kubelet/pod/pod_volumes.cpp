@@ -1,6 +1,6 @@
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/standard_directory.hpp"
@@ -18,8 +18,6 @@ namespace node = policies::node;
 
 namespace {
 
-constexpr api::duration first_mount_backoff = std::chrono::milliseconds(500);
-constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
 /// A PVC that was bound just before its pod may reach the node this much later than the pod.
 constexpr api::duration claims_grace = std::chrono::seconds(2);
 constexpr api::duration trust_bundles_grace = std::chrono::seconds(2);
@@ -59,22 +57,20 @@ volume_error token_failed(corev1::pod pod, std::string_view reason) {
 
 /// A plugin would otherwise wait in that directory without any error.
 void pod_volumes::check_kubelet_directory() const {
-  constexpr health::problem_kind unavailable{"KubeletDirectoryUnavailable", "Remove the cause, and restart the node.",
-                                             std::chrono::seconds(0), true};
   const auto& notice = context_.config().private_directory_notice;
   const auto needs_it = [](corev1::volume volume) {
     return fmt::format("{}/", volume.host_path().path()).starts_with(fmt::format("{}/", standard_directory_path));
   };
   if (notice.empty() || std::ranges::none_of(context_.view().spec().volumes(), needs_it)) return;
-  context_.event(true, unavailable.reason, notice);
-  unavailable.set(*context_.self, context_.subject(), notice);
+  context_.event(true, health::kubelet_directory_unavailable.reason, notice);
+  health::reporter(*context_.self).set(health::kubelet_directory_unavailable, context_.subject(), notice);
 }
 
 task<> pod_volumes::mount() {
   if (!mounted_) refresh_again_ = false;
   const auto record = [this, start = context_.steady_now()](bool success) {
     const std::chrono::duration<double> took = context_.steady_now() - start;
-    if (context_.config().disk) kubelet_metrics::instance().record_mount(*context_.pod, success, took.count());
+    if (context_.config().disk) kubelet_metrics::record_mount(*context_.pod, success, took.count());
   };
   try {
     co_await update();
@@ -105,18 +101,17 @@ void pod_volumes::release() {
 }
 
 task<> pod_volumes::run_release() {
-  static constexpr health::problem_kind not_released{"PodCleanupFailed", "Check the pod's volume drivers.",
-                                                     std::chrono::seconds(60)};
   const std::string directory = context_.directory(), no_logs;
   try {
     co_await claims_.unpublish();
     co_await context_.files().remove_pod(directory, no_logs);
-    not_released.set(*context_.self, context_.subject(), "");
+    health::reporter(*context_.self).set(health::pod_volumes_not_released, context_.subject(), "");
   } catch (const request_error& error) {
-    not_released.set(*context_.self, context_.subject(), user_text(error.cause()));
-    const auto delay = back_off("").backoff;
+    health::reporter(*context_.self)
+        .set(health::pod_volumes_not_released, context_.subject(), user_text(error.cause()));
+    const auto delay = next_backoff();
     next_release_ = context_.steady_now() + delay;
-    context_.set_timer(delay, changed_atom::value);
+    context_.self->after("retry_release", delay, context_.reload);
   }
 }
 
@@ -129,7 +124,7 @@ task<> pod_volumes::run_refresh() {
   } catch (const sandbox_failure& failure) {
     // The containers keep running with the files that they have.
     if (!failure.event_reason.empty()) context_.event(true, failure.event_reason, failure.message);
-    if (context_.record.sandbox_ready) context_.set_timer(failure.backoff, retry_atom::value);
+    if (context_.record.sandbox_ready) context_.self->after("retry_refresh", failure.backoff, [this] { refresh(); });
   }
   refreshing_ = false;
   if (refresh_again_) refresh();
@@ -156,11 +151,11 @@ task<> pod_volumes::update() {
     co_await write_files(found, errors);
     if (!errors.empty()) throw volume_error(errors.front());
   } catch (const request_error& error) {
-    throw back_off(user_text(error.cause()));
+    throw sandbox_failure("FailedMount", user_text(error.cause()), next_backoff());
   } catch (const volume_error& error) {
-    throw back_off(error.what());
+    throw sandbox_failure(error.is_block ? "FailedMapVolume" : "FailedMount", error.what(), next_backoff());
   }
-  backoff_ = {};
+  backoff_.reset();
   schedule_token_check();
 }
 
@@ -259,7 +254,7 @@ bool pod_volumes::use_saved_token(const node::token_need& need) {
 pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::vector<volume_error>& errors) const {
   const auto& pod = *context_.pod;
   const auto places = node::volume_places(*context_.pod_with_used_volumes(), context_.directory(), claims_.published());
-  if (!places) throw volume_error(places.error());
+  if (!places) throw volume_error(places.error().message());
   node::token_table tokens;
   for (const auto& [need, each] : tokens_)
     tokens.emplace(need, each.value);
@@ -282,7 +277,7 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found, std::v
         if (!filled) content = tl::unexpected(filled.error());
       }
       if (!content) {
-        errors.push_back(set_up_failed(place.name, content.error()));
+        errors.push_back(set_up_failed(place.name, content.error().message()));
         continue;
       }
       volume.files = std::move(*content);
@@ -301,23 +296,17 @@ void pod_volumes::renew_tokens() {
 }
 
 void pod_volumes::on_token_timer() {
-  token_timer_set_ = false;
   const auto is_due = [now = context_.now()](const auto& each) { return each.second.is_due(now); };
   std::ranges::any_of(tokens_, is_due) ? refresh() : schedule_token_check();
 }
 
 void pod_volumes::schedule_token_check() {
-  if (tokens_.empty() || std::exchange(token_timer_set_, true)) return;
+  if (tokens_.empty()) return;
   auto next = api::time_point::max();
   for (const auto& each : tokens_)
     next = std::min(next, each.second.refresh_at);
   const auto delay = std::clamp<api::duration>(next - context_.now(), std::chrono::seconds(1), token_check_interval);
-  context_.set_timer(delay, tick_atom::value);
-}
-
-sandbox_failure pod_volumes::back_off(const std::string& message) {
-  backoff_ = std::clamp(backoff_ * 2, first_mount_backoff, mount_backoff_max);
-  return {message.starts_with("MapVolume.") ? "FailedMapVolume" : "FailedMount", message, backoff_};
+  token_timer_.start(delay);
 }
 
 } // namespace troupe::actors::kubelet

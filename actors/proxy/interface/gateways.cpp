@@ -1,6 +1,6 @@
 #include "actors/proxy/interface/gateways.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "net/certificates/key_pair.hpp"
+#include "net/certificates/certificate.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
@@ -51,7 +51,8 @@ std::shared_ptr<policies::gateway::resolver> make_resolver() {
       if (secret.is_partial()) return std::string(); // A Secret with a certificate or a key is complete.
       return text::decode_base64_strict(corev1::secret(secret).data()[name]).value_or("");
     };
-    return net::certificates::pair_complaint(part("tls.crt"), part("tls.key"));
+    const auto usable = net::certificates::check_key_pair(part("tls.crt"), part("tls.key"));
+    return usable ? std::string() : usable.error().message();
   });
 }
 
@@ -82,7 +83,8 @@ void gateway_copies::changed(const informer::update& u) {
   informer::apply(tables_[u.type], u);
   auto matters = [&](const informer::change& c) {
     const bool same_spec = c.before && c.after && c.before->uid() == c.after->uid() &&
-                           u.type.group == policies::gateway::group && c.before->spec() == c.after->spec();
+                           u.type.group == policies::gateway::group &&
+                           text::equal_json(c.before->spec(), c.after->spec());
     return !same_spec && resolver_->depends_on(u.type, *(c.after ? c.after : c.before));
   };
   stale_ = stale_ || u.replace || std::ranges::any_of(u.changes, matters);

@@ -2,12 +2,12 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/netlink/packet_log.hpp"
 #include "net/nftables/client.hpp"
-#include "net/nftables/generation.hpp"
 #include "net/policy_table/commands.hpp"
+#include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 
@@ -15,13 +15,10 @@ namespace troupe::actors::network_policy {
 
 namespace {
 
-constexpr health::problem_kind network_policies_not_checked{
-    "NetworkPoliciesNotChecked", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
-
 struct kernel_state {
   static inline const char* name = "network_policy_kernel";
 
-  tl::expected<void, std::string> start_drop_log(const pod_failures::recorder& failures) {
+  error_or<> start_drop_log(const pod_failures::recorder& failures) {
     if (drop_log) return {};
     const auto record = [failures](std::string_view prefix, const net::netlink::logged_packet& packet) {
       const policies::pod_failures::dropped_connection drop{
@@ -31,21 +28,21 @@ struct kernel_state {
     return net::netlink::packet_log::start(record).map([this](auto started) { drop_log = std::move(started); });
   }
 
-  tl::expected<void, std::string> run(const policies::network_policy::change& what) {
+  error_or<> run(const policies::network_policy::change& what) {
     const auto done = client->run(net::policy_table::commands(config, what));
-    if (!done) return tl::unexpected(done.error().substr(0, done.error().find('\n')));
+    if (!done) return tl::unexpected(done.error().message().substr(0, done.error().message().find('\n')));
     return {};
   }
 
   /// A kernel that lacks the modules for logging must still enforce the policies.
-  tl::expected<void, std::string> create_table(caf::local_actor& self, const policies::network_policy::change& what) {
+  error_or<> create_table(caf::local_actor& self, const policies::network_policy::change& what) {
     const pod_failures::recorder failures(self);
     auto logged = start_drop_log(failures);
     if (logged) {
       config.log_group = drop_log->group();
       logged = run(what);
     }
-    failures.with_log([&](auto& log, auto) { log.drop_error = logged ? "" : logged.error(); });
+    failures.with_log([&](auto& log, auto) { log.drop_error = logged ? "" : logged.error().message(); });
     if (logged) return logged;
     config.log_group = 0;
     return run(what);
@@ -56,7 +53,7 @@ struct kernel_state {
     if (!client) client = std::make_unique<net::nftables::client>();
     auto before = net::nftables::generation();
     if (const auto done = what.before || what.after->idle() ? run(what) : create_table(self, what); !done)
-      return make_error(errc::unavailable, "nftables: " + done.error());
+      return make_error(errc::unavailable, "nftables: " + done.error().message());
     written = what.after;
     // The listing is spared while all changes of the packet filter are known to be ours.
     auto now = net::nftables::generation();
@@ -68,7 +65,8 @@ struct kernel_state {
     auto now = net::nftables::generation();
     if (!written || (now != 0 && now == generation)) return true;
     auto listing = client->list_rules();
-    network_policies_not_checked.set(self, config.instance, listing ? "" : listing.error());
+    health::reporter(self).set(health::network_policies_not_checked, config.instance,
+                               listing ? "" : listing.error().message());
     if (!listing) return true;
     bool complete = net::policy_table::is_complete(config, *written, *listing);
     generation = complete ? now : 0;
@@ -102,7 +100,7 @@ kernel_maker real_kernel(environment_ptr env, const net::policy_table::table_con
 
 std::vector<std::string> purge(const std::string& instance) {
   if (auto done = net::nftables::client().run(net::policy_table::no_table(instance)); !done)
-    return {"nftables table for NetworkPolicies: " + done.error()};
+    return {"nftables table for NetworkPolicies: " + done.error().message()};
   return {};
 }
 

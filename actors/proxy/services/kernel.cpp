@@ -1,17 +1,17 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/health/problem_kind.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/services/masquerade.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/nftables/affinity.hpp"
-#include "net/nftables/client_maps.hpp"
+#include "net/nftables/client.hpp"
 #include "net/nftables/conntrack.hpp"
-#include "net/nftables/generation.hpp"
 #include "net/nftables/purge.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/address.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fstream>
 #include <spdlog/spdlog.h>
@@ -20,11 +20,6 @@
 namespace troupe::actors::proxy {
 
 namespace {
-
-constexpr health::problem_kind service_rules_not_checked{
-    "ServiceRulesNotChecked", "Check that nft is installed and works on the node.", std::chrono::seconds(30)};
-constexpr health::problem_kind stale_connections{"StaleConnections",
-                                                 "Restart the clients that still send to a removed endpoint."};
 
 constexpr std::string_view route_localnet = "ipv4/conf/all/route_localnet";
 
@@ -61,9 +56,9 @@ void kernel_state::forget_clients(const net::nftables::change& c) {
   const auto forget = [this](const std::string& list, const auto& commands_for) {
     const auto done = client->run(list).and_then([&](const std::string& listing) {
       const auto commands = commands_for(listing);
-      return commands.empty() ? tl::expected<std::string, std::string>() : client->run(commands);
+      return commands.empty() ? error_or<std::string>() : client->run(commands);
     });
-    if (!done) stale_connections.record(*self, "session affinity", done.error());
+    if (!done) health::reporter(*self).record(health::stale_connections, "session affinity", done.error().message());
   };
   const auto lost = net::nftables::lost_endpoints(c);
   for (const bool udp : {false, true})
@@ -82,7 +77,7 @@ std::set<net::nftables::udp_flow> kernel_state::postpone_dns_flows(std::set<net:
     if (flow.address == dns_address) fading[flow] = fade_seconds;
     return flow.address == dns_address;
   });
-  if (!was_fading && !fading.empty()) self->send(self, tick_atom::value);
+  if (!was_fading && !fading.empty()) self->defer("fade", [this] { fade(); });
   return flows;
 }
 
@@ -94,8 +89,8 @@ void kernel_state::fade() {
     (seconds_left-- > 0 ? young : old).insert(flow);
   std::erase_if(fading, [](const auto& each) { return each.second < 0; });
   for (const auto& done : {net::nftables::expire(young, std::chrono::seconds(1)), net::nftables::forget(old)})
-    if (!done) stale_connections.record(*self, "DNS", done.error());
-  if (!fading.empty()) self->delayed_send(self, std::chrono::seconds(1), tick_atom::value);
+    if (!done) health::reporter(*self).record(health::stale_connections, "DNS", done.error().message());
+  if (!fading.empty()) self->after("fade", std::chrono::seconds(1), [this] { fade(); });
 }
 
 caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
@@ -107,7 +102,8 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     const auto part = net::nftables::part_of(*job.what, family);
     for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
       if (script.empty()) continue;
-      if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error());
+      if (auto done = client->run(script); !done)
+        return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
   }
   if (job.replace) raise_conntrack_limits();
@@ -116,7 +112,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
                                    net::nftables::first_targets(*job.what));
   if (!cut) {
     // Rules are in place; such flows end by themselves when their clients fall silent.
-    stale_connections.record(*self, "UDP", cut.error());
+    health::reporter(*self).record(health::stale_connections, "UDP", cut.error().message());
     return std::uint64_t{0};
   }
   return static_cast<std::uint64_t>(*cut);
@@ -127,7 +123,7 @@ bool kernel_state::check() {
   auto now = nft::generation();
   if (!client || (now != 0 && now == generation)) return true;
   auto listing = client->list_rules();
-  service_rules_not_checked.set(*self, table, listing ? "" : listing.error());
+  health::reporter(*self).set(health::service_rules_not_checked, table, listing ? "" : listing.error().message());
   if (!listing) return true;
   const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, *client, *listing, config);
   const bool there = std::ranges::all_of(
@@ -136,7 +132,7 @@ bool kernel_state::check() {
   return there;
 }
 
-real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config) {
+kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config) {
   self->state.config = config;
   self->state.table = net::nftables::table_name(config.instance);
   using policies::services::item_for;
@@ -148,8 +144,7 @@ real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_c
     return api::json::object{{"table", self->state.table}, {"used", bool(self->state.client)}};
   });
   return {[self](write_atom, const kernel_job& job) { return self->state.write(job); },
-          [self](status_atom) { return self->state.check(); },
-          [self](tick_atom) { self->state.fade(); }};
+          [self](status_atom) { return self->state.check(); }};
 }
 
 kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_actor::base>* self) {
@@ -175,7 +170,7 @@ std::vector<std::string> remove_rules(const std::string& instance) {
   const bool had_ipv4 = listing && nft::has_rule(*listing, table, "chain");
   if (listing) listing = client.run(commands);
   if (listing) listing = client.list_rules();
-  if (!listing) return {"nftables table: " + listing.error()};
+  if (!listing) return {"nftables table: " + listing.error().message()};
   spdlog::info("proxy: table_removed table={}", table);
   // The setting is unsafe without the rule that guards it. Other instances and kube-proxy have their own such rule.
   if (had_ipv4 && listing->find("ip saddr != 127.0.0.0/8") == std::string::npos &&
@@ -186,10 +181,10 @@ std::vector<std::string> remove_rules(const std::string& instance) {
 
 std::vector<std::string> purge(const std::string& instance, const std::string& dns_address) {
   std::vector<std::string> left;
-  if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error());
+  if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error().message());
   if (auto address = policies::services::parse_address(dns_address))
     if (auto done = net::dns::release_loopback_address(*address, 0); !done)
-      left.push_back("loopback address: " + done.error());
+      left.push_back("loopback address: " + done.error().message());
   return left;
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/proxy/services/config.hpp"
 #include "actors/proxy/services/messages.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/conntrack.hpp"
@@ -12,11 +11,9 @@
 
 namespace troupe::actors::proxy {
 
-using real_kernel_actor = kernel_actor::extend<caf::reacts_to<tick_atom>>;
-
 struct kernel_state {
   static inline const char* name = "proxy_kernel";
-  using self_pointer = stateful<kernel_state, real_kernel_actor::base>*;
+  using self_pointer = stateful<kernel_state, kernel_actor::base>*;
   explicit kernel_state(self_pointer s) : self(s) {}
 
   caf::result<std::uint64_t> write(const kernel_job& job);
@@ -35,7 +32,7 @@ struct kernel_state {
 };
 
 /// Programs the kernel of the calling thread's network namespace. Must be spawned with `spawn_blocking`.
-real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config);
+kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config);
 
 struct hollow_kernel_state {
   static inline const char* name = "proxy_hollow_kernel";

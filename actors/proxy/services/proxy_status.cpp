@@ -4,7 +4,8 @@
 #include "net/http/server.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/proxy/services/proxy_health.hpp"
-#include <mutex>
+#include "policies/text/error.hpp"
+#include <atomic>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::proxy {
@@ -32,18 +33,22 @@ void serve_proxy_metrics(const net::http::request& request, const net::http::res
              metrics::instruments::instance().page("kubeproxy_") + metrics::process_page());
 }
 
+net::http::server_config status_server_config(const std::string& address, std::uint16_t port) {
+  net::http::server_config config;
+  config.address = address;
+  config.port = port;
+  config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
+  config.limits.connections_max = 256;
+  return config;
+}
+
 struct status_port {
   std::unique_ptr<net::http::server> server;
   bool failed_before = false;
 
   void open(const std::string& address, std::uint16_t port, const net::http::server::handler& handler) {
     if (server) return;
-    net::http::server_config config;
-    config.address = address;
-    config.port = port;
-    config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
-    config.limits.connections_max = 256;
-    auto started = net::http::server::start(config, handler);
+    auto started = net::http::server::start(status_server_config(address, port), handler);
     if (started)
       server = std::move(*started);
     else if (!std::exchange(failed_before, true))
@@ -56,17 +61,17 @@ struct status_port {
 struct proxy_status::impl {
   void serve_health(const net::http::request& request, const net::http::responder& to) {
     if (request.path != "/healthz" && request.path != "/livez") return respond_text(to, 404, "404 page not found\n");
-    std::unique_lock guard(mutex);
-    auto response = policies::services::report_health(health, request.path == "/livez", env->now());
-    guard.unlock();
+    auto response = policies::services::report_health(*published.load(), request.path == "/livez", env->now());
     to.respond(response.code, {{"Content-Type", "application/json"}, {"X-Content-Type-Options", "nosniff"}},
                std::move(response.body));
   }
 
+  void publish() { published = std::make_shared<const policies::services::proxy_health>(health); }
+
   environment_ptr env;
   std::string health_address;
-  std::mutex mutex; ///< Guards `health`, which the I/O thread reads.
   policies::services::proxy_health health;
+  std::atomic<std::shared_ptr<const policies::services::proxy_health>> published; ///< A snapshot for the I/O thread
   api::time_point sync_start;
   std::optional<api::time_point> endpoints_queued, endpoints_syncing;
   std::shared_ptr<metrics::histogram> sync_duration, programming_duration;
@@ -104,13 +109,14 @@ void proxy_status::open_ports() {
 }
 
 void proxy_status::set_node_eligible(bool eligible) {
-  const std::lock_guard guard(impl_->mutex);
   impl_->health.node_eligible = eligible;
+  impl_->publish();
 }
 
 void proxy_status::change_queued() {
-  const std::lock_guard guard(impl_->mutex);
-  if (!impl_->health.pending_since) impl_->health.pending_since = impl_->env->now();
+  if (impl_->health.pending_since) return;
+  impl_->health.pending_since = impl_->env->now();
+  impl_->publish();
 }
 
 void proxy_status::endpoints_changed() {
@@ -130,9 +136,56 @@ void proxy_status::sync_finished() {
   impl_->sync_duration->observe(seconds(now - impl_->sync_start).count());
   if (const auto received = std::exchange(impl_->endpoints_syncing, std::nullopt))
     impl_->programming_duration->observe(seconds(now - *received).count());
-  const std::lock_guard guard(impl_->mutex);
   impl_->health.last_updated = now;
   impl_->health.pending_since.reset();
+  impl_->publish();
+}
+
+using policies::services::health_check;
+
+struct health_ports::listener {
+  std::atomic<std::shared_ptr<const health_check>> answer;
+  std::unique_ptr<net::http::server> server; ///< null while the port is somebody else's; ends before `answer`
+
+  error_or<> open(const std::string& address) {
+    const auto config = status_server_config(address, answer.load()->port);
+    auto started = net::http::server::start(config, [this](const net::http::request&, const net::http::responder& to) {
+      auto now = answer.load();
+      to.respond(now->status,
+                 {{"Content-Type", "application/json"},
+                  {"X-Content-Type-Options", "nosniff"},
+                  {"X-Load-Balancing-Endpoint-Weight", std::to_string(now->endpoints)}},
+                 now->body);
+    });
+    if (!started) return tl::unexpected(started.error());
+    server = std::move(*started);
+    return {};
+  }
+};
+
+void health_ports::set(const api::object_key& service, std::optional<health_check> check) {
+  if (auto old = ports_.find(service);
+      old != ports_.end() && (!check || old->second->answer.load()->port != check->port))
+    ports_.erase(old);
+  if (!check) return;
+  auto [at, fresh] = ports_.try_emplace(service);
+  if (fresh) at->second = std::make_shared<listener>();
+  at->second->answer = std::make_shared<const health_check>(std::move(*check));
+  if (!fresh) return;
+  if (auto opened = at->second->open(address_); !opened)
+    spdlog::warn("proxy: health_port_closed service={} error=\"{}\"", service.text(), opened.error());
+}
+
+error_or<> health_ports::open_missing() {
+  error_or<> result;
+  for (auto& [service, port] : ports_) {
+    if (port->server) continue;
+    if (const auto opened = port->open(address_))
+      spdlog::info("proxy: health_port_opened service={}", service.text());
+    else if (result)
+      result = failure("Service " + service.text(), opened.error());
+  }
+  return result;
 }
 
 } // namespace troupe::actors::proxy

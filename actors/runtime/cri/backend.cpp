@@ -8,7 +8,6 @@
 #include "actors/runtime/network_switch.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/runtime/slice.hpp"
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -26,8 +25,6 @@ namespace {
 
 /// How often the processes of pods are looked for whose end no descriptor has told.
 constexpr auto look_interval = 3s;
-/// A runtime reads a new network configuration by itself, soon.
-constexpr auto network_patience = 10s;
 
 v1::PodSandboxStatusRequest sandbox_status_request(const std::string& id, bool verbose = true) {
   v1::PodSandboxStatusRequest out;
@@ -46,9 +43,17 @@ auto call_with_retries(net::cri::client& client, const Request& request, bool (*
       spdlog::error("cri: no_runtime why=\"{}\"", response.error().message);
       since = std::chrono::steady_clock::now();
     }
-    std::this_thread::sleep_for(200ms);
+    client.wait_for_connection_change(200ms);
   }
   return response;
+}
+
+error_or<std::string> query_network_directory(net::cri::client& client) {
+  v1::StatusRequest request;
+  request.set_verbose(true);
+  const auto status = client.call(request);
+  if (!status) return failure(text_of(status.error()));
+  return network_directory(status->info());
 }
 
 bool any_failure(const net::cri::failure&) { return true; }
@@ -76,12 +81,12 @@ cri_backend::cri_backend(cri_config config, environment_ptr env, std::shared_ptr
     if (auto made = files::make_directories(path, 0700); !made) spdlog::error("cri: {}", made.error());
 }
 
-runtime::backend::outcome cri_backend::save(const sandbox_record& s) const {
+error_or<> cri_backend::save(const sandbox_record& s) const {
   if (auto made = files::make_directories(where_.sandbox(s.status.id), 0700); !made) return made;
   return runtime::write_state(where_.sandbox(s.status.id), s);
 }
 
-runtime::backend::outcome cri_backend::save(const container_record& c) const {
+error_or<> cri_backend::save(const container_record& c) const {
   if (auto made = files::make_directories(where_.container(c.status.id), 0700); !made) return made;
   return runtime::write_state(where_.container(c.status.id), c);
 }
@@ -95,7 +100,8 @@ runtime::backend::recovered cri_backend::recover() {
                                auto& records) {
     if (error.is(net::cri::code::not_found)) return;
     out.incidents.push_back(runtime::unreadable_state(id, text_of(error)));
-    if (!runtime::read_state(directory, records.emplace_back())) return records.pop_back();
+    if (!runtime::read_state(directory, records.emplace_back(), &out.incidents)) return records.pop_back();
+    records.back().status.id = id;
     look_after(id, {});
   };
   const auto found = call_with_retries(client_, sandboxes, any_failure);
@@ -106,7 +112,8 @@ runtime::backend::recovered cri_backend::recover() {
       continue;
     }
     sandbox_record s;
-    if (!runtime::read_state(where_.sandbox(item.id()), s)) s.status = sandbox_of(status->status());
+    s.status = sandbox_of(status->status()); // The runtime supplies what the state file lacks.
+    runtime::read_state(where_.sandbox(item.id()), s, &out.incidents);
     s.status.ready = status->status().state() == v1::SANDBOX_READY;
     if (s.pod_cidr.empty() && !s.status.ips.empty()) s.pod_cidr = network_.cidr();
     s.pause_pid = process_of(status->info());
@@ -124,9 +131,10 @@ runtime::backend::recovered cri_backend::recover() {
       continue;
     }
     container_record c;
-    bool known = runtime::read_state(where_.container(item.id()), c);
+    take_status(status->status(), c.status);
+    runtime::read_state(where_.container(item.id()), c, &out.incidents);
     // An end that nobody has heard of is for `collect` to tell.
-    if (!known || status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
+    if (status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
     c.status.sandbox = item.pod_sandbox_id();
     c.status.pid = process_of(status->info());
     c.cgroup = cgroup_of(status->info(), c.cgroup);
@@ -145,56 +153,50 @@ std::vector<runtime::condition> cri_backend::conditions() {
 }
 
 void cri_backend::monitor_network() {
-  if (config_.node.external_network) monitor_.emplace([this] { return network_problem(client_); });
+  if (config_.node.external_network) monitor_.emplace([this] { return check_network(client_); });
 }
 
 void cri_backend::remove_own_network_file() {
-  v1::StatusRequest r;
-  r.set_verbose(true);
-  if (auto status = client_.call(r)) remove_network_file(network_directory(status->info()), network_);
+  if (const auto directory = query_network_directory(client_)) remove_network_file(*directory, network_);
 }
 
 /// The runtime cannot remove a pod while it has no network configuration. So our file is written before the pods are
 /// removed, and deleted after that.
 void cri_backend::switch_network() {
-  if (!config_.node.external_network) (void)prepare_network();
+  // The actor and its timers do not exist yet.
+  const auto deadline = std::chrono::steady_clock::now() + runtime::network_load_timeout;
+  while (!config_.node.external_network && std::chrono::steady_clock::now() < deadline) {
+    if (const auto ready = prepare_network(); ready || ready.error().code() != error_code::unavailable) break;
+    std::this_thread::sleep_for(runtime::network_poll_interval);
+  }
   runtime::remove_networked_pods(*this);
   if (config_.node.external_network) remove_own_network_file();
   runtime::finish_network_switch(config_.node);
 }
 
-runtime::backend::outcome cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
+error_or<> cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
 /// The runtime attaches pods by the configuration that it finds in its directory. One that somebody else has put there
 /// is that of a network for the whole cluster, and stays.
-runtime::backend::outcome cri_backend::prepare_network() {
-  if (config_.node.external_network) {
-    const auto problem = network_problem(client_);
-    return problem.empty() ? outcome() : tl::make_unexpected("network is not ready: " + problem);
+error_or<> cri_backend::prepare_network() {
+  const bool is_built_in = !config_.node.external_network;
+  if (is_built_in) {
+    const auto directory = query_network_directory(client_);
+    if (!directory) return failure(directory.error());
+    if (auto written = write_network_file(*directory, network_); !written) return written;
   }
-  v1::StatusRequest r;
-  r.set_verbose(true);
-  auto status = client_.call(r);
-  if (!status) return tl::unexpected(text_of(status.error()));
-  auto directory = network_directory(status->info());
-  auto written = write_network_file(directory, network_);
-  if (!written) return tl::unexpected(written.error());
-  for (auto until = std::chrono::steady_clock::now() + network_patience;;) {
-    const auto why = network_problem(client_);
-    if (why.empty()) return {};
-    if (std::chrono::steady_clock::now() > until) return tl::unexpected("network is not ready: " + why);
-    std::this_thread::sleep_for(50ms);
-  }
+  const auto ready = check_network(client_);
+  if (ready) return {};
+  return failure(is_built_in ? error_code::unavailable : error_code::unknown,
+                 "network is not ready: " + ready.error().message());
 }
 
-runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
+error_or<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
   const auto systemd = uses_systemd(client_, config.handler);
   if (!systemd) return tl::unexpected(text_of(systemd.error()));
   s.cgroup = *systemd ? oci::slice_path(config_.node.instance, config.cgroup_parent)
                       : oci::cgroup_root(config_.node.instance) + "/" + config.cgroup_parent;
-  if (!config.host_network)
-    if (auto ready = prepare_network(); !ready) return tl::unexpected(ready.error());
   if (!config.log_directory.empty())
     if (auto done = files::make_directories(config.log_directory, runtime::log_mode); !done)
       return tl::unexpected(done.error());
@@ -229,14 +231,14 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
   return s;
 }
 
-runtime::backend::outcome cri_backend::stop_sandbox(const sandbox_record& s) {
+error_or<> cri_backend::stop_sandbox(const sandbox_record& s) {
   forget(s.status.id);
   v1::StopPodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
   return ignore_missing(client_.call(r));
 }
 
-runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
+error_or<> cri_backend::remove_sandbox(const sandbox_record& s) {
   if (auto stopped = stop_sandbox(s); !stopped) return stopped;
   v1::RemovePodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
@@ -245,7 +247,7 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
   return net::owned::directory(where_.sandboxes()).remove(s.status.id);
 }
 
-runtime::backend::outcome cri_backend::update_qos(const oci::limits_by_cgroup& pods) {
+error_or<> cri_backend::update_qos(const oci::limits_by_cgroup& pods) {
   return runtime::apply_qos(pods, config_.node.all_pods, std::bind_front(apply_pod_cgroup, std::cref(cgroups_)));
 }
 
@@ -262,8 +264,8 @@ bool cri_backend::sandbox_lives(const sandbox_record& s) {
   return status->status().state() == v1::SANDBOX_READY;
 }
 
-runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci::resources& before,
-                                              const std::vector<container_record>& containers) {
+error_or<> cri_backend::resize(const sandbox_record& s, const oci::resources& before,
+                               const std::vector<container_record>& containers) {
   if (auto fits = runtime::check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   // The pod gets room first, and becomes narrower last.
@@ -302,49 +304,26 @@ std::string cri_backend::network_namespace(const std::string& sandbox) const {
 }
 
 void cri_backend::look_after(const std::string& id, process p) {
-  {
-    std::lock_guard guard(mutex_);
-    living_[id] = p;
-  }
-  if (ended_) runtime::tell_end(io_, p.pid, [ended = ended_, id] { ended(id); });
+  io_->post([living = living_, id, p] { (*living)[id] = p; });
+  if (ended_) runtime::tell_end(io_, p.pid, std::bind_front(ended_, id));
 }
 
 void cri_backend::forget(const std::string& id) {
-  std::lock_guard guard(mutex_);
-  living_.erase(id);
+  io_->post([living = living_, id] { living->erase(id); });
 }
 
 void cri_backend::watch(std::function<void(std::string)> ended) {
   ended_ = std::move(ended);
-  std::map<std::string, process> there;
-  {
-    std::lock_guard guard(mutex_);
-    there = living_;
-  }
-  for (auto& [id, p] : there)
-    runtime::tell_end(io_, p.pid, [told = ended_, id = id] { told(id); });
-  look_again();
-}
-
-/// Runtimes that do not say which process is a container's, and ends that were told while the runtime did not answer.
-void cri_backend::look_again() {
-  io_->post([me = weak_from_this(), io = std::weak_ptr(io_)] {
-    auto alive = io.lock();
-    if (!alive) return;
-    auto timer = std::make_shared<boost::asio::steady_timer>(alive->context(), look_interval);
-    timer->async_wait([me, timer](auto ec) {
-      auto self = me.lock();
-      if (ec || !self) return;
-      std::vector<std::string> gone;
-      {
-        std::lock_guard guard(self->mutex_);
-        for (auto& [id, p] : self->living_)
-          if (!runtime::is_running(p.pid, p.ticks)) gone.push_back(id);
-      }
-      for (auto& id : gone)
-        self->ended_(id);
-      self->look_again();
-    });
+  io_->post([living = living_, notify = ended_, weak_io = std::weak_ptr(io_)] {
+    if (const auto io = weak_io.lock())
+      for (const auto& [id, p] : *living)
+        runtime::tell_end(io, p.pid, std::bind_front(notify, id));
+  });
+  // Some runtimes do not report PIDs, and an exit cannot be collected while the runtime is down.
+  runtime::repeat_on(io_->context(), look_interval, [living = living_, notify = ended_] {
+    for (const auto& [id, p] : *living)
+      if (!runtime::is_running(p.pid, p.ticks)) notify(id);
+    return look_interval;
   });
 }
 
@@ -364,10 +343,10 @@ void cri_backend::end_everything() {
 
 std::vector<std::string> cri_backend::purge_everything() {
   std::vector<std::string> left;
-  auto note = [&](const outcome& done) {
-    if (!done) left.push_back(done.error());
+  auto note = [&](const error_or<>& done) {
+    if (!done) left.push_back(done.error().message());
   };
-  if (auto problem = complaint(config_.endpoint); problem.empty()) {
+  if (const auto reachable = check_endpoint(config_.endpoint)) {
     auto found = recover();
     for (auto& c : found.containers)
       note(remove_container(c));
@@ -376,7 +355,7 @@ std::vector<std::string> cri_backend::purge_everything() {
     // Last, as the runtime reads it to take the pods off their network.
     remove_own_network_file();
   } else {
-    left.push_back("the pods of this node: " + problem);
+    left.push_back("the pods of this node: " + reachable.error().message());
   }
   for (auto& stay : network_.remove())
     left.push_back(stay);

@@ -1,18 +1,18 @@
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/cri.hpp"
-#include "actors/runtime/cri/image_volume.hpp"
+#include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
-#include <thread>
 
 namespace troupe::actors::cri {
 
@@ -20,19 +20,18 @@ namespace files = runtime::files;
 namespace oci = policies::oci;
 using namespace std::chrono_literals;
 
-runtime::backend::result<container_record> cri_backend::make_container(const sandbox_record& s, container_record c) {
+error_or<container_record> cri_backend::make_container(const sandbox_record& s, container_record c) {
   auto& config = c.status.config;
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   if (std::any_of(config.mounts.begin(), config.mounts.end(), [](auto& m) { return !m.image.empty(); })) {
     auto runtime = identify(config_.endpoint);
-    if (auto why = image_volume_complaint(config, runtime.name, runtime.version); !why.empty())
-      return tl::unexpected(why);
+    if (auto done = check_image_volumes(config, runtime.name, runtime.version); !done) return failure(done.error());
   }
   v1::ImageStatusRequest which;
   which.mutable_image()->set_image(ref);
   auto image = client_.call(which);
   if (!image) return tl::unexpected(text_of(image.error()));
-  if (!image->has_image()) return tl::unexpected(fmt::format("image \"{}\": not found", ref));
+  if (!image->has_image()) return failure(fmt::format("image \"{}\": not found", ref));
   auto known = image_of(image->image());
   config.limits = cgroups_.supported(std::move(config.limits));
   v1::CreateContainerRequest r;
@@ -61,7 +60,7 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
   return c;
 }
 
-runtime::backend::result<container_record> cri_backend::start_container(const container_record& c) {
+error_or<container_record> cri_backend::start_container(const container_record& c) {
   auto r = container_request<v1::StartContainerRequest>(c.status.id);
   if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
   auto started = c;
@@ -88,7 +87,7 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
   return started;
 }
 
-runtime::backend::outcome cri_backend::signal(const container_record& c, int number) {
+error_or<> cri_backend::signal(const container_record& c, int number) {
   auto r = container_request<v1::StopContainerRequest>(c.status.id);
   if (number == SIGKILL) return ignore_missing(client_.call(r));
   // Its own signal, which runtimes do not know of.
@@ -108,23 +107,18 @@ runtime::backend::outcome cri_backend::signal(const container_record& c, int num
 container_record cri_backend::collect(const container_record& c) {
   if (c.status.state == runtime::container_state::exited) return c;
   auto out = c;
-  // The process ends a moment before the runtime has noted it.
-  for (auto until = std::chrono::steady_clock::now() + 5s;;) {
-    auto status = client_.call(status_request(c.status.id));
-    if (!status && !status.error().is(net::cri::code::not_found)) return c; // Looked at again later.
-    if (!status) {
-      out.status.state = runtime::container_state::exited;
-      out.status.exit_code = 255;
-      out.status.reason = "Unknown";
-      out.status.finished_us = env_->now().time_since_epoch().count();
-      break;
-    }
-    if (status->status().state() == v1::CONTAINER_EXITED) {
-      take_status(status->status(), out.status);
-      break;
-    }
-    if (runtime::is_running(c.status.pid, c.start_ticks) || std::chrono::steady_clock::now() > until) return c;
-    std::this_thread::sleep_for(10ms);
+  auto status = client_.call(status_request(c.status.id));
+  if (!status && !status.error().is(net::cri::code::not_found)) return c; // Looked at again later.
+  if (!status) {
+    out.status.state = runtime::container_state::exited;
+    out.status.exit_code = 255;
+    out.status.reason = "Unknown";
+    out.status.finished_us = env_->now().time_since_epoch().count();
+  } else if (status->status().state() == v1::CONTAINER_EXITED) {
+    take_status(status->status(), out.status);
+  } else {
+    out.is_exit_pending = !runtime::is_running(c.status.pid, c.start_ticks);
+    return out;
   }
   forget(c.status.id);
   if (auto message = runtime::termination_message(out.status.config, out.status.exit_code); !message.empty())
@@ -136,7 +130,7 @@ container_record cri_backend::collect(const container_record& c) {
   return out;
 }
 
-runtime::backend::outcome cri_backend::remove_container(const container_record& c) {
+error_or<> cri_backend::remove_container(const container_record& c) {
   forget(c.status.id);
   runtime::host_logs(where_.data).unlink(c.status.config, c.status.id);
   auto r = container_request<v1::RemoveContainerRequest>(c.status.id);
@@ -145,7 +139,7 @@ runtime::backend::outcome cri_backend::remove_container(const container_record& 
   return net::owned::directory(where_.containers()).remove(c.status.id);
 }
 
-runtime::backend::outcome cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
+error_or<> cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
   if (auto done = runtime::host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
   return runtime::rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep, [&] {
     return outcome_of(client_.call(container_request<v1::ReopenContainerLogRequest>(c.status.id)));

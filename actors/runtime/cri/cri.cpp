@@ -2,7 +2,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/image_calls.hpp"
-#include "actors/runtime/cri/image_import.hpp"
 #include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/cri/network_file.hpp"
 #include "actors/runtime/cri/remote_session.hpp"
@@ -10,10 +9,10 @@
 #include "actors/runtime/network_switch.hpp"
 #include "actors/runtime/pods.hpp"
 #include "actors/runtime/sessions.hpp"
+#include "policies/text/error.hpp"
 #include <caf/actor_system.hpp>
 #include <chrono>
 #include <fmt/format.h>
-#include <thread>
 
 namespace troupe::actors::cri {
 
@@ -23,7 +22,7 @@ using runtime::disk_usage;
 using runtime::image_info;
 
 /// A null handle for an image that is not there.
-outcome<shared<image_info>> handle_of(outcome<std::optional<image_info>> found) {
+error_or<shared<image_info>> handle_of(error_or<std::optional<image_info>> found) {
   if (!found) return tl::unexpected(std::move(found.error()));
   auto& image = *found;
   return image ? share(std::move(*image)) : shared<image_info>{};
@@ -49,7 +48,7 @@ runtime::images_actor::behavior_type images(runtime::images_state::self_pointer 
         return state->in_lane<shared<image_info>>(request->image,
                                                   [=] { return handle_of(pull_image(*client, *request)); });
       },
-      [](stats_atom, const std::string&) { return runtime::pull_progress{}; },
+      [](runtime::progress_atom, const std::string&) { return runtime::pull_progress{}; },
       [=](status_atom, const std::string& name) {
         return state->in_lane<shared<image_info>>("read", [=] { return handle_of(find_image(*client, name)); });
       },
@@ -83,23 +82,25 @@ tl::expected<std::string, net::cri::failure> ask_for_streams(net::cri::client& c
 
 } // namespace
 
-std::string complaint(const std::string& endpoint) {
+error_or<> check_endpoint(const std::string& endpoint) {
   net::cri::client client(endpoint);
   v1::VersionRequest r;
   r.set_version("v1");
   auto version = client.call(r);
   if (version) return {};
   if (!version.error().is(net::cri::code::unimplemented))
-    return fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message);
+    return failure(error_code::unavailable,
+                   fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message));
   // Packages of Docker bring containerd so.
-  return fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
-                     "disabled_plugins, and its section must be valid",
-                     endpoint);
+  return failure(error_code::unsupported,
+                 fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
+                             "disabled_plugins, and its section must be valid",
+                             endpoint));
 }
 
-std::string external_network_problem(const std::string& endpoint) {
+error_or<> check_external_network(const std::string& endpoint) {
   net::cri::client client(endpoint);
-  return network_problem(client);
+  return check_network(client);
 }
 
 identity identify(const std::string& endpoint) {
@@ -107,7 +108,7 @@ identity identify(const std::string& endpoint) {
   net::cri::client client(endpoint);
   v1::VersionRequest r;
   r.set_version("v1");
-  for (int attempt = 0; attempt < 20; ++attempt) {
+  for (const auto deadline = std::chrono::steady_clock::now() + 2s; std::chrono::steady_clock::now() < deadline;) {
     if (auto found = client.call(r)) {
       identity out{found->runtime_name(), found->runtime_version()};
       auto status = client.call(v1::StatusRequest{});
@@ -117,7 +118,7 @@ identity identify(const std::string& endpoint) {
       out.groups_policy = status->features().supplemental_groups_policy();
       return out;
     }
-    std::this_thread::sleep_for(100ms);
+    client.wait_for_connection_change(100ms);
   }
   return {};
 }

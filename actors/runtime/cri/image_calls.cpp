@@ -1,6 +1,10 @@
 #include "actors/runtime/cri/image_calls.hpp"
 #include "actors/runtime/cri/messages.hpp"
+#include "net/process/process.hpp"
+#include <filesystem>
+#include <fmt/format.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 namespace troupe::actors::cri {
 
@@ -8,13 +12,11 @@ using runtime::image_info;
 
 namespace {
 
-tl::unexpected<std::string> failed(const net::cri::failure& f) {
-  return tl::unexpected(error_text(f.status, f.message));
-}
+tl::unexpected<troupe::error> failed(const net::cri::failure& f) { return failure(error_text(f.status, f.message)); }
 
 } // namespace
 
-outcome<std::optional<image_info>> find_image(net::cri::client& client, const std::string& name) {
+error_or<std::optional<image_info>> find_image(net::cri::client& client, const std::string& name) {
   v1::ImageStatusRequest r;
   r.mutable_image()->set_image(name);
   auto found = client.call(r);
@@ -22,10 +24,10 @@ outcome<std::optional<image_info>> find_image(net::cri::client& client, const st
   return found->has_image() ? std::optional(image_of(found->image())) : std::nullopt;
 }
 
-outcome<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
+error_or<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
   v1::PullImageRequest r;
   r.mutable_image()->set_image(wanted.image);
-  auto attempt = [&]() -> outcome<std::optional<image_info>> {
+  auto attempt = [&]() -> error_or<std::optional<image_info>> {
     auto done = client.call(r);
     if (!done) return failed(done.error());
     return find_image(client, done->image_ref());
@@ -42,7 +44,7 @@ outcome<std::optional<image_info>> pull_image(net::cri::client& client, const ru
   return attempt();
 }
 
-outcome<image_list> list_images(net::cri::client& client) {
+error_or<image_list> list_images(net::cri::client& client) {
   auto found = client.call(v1::ListImagesRequest{});
   if (!found) return failed(found.error());
   image_list out;
@@ -51,14 +53,14 @@ outcome<image_list> list_images(net::cri::client& client) {
   return out;
 }
 
-outcome<void> remove_image(net::cri::client& client, const std::string& name) {
+error_or<> remove_image(net::cri::client& client, const std::string& name) {
   v1::RemoveImageRequest r;
   r.mutable_image()->set_image(name);
   if (auto done = client.call(r); !done && !done.error().is(net::cri::code::not_found)) return failed(done.error());
   return {};
 }
 
-outcome<runtime::disk_usage> usage_of_images(net::cri::client& client) {
+error_or<runtime::disk_usage> usage_of_images(net::cri::client& client) {
   auto found = client.call(v1::ImageFsInfoRequest{});
   if (!found) return failed(found.error());
   runtime::disk_usage out;
@@ -74,6 +76,53 @@ outcome<runtime::disk_usage> usage_of_images(net::cri::client& client) {
   out.capacity_inodes = s.f_files;
   out.available_inodes = s.f_favail;
   return out;
+}
+
+namespace fs = std::filesystem;
+namespace process = net::process;
+
+namespace {
+
+constexpr std::chrono::minutes limit{10};
+
+/// A layout in a directory becomes an archive, which is all that the program reads.
+error_or<std::string> archive_of(const std::string& directory) {
+  auto out = fmt::format("{}/troupe-image-{}.tar", fs::temp_directory_path().string(), ::getpid());
+  auto done = process::run({.argv = {"tar", "-C", directory, "-cf", out, "."}, .limit = limit});
+  if (!done.ok()) return failure("tar: " + done.err);
+  return out;
+}
+
+} // namespace
+
+std::vector<std::string> imported_names(std::string_view output) {
+  constexpr std::string_view before = "unpacking ", behind = " (sha256:";
+  std::vector<std::string> out;
+  for (std::size_t at = 0; (at = output.find(before, at)) != std::string_view::npos;) {
+    at += before.size();
+    auto end = output.find(behind, at);
+    if (end == std::string_view::npos) break;
+    out.emplace_back(output.substr(at, end - at));
+    at = end;
+  }
+  return out;
+}
+
+error_or<std::vector<std::string>> import_image(const std::string& endpoint, const std::string& path) {
+  constexpr std::string_view scheme = "unix://";
+  auto socket = endpoint.starts_with(scheme) ? endpoint.substr(scheme.size()) : endpoint;
+  if (process::find_program("ctr").empty())
+    return failure("loading images from files requires containerd's ctr command, which is not "
+                   "installed; push the image to a registry instead");
+  std::error_code error;
+  const bool packed = fs::is_directory(path, error);
+  auto file = packed ? archive_of(path) : path;
+  if (!file) return tl::unexpected(file.error());
+  auto done = process::run(
+      {.argv = {"ctr", "--address", socket, "--namespace", "k8s.io", "images", "import", *file}, .limit = limit});
+  if (packed) fs::remove(*file, error);
+  if (!done.ok()) return tl::unexpected(done.err.empty() ? "ctr could not import " + path : done.err);
+  return imported_names(done.out);
 }
 
 } // namespace troupe::actors::cri

@@ -40,8 +40,8 @@ std::string with_cgroup_driver_hint(std::string error) {
   return error + R"(; upgrade CRI-O to 1.28 or later, or set cgroup_manager = "cgroupfs" and conmon_cgroup = "pod")";
 }
 
-runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
-                                           const policies::oci::resources& limits) {
+error_or<> apply_pod_cgroup(const runtime::cgroups& groups, const std::string& path,
+                            const policies::oci::resources& limits) {
   if (policies::oci::is_slice(path)) {
     const auto properties = policies::oci::slice_properties(groups.version(), groups.supported(limits));
     if (auto started = net::systemd::start_slice(unit_of(path), properties); !started) return started;
@@ -52,7 +52,8 @@ runtime::cgroups::outcome apply_pod_cgroup(const runtime::cgroups& groups, const
 
 std::vector<std::string> remove_pod_cgroup(const runtime::cgroups& groups, const runtime::owned_cgroup& group) {
   if (policies::oci::is_slice(group.path()) && groups.exists(group))
-    if (const auto stopped = net::systemd::stop_slice(unit_of(group.path())); !stopped) return {stopped.error()};
+    if (const auto stopped = net::systemd::stop_slice(unit_of(group.path())); !stopped)
+      return {stopped.error().message()};
   return groups.remove(group);
 }
 

@@ -1,10 +1,10 @@
 #include "actors/runtime/embedded/cgroups.hpp"
-#include "actors/framework/metrics/scoped_timer.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/user_namespace.hpp"
-#include "policies/runtime/interface/control_group.hpp"
+#include "policies/runtime/interface/usage.hpp"
 #include "policies/runtime/slice.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -94,7 +94,7 @@ oci::resources cgroups::supported(oci::resources limits) const {
 
 bool cgroups::has_oom_groups() const { return version_ == oci::cgroup_version::v2 && has_controller("memory"); }
 
-cgroups::outcome cgroups::open_top() const {
+error_or<> cgroups::open_top() const {
   if (version_ == oci::cgroup_version::v1 || !usable_) return {};
   // In a cgroup that has processes, the kernel rejects the memory controller but accepts cpu and pids. The cgroup then
   // becomes threaded, and no process can leave it. So the processes move first, and one write enables all controllers.
@@ -109,14 +109,14 @@ cgroups::outcome cgroups::open_top() const {
   for (int i = 1;; ++i) {
     for (int pid : pids_in(mount_ + "/cgroup.procs")) {
       if (::mkdir((mount_ + "/init").c_str(), 0755) != 0 && errno != EEXIST)
-        return files::failure("create cgroup /init");
+        return files::errno_failure("create cgroup /init");
       (void)enter("/init", pid);
     }
     if (auto done = open(); done || i == tries) return done;
   }
 }
 
-cgroups::outcome cgroups::make(const std::string& path, const oci::resources& limits) const {
+error_or<> cgroups::make(const std::string& path, const oci::resources& limits) const {
   if (!usable_) return {};
   const auto durations_of = [](const char* operation) {
     return actors::metrics::instruments::instance().measure(
@@ -137,7 +137,8 @@ cgroups::outcome cgroups::make(const std::string& path, const oci::resources& li
           (void)files::put(base + path.substr(0, slash) + "/cgroup.subtree_control", c);
       }
       const auto directory = base + path.substr(0, at);
-      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return files::failure("create cgroup " + path);
+      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST)
+        return files::errno_failure("create cgroup " + path);
       // runc walks this path as the root user of a pod's user namespace, and the node's umask would keep it out.
       (void)net::owned::directory(directory).set_mode(0755);
     }
@@ -147,7 +148,7 @@ cgroups::outcome cgroups::make(const std::string& path, const oci::resources& li
   return {};
 }
 
-cgroups::outcome cgroups::enter(const std::string& path, int pid) const {
+error_or<> cgroups::enter(const std::string& path, int pid) const {
   if (!usable_) return {};
   auto text = fmt::to_string(pid);
   if (version_ == oci::cgroup_version::v2) return files::put(file("", path, "cgroup.procs"), text);

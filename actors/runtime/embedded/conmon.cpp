@@ -21,11 +21,12 @@ namespace {
 constexpr std::chrono::seconds create_limit{60};
 
 /// conmon cuts its log path at the first colon, so it reaches such a directory through a link in the bundle.
-tl::expected<std::string, std::string> log_path_for_conmon(const conmon_launch& w) {
+error_or<std::string> log_path_for_conmon(const conmon_launch& w) {
   if (w.log_path.find(':') == std::string::npos) return w.log_path;
   const std::filesystem::path log = w.log_path;
   const auto link = w.bundle + "/logs";
-  if (::symlink(log.parent_path().c_str(), link.c_str()) != 0 && errno != EEXIST) return files::failure("symlink");
+  if (::symlink(log.parent_path().c_str(), link.c_str()) != 0 && errno != EEXIST)
+    return files::errno_failure("symlink");
   return link + "/" + log.filename().string();
 }
 
@@ -47,14 +48,14 @@ text::command_line arguments(const conmon_launch& w, const std::string& log_path
 }
 
 /// One line of JSON: {"data": <pid>} or {"data": -1, "message": "…"}.
-tl::expected<std::uint32_t, std::string> read_answer(int n, const std::string& runtime_log) {
+error_or<std::uint32_t> read_answer(int n, const std::string& runtime_log) {
   std::string text;
   auto deadline = std::chrono::steady_clock::now() + create_limit;
   while (text.find('\n') == std::string::npos) {
     auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd p{n, POLLIN, 0};
     if (left.count() <= 0 || ::poll(&p, 1, static_cast<int>(left.count())) == 0)
-      return tl::unexpected(std::string("timed out waiting for the runtime"));
+      return failure("timed out waiting for the runtime");
     char buffer[4096];
     auto got = ::read(n, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
@@ -62,21 +63,21 @@ tl::expected<std::uint32_t, std::string> read_answer(int n, const std::string& r
     text.append(buffer, static_cast<std::size_t>(got));
   }
   const auto doc = api::parse_stored(text.substr(0, text.find('\n'))); // The message can quote any bytes.
-  if (!doc.is_object()) return tl::unexpected(std::string("conmon exited without a response"));
+  if (!doc.is_object()) return failure("conmon exited without a response");
   auto pid = api::int_at(doc, {"data"}, api::int_at(doc, {"pid"}, -1));
   if (pid > 0) return static_cast<std::uint32_t>(pid);
-  return tl::unexpected("OCI runtime create failed: " +
+  return failure("OCI runtime create failed: " +
                         policies::oci::runtime_error_message(files::read(runtime_log).value_or(""),
                                                              api::string_at(doc, {"message"})));
 }
 
 } // namespace
 
-tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what) {
+error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
   const auto log_path = log_path_for_conmon(what);
   if (!log_path) return tl::unexpected(log_path.error());
   int pipes[2];
-  if (::pipe2(pipes, O_CLOEXEC) != 0) return files::failure("pipe");
+  if (::pipe2(pipes, O_CLOEXEC) != 0) return files::errno_failure("pipe");
   net::process::fd in(pipes[0]), out(pipes[1]);
   constexpr int sync_target = 3;
   auto started = net::process::start({.argv = arguments(what, *log_path),
@@ -90,14 +91,14 @@ tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what)
   if (!started) return tl::unexpected(started.error());
   // It forks at once: the one started here only writes the pid of the one that stays.
   auto code = net::process::reap(*started);
-  if (code != 0) return tl::unexpected(fmt::format("conmon failed with exit code {}", code));
+  if (code != 0) return failure(fmt::format("conmon failed with exit code {}", code));
   return read_answer(in.number(), runtime_log_of(what));
 }
 
-tl::expected<void, std::string> conmon_control(const std::string& bundle, std::string_view line) {
+error_or<> conmon_control(const std::string& bundle, std::string_view line) {
   net::process::fd pipe(::open((bundle + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
-  if (!pipe) return files::failure("open control pipe");
-  if (::write(pipe.number(), line.data(), line.size()) < 0) return files::failure("write control pipe");
+  if (!pipe) return files::errno_failure("open control pipe");
+  if (::write(pipe.number(), line.data(), line.size()) < 0) return files::errno_failure("write control pipe");
   return {};
 }
 

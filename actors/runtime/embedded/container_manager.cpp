@@ -1,9 +1,7 @@
 #include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/conmon.hpp"
-#include "actors/runtime/embedded/root_checks.hpp"
 #include "actors/runtime/embedded/root_path.hpp"
-#include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
@@ -11,12 +9,12 @@
 #include "net/process/process.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/api/documents/document.hpp"
-#include "policies/runtime/capabilities.hpp"
 #include "policies/runtime/cdi.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
 #include "policies/runtime/mounts.hpp"
 #include "policies/runtime/pull_error.hpp"
 #include "policies/runtime/security_check.hpp"
+#include "policies/runtime/spec.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -60,9 +58,9 @@ std::uint64_t capability_bounds() {
   return mask;
 }
 
-tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
+error_or<oci::device_node> device_at(const oci::device& d) {
   struct stat s{};
-  if (::stat(d.host_path.c_str(), &s) != 0) return files::failure("device " + d.host_path);
+  if (::stat(d.host_path.c_str(), &s) != 0) return files::errno_failure("device " + d.host_path);
   if (!S_ISCHR(s.st_mode) && !S_ISBLK(s.st_mode)) return tl::unexpected(d.host_path + " is not a device");
   return oci::device_node{.path = d.container_path.empty() ? d.host_path : d.container_path,
                           .type = S_ISCHR(s.st_mode) ? 'c' : 'b',
@@ -93,7 +91,7 @@ std::vector<oci::device_node> all_devices() {
 }
 
 /// Adds devices that are described in /etc/cdi and /var/run/cdi to the configuration of a container.
-tl::expected<void, std::string> add_cdi_devices(api::json::object& spec, const std::vector<std::string>& names) {
+error_or<> add_cdi_devices(api::json::object& spec, const std::vector<std::string>& names) {
   if (names.empty()) return {};
   std::vector<api::json::value> descriptions;
   for (std::string directory : {"/etc/cdi", "/var/run/cdi"})
@@ -129,31 +127,31 @@ bool only_whiteouts_failed(const std::string& errors) {
 }
 
 /// `source` is empty if the image does not have the directory.
-files::outcome fill_declared_volume(const std::string& source, const std::string& volume, std::int64_t owner) {
+error_or<> fill_declared_volume(const std::string& source, const std::string& volume, std::int64_t owner) {
   if (auto done = files::make_directories(volume); !done) return done;
   if (source.empty())
     return net::owned::directory(volume).self().and_then(
         [&](const auto& made) { return made.set_owner(owner, owner); });
   auto copied = net::process::run(
       {.argv = {"cp", "-a", source + "/.", volume}, .env = {"LC_ALL=C"}, .limit = volume_copy_timeout});
-  if (copied.timed_out) return tl::unexpected(std::string("the copy timed out"));
+  if (copied.timed_out) return failure("the copy timed out");
   if (!copied.ok() && !only_whiteouts_failed(copied.err)) return tl::unexpected(copied.err);
   return {};
 }
 
 /// Creates a writable directory with a copy of the image's files for each path, and returns the mounts for them.
 /// Skips paths at or below one of `pod_mounts`: data that the pod keeps in a volume must not go elsewhere.
-tl::expected<std::vector<oci::mount_point>, std::string>
-create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::mount_point>& pod_mounts) {
+error_or<std::vector<oci::mount_point>> create_declared_volumes(const declared_volumes& volumes,
+                                                                const std::vector<oci::mount_point>& pod_mounts) {
   std::vector<oci::mount_point> out;
   if (volumes.paths.empty()) return out;
   std::error_code error;
   const std::string root = fs::canonical(volumes.root, error);
-  if (error) return tl::unexpected(fmt::format("open {}: {}", volumes.root, error.message()));
+  if (error) return failure(fmt::format("open {}: {}", volumes.root, error.message()));
   std::set<std::string> wanted, taken;
   for (auto& path : volumes.paths) {
     const auto found = mount_destination(root, path);
-    if (!found) return tl::unexpected("failed to create the image's volume: " + found.error());
+    if (!found) return failure("failed to create the image's volume", found.error());
     wanted.insert(*found);
   }
   // A link that cannot be resolved in the image may be hidden by one of the pod's volumes.
@@ -167,12 +165,12 @@ create_declared_volumes(const declared_volumes& volumes, const std::vector<oci::
     if (present && !fs::is_directory(root + path, error)) continue;
     auto volume = fmt::format("{}/{}", volumes.storage, out.size());
     if (auto done = fill_declared_volume(present ? root + path : "", volume, volumes.first_user); !done)
-      return tl::unexpected(fmt::format("failed to create the image's volume {}: {}", path, done.error()));
+      return failure(fmt::format("failed to create the image's volume {}", path), done.error());
     if (volumes.first_user != 0) {
       auto reachable = fmt::format("{}/volume-{}", volumes.mount_points, out.size());
       if (auto done = files::make_directories(reachable); !done) return tl::unexpected(done.error());
       if (::mount(volume.c_str(), reachable.c_str(), nullptr, MS_BIND, nullptr) != 0)
-        return files::failure("mount the image's volume " + path);
+        return files::errno_failure("mount the image's volume " + path);
       volume = std::move(reachable);
     }
     out.push_back({.host_path = std::move(volume), .container_path = path});
@@ -188,9 +186,9 @@ std::string go_text(int error) {
 }
 
 /// A profile in the form of the OCI runtime configuration, as containerd takes it.
-backend::result<api::json::object> seccomp_file(const std::string& path) {
+error_or<api::json::object> seccomp_file(const std::string& path) {
   auto refuse = [&](std::string_view why) {
-    return tl::unexpected(fmt::format("cannot load seccomp profile \"{}\": {}", path, why));
+    return failure(fmt::format("cannot load seccomp profile \"{}\": {}", path, why));
   };
   auto text = files::read(path, 4 * 1024 * 1024);
   if (!text) return refuse(fmt::format("open {}: {}", path, go_text(errno)));
@@ -219,16 +217,16 @@ container_manager::container_manager(const embedded_config& config, const enviro
   limits_.huge_pages = cgroups_.limits_huge_pages();
 }
 
-backend::result<std::string> container_manager::installed_program(const std::string& handler) const {
+error_or<std::string> container_manager::installed_program(const std::string& handler) const {
   const auto program = oci::program_of_handler(handler, config_.handlers);
   if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
-    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
-                                      program.empty() ? "known" : "installed"));
+    return failure(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
+                               program.empty() ? "known" : "installed"));
   return std::string(program);
 }
 
-backend::outcome container_manager::mount_root(const sandbox_record& s, const container_record& c,
-                                               const stored_image& image) {
+error_or<> container_manager::mount_root(const sandbox_record& s, const container_record& c,
+                                         const stored_image& image) {
   auto layer = where_.layer(c.status.id);
   auto root = where_.container(c.status.id) + "/rootfs";
   for (auto& path : {layer + "/upper", layer + "/work", root})
@@ -256,27 +254,27 @@ backend::outcome container_manager::mount_root(const sandbox_record& s, const co
 namespace {
 
 /// A file or directory of an image, as a mount of its own: what the image's links say does not count outside of it.
-backend::outcome pin_below(const std::string& root, const std::string& path, const std::string& at) {
+error_or<> pin_below(const std::string& root, const std::string& path, const std::string& at) {
   auto found = files::open_in_root(root, path, O_PATH | O_CLOEXEC);
   struct stat s{};
   if (!found || ::fstat(found.number(), &s) != 0)
-    return tl::unexpected(fmt::format("subPath \"{}\" does not exist in the image volume", path));
+    return failure(fmt::format("subPath \"{}\" does not exist in the image volume", path));
   auto made = S_ISDIR(s.st_mode) ? files::make_directories(at) : files::write(at, "");
   if (!made) return made;
   auto from = fmt::format("/proc/self/fd/{}", found.number());
-  if (::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) != 0) return files::failure("mount " + path);
+  if (::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) != 0) return files::errno_failure("mount " + path);
   return {};
 }
 
 } // namespace
 
-backend::outcome container_manager::mount_image_volumes(container_record& c) {
+error_or<> container_manager::mount_image_volumes(container_record& c) {
   auto directory = where_.container(c.status.id) + "/images";
   std::size_t number = 0;
   for (auto& m : c.status.config.mounts) {
     if (m.image.empty()) continue;
     auto image = images_.find(m.image);
-    if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", m.image));
+    if (!image) return failure(fmt::format("image \"{}\": not found", m.image));
     m.host_path = fmt::format("{}/{}", directory, number++);
     if (auto made = files::make_directories(m.host_path); !made) return made;
     auto lowers = stack_layers(images_.layers(), image->layers, m.host_path + ".implied");
@@ -300,8 +298,8 @@ std::string container_manager::pid_namespace(const sandbox_record& s, const cont
   return s.pause_pid != 0 ? fmt::format("/proc/{}/ns/pid", s.pause_pid) : std::string();
 }
 
-backend::result<oci::spec_input> container_manager::spec_input(const sandbox_record& s, const container_record& c,
-                                                               const stored_image& image) const {
+error_or<oci::spec_input> container_manager::spec_input(const sandbox_record& s, const container_record& c,
+                                                        const stored_image& image) const {
   auto& pod = s.status.config;
   auto root = where_.container(c.status.id) + "/rootfs";
   auto who = oci::resolve_identity(image.user, c.status.config.secure,
@@ -342,7 +340,7 @@ backend::result<oci::spec_input> container_manager::spec_input(const sandbox_rec
   static const auto cgroup_options = oci::unified_cgroup_options(files::read("/proc/self/mounts").value_or(""));
   in.machine.unified_cgroup_options = cgroup_options;
   auto& secure = c.status.config.secure;
-  if (auto why = se_linux_complaint(secure); !why.empty()) return tl::unexpected(why);
+  if (auto done = check_se_linux(secure); !done) return failure(done.error());
   if (auto settled = settle_read_only(in.container.mounts); !settled) return tl::unexpected(settled.error());
   auto app_armor = app_armor_for(secure);
   if (!app_armor) return tl::unexpected(app_armor.error());
@@ -370,11 +368,11 @@ std::string program_of(const layout& where, const std::string& container) {
   return valid ? saved : std::string(oci::default_program);
 }
 
-backend::result<container_record> container_manager::create(const sandbox_record& s, container_record c) {
+error_or<container_record> container_manager::create(const sandbox_record& s, container_record c) {
   auto& config = c.status.config;
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
-  if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", ref));
+  if (!image) return failure(fmt::format("image \"{}\": not found", ref));
   const auto program = installed_program(s.status.config.handler);
   if (!program) return tl::unexpected(program.error());
   auto directory = where_.container(c.status.id);
@@ -383,7 +381,7 @@ backend::result<container_record> container_manager::create(const sandbox_record
   c.status.image_ref = image->digests.empty() ? image->id : image->digests.front();
   c.cgroup = s.cgroup + "/" + c.status.id;
   c.stop_signal = oci::signal_number(config.stop_signal.empty() ? image->stop_signal : config.stop_signal);
-  auto make = [&]() -> outcome {
+  auto make = [&]() -> error_or<> {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
     if (auto first = s.status.config.first_user; first != 0)
       if (auto done = let_through(where_.run, where_.containers(), c.status.id, first); !done) return done;
@@ -397,11 +395,11 @@ backend::result<container_record> container_manager::create(const sandbox_record
     c.status.groups.assign(in->who.groups.begin(), in->who.groups.end());
     auto spec = oci::container_spec(*in);
     if (!spec)
-      return tl::unexpected(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
-                                        c.status.id, spec.error()));
+      return failure(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}", c.status.id,
+                                 spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
-    if (auto error = oci::security_violation(s.status.config, config.secure, *spec); !error.empty())
-      return tl::unexpected("the container would violate its security context: " + error);
+    if (auto valid = oci::check_security(s.status.config, config.secure, *spec); !valid)
+      return failure("the container would violate its security context", valid.error());
     if (!config.secure.privileged)
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     // A variable from a Secret can have any bytes.
@@ -421,11 +419,11 @@ backend::result<container_record> container_manager::create(const sandbox_record
   return c;
 }
 
-backend::result<container_record> container_manager::start(const container_record& c) {
+error_or<container_record> container_manager::start(const container_record& c) {
   auto started = c;
   auto& status = started.status;
   auto bundle = where_.container(status.id);
-  auto fail = [&](std::string why) -> tl::unexpected<std::string> {
+  auto fail = [&](std::string why) -> tl::unexpected<error> {
     release(c);
     started.status.state = container_state::exited;
     started.status.exit_code = start_error_code;
@@ -433,9 +431,9 @@ backend::result<container_record> container_manager::start(const container_recor
     started.status.message = why;
     started.status.finished_us = now_us();
     owner_.report(save(started), "save the exit of the container", status.id);
-    return tl::unexpected(std::move(why));
+    return troupe::failure(std::move(why));
   };
-  if (!files::exists(bundle + "/config.json")) return tl::unexpected("container " + status.id + " is not prepared");
+  if (!files::exists(bundle + "/config.json")) return failure("container " + status.id + " is not prepared");
   auto program = program_of(where_, status.id);
   auto pid = start_conmon({.id = status.id,
                            .name = status.config.name,
@@ -447,29 +445,29 @@ backend::result<container_record> container_manager::start(const container_recor
                            .tty = status.config.tty,
                            .in = status.config.in,
                            .in_once = status.config.in_once});
-  if (!pid) return fail("failed to create task: " + pid.error());
+  if (!pid) return fail("failed to create task: " + pid.error().message());
   if (auto done = check_device_mounts(program, *pid, status.config); !done)
-    return fail("failed to create task: " + done.error());
-  if (auto done = release_nested_volumes(bundle); !done) return fail(done.error());
+    return fail("failed to create task: " + done.error().message());
+  if (auto done = release_nested_volumes(bundle); !done) return fail(done.error().message());
   status.pid = *pid;
   started.start_ticks = start_ticks(*pid);
   status.state = container_state::running;
   status.started_us = now_us();
   // Saved before it runs: whoever finds it running must find it in the file too.
-  if (auto done = save(started); !done) return fail(done.error());
-  if (auto done = execute(started); !done) return fail("failed to start task: " + done.error());
+  if (auto done = save(started); !done) return fail(done.error().message());
+  if (auto done = execute(started); !done) return fail("failed to start task: " + done.error().message());
   exits_.watch(status.id, status.pid);
   exits_.watch(status.id, conmon_pid(bundle));
   return started;
 }
 
-backend::outcome container_manager::execute(const container_record& c) const {
+error_or<> container_manager::execute(const container_record& c) const {
   const auto& id = c.status.id;
   const auto program = program_of(where_, id), root = where_.state_of(program);
   const auto fifo = id + "/exec.fifo", fifo_path = root + "/" + fifo;
-  const auto executed = [&]() -> outcome {
+  const auto executed = [&]() -> error_or<> {
     if (wait_for_exec(c.status.pid, c.start_ticks)) return {};
-    return tl::unexpected(std::string("timed out waiting for the OCI runtime to execute the command"));
+    return failure("timed out waiting for the OCI runtime to execute the command");
   };
   // Without hooks, which only CDI devices add, `runc start` just reads and removes the FIFO. The reader is a separate
   // process, because the container would fail with EPIPE if this one died after opening it.
@@ -482,11 +480,11 @@ backend::outcome container_manager::execute(const container_record& c) const {
       return done ? net::owned::directory(root).remove(fifo) : done;
     }
   const auto done = net::process::run({.argv = {program, "--root", root, "start", id}});
-  if (!done.ok()) return tl::unexpected("OCI runtime start failed: " + oci::program_message(done.err));
+  if (!done.ok()) return failure("OCI runtime start failed: " + oci::program_message(done.err));
   return executed();
 }
 
-backend::outcome container_manager::signal(const container_record& c, int number) {
+error_or<> container_manager::signal(const container_record& c, int number) {
   signal_process(c.status.pid, c.start_ticks, number);
   if (number != SIGKILL) return {};
   // With a pid namespace of its own the kernel ends all processes with the first; without, they are ended here.
@@ -535,7 +533,7 @@ void container_manager::release(const container_record& c) {
   (void)net::owned::directory(where_.containers()).unmount(id);
 }
 
-backend::outcome container_manager::remove(const container_record& c) {
+error_or<> container_manager::remove(const container_record& c) {
   host_logs(where_.data).unlink(c.status.config, c.status.id);
   release(c);
   for (auto& parent : {where_.containers(), where_.exits(), where_.layers()})

@@ -14,7 +14,6 @@
 #include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
 #include <csignal>
@@ -61,7 +60,7 @@ public:
     out_.assign(o[0]);
     err_.assign(e[0]);
     auto started = net::process::start({.argv = argv, .files = {{o[1], 1}, {e[1], 2}}, .mask = container_mask});
-    if (!started) return fail(started.error());
+    if (!started) return fail(started.error().message());
     child_ = std::move(*started);
     handle_.assign(child_.handle.release());
     open_ = 2;
@@ -100,26 +99,26 @@ private:
     child_.pid = -1;
     finished_ = true;
     finish();
-    if (done_) wait_for_silence();
-  }
-
-  /// A child of the command may hold the pipes for ever. On a busy machine the time may be over before this thread came
-  /// to read: what it has read is told first, and what lies there is read.
-  void wait_for_silence() {
-    timer_.expires_after(std::chrono::milliseconds(200));
-    timer_.async_wait([me = shared_from_this()](auto ec) {
-      if (!ec) asio::post(me->timer_.get_executor(), [me] { me->end_of_silence(); });
+    if (!done_) return;
+    drain_output(timer_, std::bind_front(&exec_call::has_more_output, this), [me = shared_from_this()] {
+      me->open_ = 0;
+      me->finish();
     });
   }
 
-  void end_of_silence() {
+  bool has_more_output() {
     constexpr int waits_max = 10;
-    if (!done_) return;
-    bool more = std::exchange(heard_, false) || files::has_bytes(out_.native_handle()) ||
-                files::has_bytes(err_.native_handle());
-    if (more && ++waits_ < waits_max) return wait_for_silence();
-    open_ = 0;
-    finish();
+    if (!done_ || ++waits_ >= waits_max) return false;
+    return std::exchange(heard_, false) || files::has_bytes(out_.native_handle()) ||
+           files::has_bytes(err_.native_handle());
+  }
+
+  [[nodiscard]] std::vector<int> members_of_group(int leader) const {
+    std::vector<int> members;
+    for (const auto& name : files::names("/proc"))
+      if (const int pid = text::leading_number<int>(name); pid > 0 && ::getpgid(pid) == leader && in_container_(pid))
+        members.push_back(pid);
+    return members;
   }
 
   void expired() {
@@ -128,7 +127,11 @@ private:
     auto pid = text::leading_number<int>(text);
     // The runtime writes the PID after it has started the command, which would survive the runtime's death.
     if (pid == 0 && --pid_polls_left_ > 0) return expire_after(std::chrono::milliseconds(10));
-    if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) command->signal(SIGKILL);
+    if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) {
+      command->signal(SIGKILL);
+      // The children of a hook would otherwise continue, and interfere with the next hook.
+      net::owned::process::for_each([&] { return members_of_group(pid); }, [](auto& each) { each.signal(SIGKILL); });
+    }
     net::owned::signal_child(child_, SIGKILL);
   }
 
@@ -196,7 +199,7 @@ bool make_pipe(fd& read_end, fd& write_end) {
 std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const session_request& r, weak_handle<> s) {
   auto& what = r.what;
   auto process = process_file(where, r.container, what.command, what.tty);
-  if (!process) return fail(s, exec_failure, process.error());
+  if (!process) return fail(s, exec_failure, process.error().message());
   net::process::launch launch{.argv = exec_arguments(where, r.container, *process, what.tty), .mask = container_mask};
   stream_ends ends;
   fd in, out, err; // The child's sides; closed here when it has them.
@@ -213,7 +216,7 @@ std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const sessio
     launch.files.push_back({err.number(), 2});
   }
   auto started = net::process::start(launch);
-  if (!started) return fail(s, exec_failure, started.error());
+  if (!started) return fail(s, exec_failure, started.error().message());
   ends.child = std::move(*started);
   ends.started_file = *process + ".pid";
   const auto log = std::make_shared<std::string>();
@@ -255,8 +258,8 @@ std::shared_ptr<pump> open_attach(const layout& where, io_thread& io, const sess
 
 } // namespace
 
-backend::result<std::string> process_file(const layout& where, const std::string& container,
-                                          const std::vector<std::string>& command, bool tty) {
+error_or<std::string> process_file(const layout& where, const std::string& container,
+                                   const std::vector<std::string>& command, bool tty) {
   static std::atomic<unsigned> counter{0};
   auto directory = where.container(container);
   const auto spec = api::parse_stored(files::read(directory + "/config.json").value_or(""));
@@ -282,7 +285,7 @@ void run_command(const layout& where, io_thread& io, const std::string& containe
                  const std::vector<std::string>& command, std::uint32_t limit_ms, std::function<bool(int)> in_container,
                  std::function<void(exec_result)> done) {
   const auto process = process_file(where, container, command, false);
-  if (!process) return done({.exit_code = -1, .err = process.error()});
+  if (!process) return done({.exit_code = -1, .err = process.error().message()});
   std::make_shared<exec_call>(io.context(), *process, std::move(in_container), std::move(done))
       ->start(exec_arguments(where, container, *process, false), limit_ms);
 }

@@ -33,12 +33,12 @@ bool copy_compressed(int from, const std::string& to) {
 
 } // namespace
 
-files::outcome compress_file(const std::string& path) {
+error_or<> compress_file(const std::string& path) {
   net::process::fd from(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!from) return files::failure("open " + path);
+  if (!from) return files::errno_failure("open " + path);
   auto temporary = path + ".gz.tmp";
   if (!copy_compressed(from.number(), temporary)) {
-    auto out = files::failure("compress " + path);
+    auto out = files::errno_failure("compress " + path);
     ::unlink(temporary.c_str());
     return out;
   }
@@ -49,8 +49,8 @@ files::outcome compress_file(const std::string& path) {
   return {};
 }
 
-files::outcome rotate_log_file(const std::string& path, const std::string& time, std::uint32_t keep,
-                               const std::function<files::outcome()>& reopen) {
+error_or<> rotate_log_file(const std::string& path, const std::string& time, std::uint32_t keep,
+                           const std::function<error_or<>()>& reopen) {
   // The container would otherwise write into a deleted file until the disk is full.
   if (!files::exists(path)) return reopen();
   auto slash = path.rfind('/');
@@ -61,7 +61,7 @@ files::outcome rotate_log_file(const std::string& path, const std::string& time,
   for (auto& old : plan.remove) ::unlink((directory + "/" + old).c_str());
   for (auto& old : plan.compress)
     if (auto done = compress_file(directory + "/" + old); !done) return done;
-  if (::rename(path.c_str(), rotated.c_str()) != 0) return files::failure("rotate " + path);
+  if (::rename(path.c_str(), rotated.c_str()) != 0) return files::errno_failure("rotate " + path);
   if (auto done = reopen(); !done) {
     // It must not go on writing into a file that readers take for closed.
     (void)::rename(rotated.c_str(), path.c_str());

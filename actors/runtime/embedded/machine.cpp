@@ -1,16 +1,25 @@
 #include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/cgroups.hpp"
 #include "actors/runtime/embedded/conmon.hpp"
 #include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/usage.hpp"
+#include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
+#include "net/cni/plugin.hpp"
 #include "net/owned/directory.hpp"
+#include "net/process/process.hpp"
 #include <algorithm>
 #include <atomic>
 #include <csignal>
+#include <fmt/format.h>
 #include <future>
+#include <linux/magic.h>
 #include <spdlog/spdlog.h>
+#include <sys/resource.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 
 namespace troupe::actors::runtime {
 
@@ -21,7 +30,7 @@ namespace {
 template <class Item, class Remove>
 std::vector<std::string> in_parallel(const std::vector<Item>& items, Remove remove) {
   constexpr std::size_t threads_max = 16;
-  std::vector<backend::outcome> outcomes(items.size());
+  std::vector<error_or<>> outcomes(items.size());
   std::atomic<std::size_t> next = 0;
   std::vector<std::future<void>> threads(std::min(threads_max, items.size()));
   for (auto& thread : threads)
@@ -33,7 +42,7 @@ std::vector<std::string> in_parallel(const std::vector<Item>& items, Remove remo
     thread.get();
   std::vector<std::string> errors;
   for (const auto& done : outcomes)
-    if (!done) errors.push_back(done.error());
+    if (!done) errors.push_back(done.error().message());
   return errors;
 }
 
@@ -62,13 +71,13 @@ std::vector<condition> machine::conditions() {
   return out;
 }
 
-backend::outcome machine::update_qos(const policies::oci::limits_by_cgroup& pods) {
+error_or<> machine::update_qos(const policies::oci::limits_by_cgroup& pods) {
   return apply_qos(pods, config_.all_pods, std::bind_front(&cgroups::make, &cgroups_));
 }
 
 /// The kernel refuses a container more than its pod has: the pod gets room first, and becomes narrower last.
-backend::outcome machine::resize(const sandbox_record& s, const policies::oci::resources& before,
-                                 const std::vector<container_record>& containers) {
+error_or<> machine::resize(const sandbox_record& s, const policies::oci::resources& before,
+                           const std::vector<container_record>& containers) {
   if (auto fits = check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   if (auto done = cgroups_.make(s.cgroup, policies::oci::wider(before, wanted)); !done) return done;
@@ -81,7 +90,7 @@ backend::outcome machine::resize(const sandbox_record& s, const policies::oci::r
   return save(s);
 }
 
-backend::outcome machine::rotate_log(const container_record& c, std::uint32_t keep) {
+error_or<> machine::rotate_log(const container_record& c, std::uint32_t keep) {
   if (auto done = host_logs(where_.data).prepare(c.status.config.log_path); !done) return done;
   return rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep,
                          [&] { return conmon_control(where_.container(c.status.id), conmon_reopen_log); });
@@ -125,8 +134,8 @@ void machine::end_everything() {
 
 std::vector<std::string> machine::purge_everything(bool images) {
   std::vector<std::string> left;
-  auto note = [&](const outcome& done) {
-    if (!done) left.push_back(done.error());
+  auto note = [&](const error_or<>& done) {
+    if (!done) left.push_back(done.error().message());
   };
   auto found = recover();
   std::vector<net::owned::process> watchers;
@@ -148,8 +157,8 @@ std::vector<std::string> machine::purge_everything(bool images) {
   const auto stop = [&](const auto& s) {
     const auto stopped = stop_sandbox(s);
     if (stopped || !files::exists(where_.attachment(s.status.id))) return stopped;
-    warn(stopped.error());
-    return outcome();
+    warn(stopped.error().message());
+    return error_or<>();
   };
   for (auto& error : in_parallel(found.sandboxes, stop)) left.push_back(error);
   for (auto& s : found.sandboxes) note(remove_sandbox(s));
@@ -175,6 +184,81 @@ void end_containers(const embedded_config& config) {
 std::vector<std::string> purge(const embedded_config& config, bool images) {
   machine m(config, environment::production(), std::make_shared<io_thread>());
   return m.purge_everything(images);
+}
+
+namespace {
+
+void check_programs(const embedded_config& config, std::vector<condition>& out) {
+  for (auto [program, package] : {std::pair{"runc", "runc"}, {"conmon", "conmon"}, {"nft", "nftables"}})
+    if (net::process::find_program(program).empty())
+      out.push_back({"MissingProgram", fmt::format("{} is not installed (Debian package {})", program, package), true});
+  if (config.external_network) return;
+  for (auto* plugin : {"bridge", "host-local", "portmap"})
+    if (net::cni::find_plugin(config.cni_path, plugin).empty())
+      out.push_back(
+          {"MissingProgram",
+           fmt::format("the CNI plugin {} was not found in {} (Debian package containernetworking-plugins)", plugin,
+                       config.cni_path),
+           true});
+}
+
+void check_rights(std::vector<condition>& out) {
+  if (::geteuid() != 0) {
+    out.push_back(
+        {"NoRoot", "the embedded runtime needs root; without it use --runtime hollow, which runs no containers", true});
+    return;
+  }
+  auto limits = machine_limits();
+  auto has = [&](std::string_view name) {
+    return std::find(limits.capabilities.begin(), limits.capabilities.end(), name) != limits.capabilities.end();
+  };
+  for (auto* needed : {"CAP_SYS_ADMIN", "CAP_NET_ADMIN", "CAP_MKNOD"})
+    if (!has(needed))
+      out.push_back({"NoCapability",
+                     fmt::format("this process lacks {}, which is required to start containers; if it runs in a "
+                                 "container, add --privileged",
+                                 needed),
+                     true});
+  if (!has("CAP_SYS_RESOURCE"))
+    out.push_back({"NoCapSysResource",
+                   fmt::format("this process lacks CAP_SYS_RESOURCE: the OOM score of containers is never set below {}",
+                               limits.oom_score_min), false});
+  rlimit files{};
+  constexpr rlim_t files_wanted = 4096;
+  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < files_wanted)
+    out.push_back({"FewFiles",
+                   fmt::format("the limit of open files is {}, which restricts the number of pods; raise it with "
+                               "'ulimit -n' or LimitNOFILE",
+                               files.rlim_max),
+                   false});
+}
+
+} // namespace
+
+std::vector<condition> probe_machine(const embedded_config& config) {
+  std::vector<condition> out;
+  check_rights(out);
+  check_programs(config, out);
+  if (auto subnet = net::cni::parse_pod_cidrs(config.pod_cidr); !subnet)
+    out.push_back({"BadSubnet", subnet.error().message(), true});
+  bool v2 = cgroups().version() == policies::oci::cgroup_version::v2;
+  if (!v2 && !files::exists("/sys/fs/cgroup/memory"))
+    out.push_back({"NoCgroups", "no cgroups are mounted at /sys/fs/cgroup", true});
+  if (!cgroups().usable())
+    out.push_back({"NoCgroupDelegation",
+                   "no cgroup is delegated to this user namespace: limits are not enforced, and usage is not measured",
+                   false});
+  // The nearest directory that exists: the data directory itself may be still to be made.
+  auto path = config.data_dir;
+  while (path.size() > 1 && !files::exists(path)) path.erase(std::max<std::size_t>(path.rfind('/'), 1));
+  struct statfs s {};
+  if (::statfs(path.c_str(), &s) == 0 && s.f_type == OVERLAYFS_SUPER_MAGIC)
+    out.push_back({"OverlayOnOverlay",
+                   fmt::format("{} is on an overlay file system, which cannot hold the writable layers of containers: "
+                               "choose another --data-dir",
+                               config.data_dir),
+                   true});
+  return out;
 }
 
 } // namespace troupe::actors::runtime

@@ -5,6 +5,7 @@
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "net/process/user_namespace.hpp"
+#include "policies/text/error.hpp"
 #include <boost/asio/ip/host_name.hpp>
 #include <fcntl.h>
 #include <filesystem>
@@ -22,7 +23,7 @@ namespace troupe::actors::runtime {
 namespace netlink = net::netlink;
 namespace oci = policies::oci;
 
-backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
+error_or<> machine::write_sandbox_files(const sandbox_record& s) {
   auto& config = s.status.config;
   auto directory = where_.sandbox(s.status.id);
   auto resolv = oci::resolv_conf(config.dns);
@@ -38,11 +39,11 @@ backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
   return {};
 }
 
-backend::outcome machine::mount_shm(const sandbox_record& s) {
+error_or<> machine::mount_shm(const sandbox_record& s) {
   auto shm = where_.sandbox(s.status.id) + "/shm";
   if (auto made = files::make_directories(shm); !made) return made;
   if (::mount("shm", shm.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=1777,size=65536k") != 0)
-    return files::failure("mount " + shm);
+    return files::errno_failure("mount " + shm);
   return {};
 }
 
@@ -62,25 +63,25 @@ int sealed_pause() {
 }
 
 /// Makes `path` lead there: the process is named after it.
-backend::outcome place_pause(const std::string& path) {
+error_or<> place_pause(const std::string& path) {
   static const int fd = sealed_pause();
-  if (fd < 0) return files::failure("create the in-memory pause binary");
+  if (fd < 0) return files::errno_failure("create the in-memory pause binary");
   auto target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
   std::error_code ignored;
   if (std::filesystem::read_symlink(path, ignored) == target) return {};
   std::filesystem::remove(path, ignored);
-  if (::symlink(target.c_str(), path.c_str()) != 0) return files::failure("symlink " + path);
+  if (::symlink(target.c_str(), path.c_str()) != 0) return files::errno_failure("symlink " + path);
   return {};
 }
 
 } // namespace
 
 /// The first process of the pod's pid namespace: it reaps orphans, and the namespace lives as long as it does.
-backend::outcome machine::start_pause(sandbox_record& s) {
+error_or<> machine::start_pause(sandbox_record& s) {
   auto program = where_.run + "/pause";
   if (auto done = place_pause(program); !done) return done;
-  const auto start = [&]() -> outcome {
-    if (::unshare(CLONE_NEWPID) != 0) return files::failure("unshare");
+  const auto start = [&]() -> error_or<> {
+    if (::unshare(CLONE_NEWPID) != 0) return files::errno_failure("unshare");
     auto started = net::process::start({.argv = {program}, .new_session = true});
     if (!started) return tl::unexpected(started.error());
     s.pause_pid = static_cast<std::uint32_t>(started->pid);
@@ -98,7 +99,7 @@ bool machine::sandbox_lives(const sandbox_record& s) {
   return s.status.config.host_network || netlink::is_pinned(where_.network_namespace(s.status.id));
 }
 
-backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
+error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
   auto directory = where_.sandbox(s.status.id);
   s.status.created_us = env_->now().time_since_epoch().count();
@@ -106,11 +107,11 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
   if (auto program = containers_.installed_program(config.handler); !program) return tl::unexpected(program.error());
   for (auto& p : config.ports)
     if (p.host_port != 0 && p.proto == oci::protocol::sctp && !config_.external_network)
-      return tl::unexpected(fmt::format(
+      return failure(fmt::format(
           "failed to setup network for sandbox \"{}\": host port {}: SCTP is not supported", s.status.id, p.host_port));
   if (config.first_user != 0 && config.share_processes)
-    return tl::unexpected(std::string("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime"));
-  auto make = [&]() -> outcome {
+    return failure("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime");
+  auto make = [&]() -> error_or<> {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
     // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a pod
     // CIDR or a network result, it counts as one that has to be stopped. An external network stores its result itself.
@@ -152,10 +153,10 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
   return s;
 }
 
-backend::outcome machine::stop_sandbox(const sandbox_record& s) {
+error_or<> machine::stop_sandbox(const sandbox_record& s) {
   network_.forget_ports(s.status.id);
-  outcome out;
-  auto note = [&](outcome done) {
+  error_or<> out;
+  auto note = [&](error_or<> done) {
     if (!done && out) out = std::move(done);
   };
   auto& config = s.status.config;
@@ -181,7 +182,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
   return out;
 }
 
-backend::outcome machine::remove_sandbox(const sandbox_record& s) {
+error_or<> machine::remove_sandbox(const sandbox_record& s) {
   const net::owned::directory sandboxes(where_.sandboxes());
   if (auto done = sandboxes.unmount(s.status.id); !done) return done;
   if (s.status.config.share_processes) (void)cgroups_.remove(own(oci::pause_group(s.cgroup, s.status.id)));

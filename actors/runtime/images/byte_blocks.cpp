@@ -7,9 +7,7 @@
 
 namespace troupe::actors::runtime {
 
-using view_or_error = tl::expected<std::string_view, std::string>;
-
-tl::expected<block_source, std::string> blocks_of_file(const std::string& path, const std::string& digest) {
+error_or<block_source> blocks_of_file(const std::string& path, const std::string& digest) {
   struct open_file {
     net::process::fd file;
     net::registry::digester sum;
@@ -18,17 +16,17 @@ tl::expected<block_source, std::string> blocks_of_file(const std::string& path, 
   };
   auto from = std::make_shared<open_file>();
   from->file.reset(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!from->file) return files::failure("open " + path);
-  return [from, path, digest]() -> view_or_error {
+  if (!from->file) return files::errno_failure("open " + path);
+  return [from, path, digest]() -> error_or<std::string_view> {
     if (from->ended) return std::string_view();
     auto n = ::read(from->file.number(), from->buffer.data(), from->buffer.size());
-    if (n < 0) return files::failure("read " + path);
+    if (n < 0) return files::errno_failure("read " + path);
     std::string_view out(from->buffer.data(), static_cast<std::size_t>(n));
     if (!digest.empty()) from->sum.add(out);
     if (n > 0) return out;
     from->ended = true;
     if (auto found = digest.empty() ? digest : from->sum.text(); found != digest)
-      return tl::unexpected(fmt::format("the layer's digest is {}, not {}", found, digest));
+      return failure(fmt::format("the layer's digest is {}, not {}", found, digest));
     return out;
   };
 }
@@ -42,7 +40,7 @@ block_source unzipped(block_source packed) {
   auto s = std::make_shared<stream>();
   isal_inflate_init(&s->state);
   s->state.crc_flag = ISAL_GZIP;
-  return [s, packed = std::move(packed)]() -> view_or_error {
+  return [s, packed = std::move(packed)]() -> error_or<std::string_view> {
     auto& z = s->state;
     while (true) {
       if (z.avail_in == 0 && !s->ended) {
@@ -59,11 +57,10 @@ block_source unzipped(block_source packed) {
       }
       z.next_out = s->out.get();
       z.avail_out = block_pipe::block_size;
-      if (auto r = isal_inflate(&z); r < 0) return tl::unexpected(fmt::format("gzip: invalid data ({})", r));
+      if (auto r = isal_inflate(&z); r < 0) return failure(fmt::format("gzip: invalid data ({})", r));
       if (auto n = block_pipe::block_size - z.avail_out; n > 0)
         return std::string_view(reinterpret_cast<char*>(s->out.get()), n);
-      if (s->ended && z.avail_in == 0 && z.block_state != ISAL_BLOCK_FINISH)
-        return tl::unexpected(std::string("gzip: unexpected EOF"));
+      if (s->ended && z.avail_in == 0 && z.block_state != ISAL_BLOCK_FINISH) return failure("gzip: unexpected EOF");
     }
   };
 }
@@ -84,14 +81,14 @@ void block_pipe::push(std::size_t size) {
   changed_.notify_all();
 }
 
-void block_pipe::finish(std::string error) {
+void block_pipe::finish(error_or<> outcome) {
   std::lock_guard guard(mutex_);
   finished_ = true;
-  error_ = std::move(error);
+  outcome_ = std::move(outcome);
   changed_.notify_all();
 }
 
-view_or_error block_pipe::next() {
+error_or<std::string_view> block_pipe::next() {
   std::unique_lock guard(mutex_);
   changed_.wait(guard, [&] { return finished_ || taken_ < written_; });
   if (taken_ < written_) {
@@ -99,7 +96,7 @@ view_or_error block_pipe::next() {
     changed_.notify_all();
     return std::string_view(b.bytes.get(), b.size);
   }
-  if (!error_.empty()) return tl::unexpected(error_);
+  if (!outcome_) return failure(outcome_.error());
   return std::string_view();
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -7,17 +8,15 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::runtime {
 
 /// The next bytes of something, valid until the next call; none at its end. Blocks.
-using block_source = std::function<tl::expected<std::string_view, std::string>()>;
+using block_source = std::function<error_or<std::string_view>()>;
 
 /// A file whose digest is found wrong at its end; an empty digest is not checked.
-[[nodiscard]] tl::expected<block_source, std::string> blocks_of_file(const std::string& path,
-                                                                     const std::string& digest);
+[[nodiscard]] error_or<block_source> blocks_of_file(const std::string& path, const std::string& digest);
 
 /// The plain bytes of a gzip file, also one of several parts.
 [[nodiscard]] block_source unzipped(block_source packed);
@@ -33,10 +32,10 @@ public:
   /// So many bytes of it are filled.
   void push(std::size_t size);
   /// The last call of the writer; an error ends the reader's work.
-  void finish(std::string error = {});
+  void finish(error_or<> outcome = {});
 
   /// The reader's side: as a block source.
-  [[nodiscard]] tl::expected<std::string_view, std::string> next();
+  [[nodiscard]] error_or<std::string_view> next();
   /// The last call of the reader.
   void abandon();
 
@@ -50,7 +49,7 @@ private:
   std::vector<block> ring_{16};
   std::uint64_t written_ = 0, taken_ = 0; ///< blocks; the one before `taken_` is in the reader's hands
   bool finished_ = false, abandoned_ = false;
-  std::string error_;
+  error_or<> outcome_;
 };
 
 } // namespace troupe::actors::runtime

@@ -16,13 +16,15 @@
 namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
-using outcome = tl::expected<void, std::string>;
 
-template <class Visitor> void describe(Visitor&& v, stored_image& x) {
-  v("x.id, x.tags, x.digests, x.layers, x.size_bytes, x.entrypoint, x.cmd, x.env, x.volumes, x.working_dir, x.user, "
-    "x.stop_signal",
-    x.id, x.tags, x.digests, x.layers, x.size_bytes, x.entrypoint, x.cmd, x.env, x.volumes, x.working_dir, x.user,
-    x.stop_signal);
+auto saved_fields(stored_image& x) {
+  using codec::required;
+  return codec::all_fields(x, required("id", x.id), required("tags", x.tags), required("digests", x.digests),
+                           required("layers", x.layers), required("size_bytes", x.size_bytes),
+                           required("entrypoint", x.entrypoint), required("cmd", x.cmd), required("env", x.env),
+                           required("volumes", x.volumes), required("working_dir", x.working_dir),
+                           required("user", x.user), required("stop_signal", x.stop_signal),
+                           codec::unsaved(x.opened_by));
 }
 
 oci::image_config stored_image::run() const {
@@ -80,12 +82,13 @@ std::vector<stored_image> image_store::list() const {
 bool image_store::has_lost_index() const {
   const auto exists = [&](auto* name) { return files::exists(directory_ + name); };
   const auto readable = [&](auto* name) {
-    return api::parse_stored(files::read(directory_ + name).value_or("")).is_array();
+    std::vector<stored_image> images;
+    return from_json(files::read(directory_ + name).value_or(""), images);
   };
   return std::ranges::any_of(index_files, exists) && std::ranges::none_of(index_files, readable);
 }
 
-outcome image_store::write_index(const std::vector<stored_image>& all) {
+error_or<> image_store::write_index(const std::vector<stored_image>& all) {
   // The names of new layers must be durable before an index refers to them.
   if (auto done = storage::files::with_message(storage::files::sync(layer_root())); !done) return done;
   const auto text = to_json(all);
@@ -110,12 +113,12 @@ std::optional<stored_image> image_store::find(const std::string& text) const {
   return std::nullopt;
 }
 
-tl::expected<stored_image, std::string> image_store::add(const source& from) {
+error_or<stored_image> image_store::add(const source& from) {
   auto config = oci::parse_config(from.config);
   if (!config) return tl::unexpected(config.error());
   if (config->diff_ids.size() != from.layer_files.size())
-    return tl::unexpected(fmt::format("the image has {} layers, but its configuration lists {}",
-                                      from.layer_files.size(), config->diff_ids.size()));
+    return failure(fmt::format("the image has {} layers, but its configuration lists {}", from.layer_files.size(),
+                               config->diff_ids.size()));
   layer_store::hold held(layers_);
   auto size = from.config.size();
   for (std::size_t i = 0; i < from.layer_files.size(); ++i) {
@@ -129,8 +132,8 @@ tl::expected<stored_image, std::string> image_store::add(const source& from) {
   return record(from.config, size, from.tags, from.digests);
 }
 
-tl::expected<stored_image, std::string> image_store::record(const std::string& text, std::uint64_t size, names tags,
-                                                            const names& digests) {
+error_or<stored_image> image_store::record(const std::string& text, std::uint64_t size, names tags,
+                                           const names& digests) {
   auto config = oci::parse_config(text);
   if (!config) return tl::unexpected(config.error());
   lock held(directory_);
@@ -159,10 +162,10 @@ tl::expected<stored_image, std::string> image_store::record(const std::string& t
   return image;
 }
 
-outcome image_store::add_tag(const std::string& image, const std::string& tag) {
+error_or<> image_store::add_tag(const std::string& image, const std::string& tag) {
   lock held(directory_);
   const auto found = find(image);
-  if (!found) return tl::unexpected("no such image: " + image);
+  if (!found) return failure("no such image: " + image);
   auto all = list();
   for (auto& each : all) {
     std::erase(each.tags, tag);
@@ -171,7 +174,7 @@ outcome image_store::add_tag(const std::string& image, const std::string& tag) {
   return write_index(all);
 }
 
-outcome image_store::remove(const std::string& text) {
+error_or<> image_store::remove(const std::string& text) {
   lock held(directory_);
   auto found = find(text);
   if (!found) return {};
@@ -205,12 +208,6 @@ void image_store::clean() {
   // Layers are removed only when both copies of the index agree that no image uses them.
   if (!std::ranges::all_of(index_files, is_current) && (all.empty() || !write_index(all))) return;
   layers_.sweep(layer_names(all));
-}
-
-pull_progress image_store::progress(const std::string& image) const {
-  std::lock_guard guard(mutex_);
-  auto found = pulls_.find(image);
-  return found == pulls_.end() ? pull_progress{} : pull_progress{found->second->done, found->second->total};
 }
 
 disk_usage image_store::usage() const {

@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/work_directory.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/text/error.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <sys/utsname.h>
@@ -16,12 +17,12 @@ std::string blob_path(const std::string& directory, const std::string& digest) {
 }
 
 /// Documents are read whole and checked; layers are checked while they are unpacked.
-tl::expected<std::string, std::string> read_blob(const std::string& path, const std::string& digest) {
+error_or<std::string> read_blob(const std::string& path, const std::string& digest) {
   constexpr std::size_t document_limit = 8 * 1024 * 1024;
   auto text = files::read(path, document_limit);
-  if (!text) return tl::unexpected(fmt::format("the image does not contain {}", digest));
+  if (!text) return failure(fmt::format("the image does not contain {}", digest));
   if (digest_of(*text) != digest)
-    return tl::unexpected(fmt::format("the digest of {} does not match its content", digest));
+    return failure(fmt::format("the digest of {} does not match its content", digest));
   return std::move(*text);
 }
 
@@ -41,15 +42,14 @@ oci::platform machine_platform() {
   return oci::platform_of_machine(u.machine);
 }
 
-tl::expected<image_store::source, std::string> image_store::read_layout(const std::string& directory,
-                                                                        const oci::descriptor& at) {
+error_or<image_store::source> image_store::read_layout(const std::string& directory, const oci::descriptor& at) {
   auto text = read_blob(blob_path(directory, at.digest), at.digest);
   if (!text) return tl::unexpected(text.error());
   constexpr int nested_indexes_max = 8;
   auto media_type = at.media_type;
   for (int depth = 0; oci::is_index(media_type); ++depth) {
     if (depth == nested_indexes_max)
-      return tl::unexpected(fmt::format("the image has more than {} nested indexes", nested_indexes_max));
+      return failure(fmt::format("the image has more than {} nested indexes", nested_indexes_max));
     auto index = oci::parse_index(*text);
     if (!index) return tl::unexpected(index.error());
     auto best = oci::manifest_for(machine_platform(), *index);
@@ -71,9 +71,9 @@ tl::expected<image_store::source, std::string> image_store::read_layout(const st
   return out;
 }
 
-tl::expected<image_store::names, std::string> image_store::load_layout(const std::string& directory) {
+error_or<image_store::names> image_store::load_layout(const std::string& directory) {
   auto text = files::read(directory + "/index.json");
-  if (!text) return tl::unexpected(fmt::format("{} has no index.json", directory));
+  if (!text) return failure(fmt::format("{} has no index.json", directory));
   auto index = oci::parse_index(*text);
   if (!index) return tl::unexpected(index.error());
   auto images = oci::images_for(machine_platform(), *index);
@@ -92,24 +92,24 @@ tl::expected<image_store::names, std::string> image_store::load_layout(const std
     if (!added) return tl::unexpected(added.error());
     out.push_back(name.empty() ? added->id : name);
   }
-  if (out.empty()) return tl::unexpected(fmt::format("{} has no image", directory));
+  if (out.empty()) return failure(fmt::format("{} has no image", directory));
   return out;
 }
 
-tl::expected<image_store::names, std::string> image_store::load_saved(const std::string& directory) {
+error_or<image_store::names> image_store::load_saved(const std::string& directory) {
   auto text = files::read(directory + "/manifest.json");
-  if (!text) return tl::unexpected(std::string("the archive is neither an OCI layout nor a docker archive"));
+  if (!text) return failure("the archive is neither an OCI layout nor a docker archive");
   auto images = oci::parse_saved(*text);
   if (!images) return tl::unexpected(images.error());
   names out;
   for (auto& image : *images) {
     source from;
     auto config = files::read(resolve(directory, image.config));
-    if (!config) return tl::unexpected(fmt::format("the archive does not contain {}", image.config));
+    if (!config) return failure(fmt::format("the archive does not contain {}", image.config));
     from.config = std::move(*config);
     for (auto& l : image.layers) {
       from.layer_files.push_back(resolve(directory, l));
-      if (from.layer_files.back().empty()) return tl::unexpected(fmt::format("the archive does not contain {}", l));
+      if (from.layer_files.back().empty()) return failure(fmt::format("the archive does not contain {}", l));
     }
     for (auto& t : image.tags)
       if (auto name = oci::name_of_annotation(t); !name.empty()) from.tags.push_back(name);
@@ -121,11 +121,11 @@ tl::expected<image_store::names, std::string> image_store::load_saved(const std:
   return out;
 }
 
-tl::expected<image_store::names, std::string> image_store::load(const std::string& path) {
+error_or<image_store::names> image_store::load(const std::string& path) {
   std::error_code ec;
   if (std::filesystem::is_directory(path, ec)) return load_layout(path);
   if (!std::filesystem::is_regular_file(path, ec))
-    return tl::unexpected(fmt::format("{}: no such file or directory", path));
+    return failure(fmt::format("{}: no such file or directory", path));
   work_directory work(directory_);
   if (auto done = unpack_archive(path, work.path()); !done) return tl::unexpected(done.error());
   // docker writes both forms into one archive; only its own has all names.

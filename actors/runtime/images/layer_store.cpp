@@ -2,7 +2,7 @@
 #include "actors/runtime/embedded/work_directory.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "policies/runtime/layer.hpp"
+#include "policies/runtime/image.hpp"
 #include "storage/files/replace.hpp"
 #include <charconv>
 #include <fcntl.h>
@@ -51,7 +51,7 @@ implied_directories layer_store::implied_in(const std::string& diff_id) const {
   return out;
 }
 
-layer_store::outcome layer_store::record_implied(const std::string& name, const implied_directories& implied) const {
+error_or<> layer_store::record_implied(const std::string& name, const implied_directories& implied) const {
   if (implied.empty()) return {};
   std::string text;
   for (auto& path : implied)
@@ -66,8 +66,8 @@ void layer_store::hold::add(const std::string& layer) const {
   lock_layer(file_, layer, layer_byte::held, F_RDLCK, F_OFD_SETLKW);
 }
 
-layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_id,
-                                       const std::function<tl::expected<block_source, std::string>()>& open) {
+error_or<> layer_store::keep(const hold& by, const std::string& diff_id,
+                             const std::function<error_or<block_source>()>& open) {
   auto name = name_of(diff_id);
   by.add(name);
   if (has(diff_id)) return {};
@@ -84,7 +84,7 @@ layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_i
   if (auto done = record_implied(name, implied); !done) return done;
   // The layer must be whole on disk before it has its name: a name is trusted after a crash.
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory || ::syncfs(directory.number()) != 0) return files::failure("sync layer " + diff_id);
+  if (!directory || ::syncfs(directory.number()) != 0) return files::errno_failure("sync layer " + diff_id);
   // The image store syncs the new name before its index refers to it.
   return storage::files::with_message(
       storage::files::commit(fresh, root() + "/" + name, storage::files::durability::process_crash));

@@ -1,10 +1,12 @@
 #pragma once
 #include "actors/runtime/images/byte_blocks.hpp"
 #include "net/process/fd.hpp"
+#include "net/process/user_namespace.hpp"
+#include "policies/text/error.hpp"
 #include <functional>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
+#include <string_view>
 
 namespace troupe::actors::runtime {
 
@@ -15,7 +17,6 @@ using implied_directories = std::set<std::string>;
 /// one store at once: who wants a layer that another one unpacks waits for it.
 class layer_store {
 public:
-  using outcome = tl::expected<void, std::string>;
   explicit layer_store(std::string directory);
 
   /// Short names are relative to `root()`: the kernel takes one page of mount options.
@@ -36,16 +37,27 @@ public:
   };
 
   /// Unpacks a layer unless it is here. `open` is called only if it is wanted.
-  [[nodiscard]] outcome keep(const hold& by, const std::string& diff_id,
-                             const std::function<tl::expected<block_source, std::string>()>& open);
+  [[nodiscard]] error_or<> keep(const hold& by, const std::string& diff_id,
+                                const std::function<error_or<block_source>()>& open);
   /// Removes all layers but those of these names, those in use and those held.
   void sweep(const std::set<std::string>& names);
 
 private:
   [[nodiscard]] net::process::fd lock_file() const;
   [[nodiscard]] std::string implied_file(const std::string& name) const { return directory_ + "/implied/" + name; }
-  [[nodiscard]] outcome record_implied(const std::string& name, const implied_directories& implied) const;
+  [[nodiscard]] error_or<> record_implied(const std::string& name, const implied_directories& implied) const;
   std::string directory_;
 };
+
+// In a user namespace, an overlay is mounted with `userxattr` and reads its instructions from `user.overlay.`.
+
+[[nodiscard]] inline const char* opaque_attribute() {
+  return net::process::in_user_namespace() ? "user.overlay.opaque" : "trusted.overlay.opaque";
+}
+
+/// An image must not set these attributes.
+[[nodiscard]] inline bool is_reserved_attribute(std::string_view key) {
+  return key.starts_with("trusted.") || (net::process::in_user_namespace() && key.starts_with("user.overlay."));
+}
 
 } // namespace troupe::actors::runtime

@@ -50,7 +50,7 @@ void host_logs::move_to_host(const std::string& pod) const {
   }
 }
 
-files::outcome host_logs::prepare(const std::string& log_path) const {
+error_or<> host_logs::prepare(const std::string& log_path) const {
   const auto container = fs::path(log_path).parent_path();
   if (container.empty()) return {};
   if (container.parent_path().parent_path() == own_) move_to_host(container.parent_path().filename());
@@ -71,7 +71,7 @@ void host_logs::link(const policies::oci::container_config& container, const std
   const auto path = link_path(container, id);
   if (pod.empty() || path.empty() || !files::make_directories(host_ + "/containers")) return;
   if (::symlink((pod / log.parent_path().filename() / log.filename()).c_str(), path.c_str()) != 0)
-    spdlog::warn("runtime: {}", files::failure("create log link " + path).value());
+    spdlog::warn("runtime: {}", files::errno_failure("create log link " + path).value());
 }
 
 void host_logs::unlink(const policies::oci::container_config& container, const std::string& id) const {
@@ -87,11 +87,11 @@ void host_logs::unlink(const policies::oci::container_config& container, const s
 std::vector<std::string> host_logs::remove_all() const {
   std::vector<std::string> errors;
   for (auto& pod : files::names(own_))
-    if (auto done = remove_pod_logs(own_, pod); !done) errors.push_back(done.error());
+    if (auto done = remove_pod_logs(own_, pod); !done) errors.push_back(done.error().message());
   return errors;
 }
 
-files::outcome remove_pod_logs(const std::string& logs_dir, std::string_view path) {
+error_or<> remove_pod_logs(const std::string& logs_dir, std::string_view path) {
   // The rotated files of a run are removed with its log.
   if (const fs::path log(path); log.has_parent_path() && log.extension() == ".log")
     for (const auto& file : files::names(logs_dir / log.parent_path()))

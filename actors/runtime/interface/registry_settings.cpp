@@ -16,17 +16,17 @@ std::string registry_settings::record_path(std::string_view setting) const {
   return fmt::format("{}/images/{}.path", data_dir_, setting);
 }
 
-tl::expected<void, std::string> registry_settings::record(std::string_view setting, const std::string& path) const {
+error_or<> registry_settings::record(std::string_view setting, const std::string& path) const {
   const auto file = record_path(setting);
   if (!path.empty() && path != stored_path(setting)) {
     const auto absolute = std::filesystem::absolute(path).string();
-    return files::read(file) == absolute ? files::outcome() : files::write_durably(file, absolute);
+    return files::read(file) == absolute ? error_or<>() : files::write_durably(file, absolute);
   }
   if (!files::exists(file) || ::unlink(file.c_str()) == 0) return {};
-  return tl::unexpected(fmt::format("remove {}: {}", file, std::generic_category().message(errno)));
+  return failure(fmt::format("remove {}: {}", file, std::generic_category().message(errno)));
 }
 
-tl::expected<std::string, std::string> registry_settings::path_of(std::string_view setting) const {
+error_or<std::string> registry_settings::path_of(std::string_view setting) const {
   const auto file = record_path(setting);
   if (!files::exists(file)) return stored_path(setting);
   auto path = files::read(file).value_or("");
@@ -45,7 +45,7 @@ void registry_settings::add_provider_logins(const std::string& image, node_login
   if (providers)
     providers->add_logins(image, {}, to);
   else
-    to.errors[std::string(providers_file)] = providers.error();
+    to.errors[std::string(providers_file)] = providers.error().message();
 }
 
 node_logins registry_settings::read_logins(const std::string& auth_path) const {
@@ -55,8 +55,10 @@ node_logins registry_settings::read_logins(const std::string& auth_path) const {
     if (!required && !files::exists(path)) return;
     auto content = files::read(path);
     if (content) content = policies::documents::to_utf8(*content).value_or(*content);
-    auto error = content ? policies::oci::login_file_error(*content, form) : "it cannot be read";
-    if (!error.empty()) out.errors[path] = std::move(error);
+    if (!content)
+      out.errors[path] = "it cannot be read";
+    else if (const auto valid = policies::oci::check_login_file(*content, form); !valid)
+      out.errors[path] = valid.error().message();
     for (auto& login : policies::oci::parse_logins(content.value_or(""), form))
       out.logins.push_back(std::move(login));
   };
@@ -65,7 +67,7 @@ node_logins registry_settings::read_logins(const std::string& auth_path) const {
   if (configured)
     add(*configured, login_file::config_json, *configured != stored_path(auth_file));
   else
-    out.errors[std::string(auth_file)] = configured.error();
+    out.errors[std::string(auth_file)] = configured.error().message();
   add("/root/.docker/config.json", login_file::config_json, false);
   add("/root/.dockercfg", login_file::dockercfg, false);
   return out;

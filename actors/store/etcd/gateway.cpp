@@ -1,6 +1,7 @@
 #include "actors/store/etcd/gateway.hpp"
 #include "actors/framework/base/caller_thread.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/store/etcd/responses.hpp"
 
 namespace troupe::actors::etcd {
 
@@ -19,9 +20,9 @@ void gateway::take(net::etcd::any_call c) {
   auto& to = next();
   const bool alone = std::visit([](auto& each) { return each->alone(); }, c);
   if (!to.waiting->push(std::move(c))) return;
-  if (!alone) return actors::notify(to.worker, call_atom::value, arrived{to.waiting});
+  if (!alone) return actors::notify(to.worker, drain_atom::value, arrived{to.waiting});
   caller_thread here(to.worker->home_system());
-  here.send(to.worker, call_atom::value, arrived{to.waiting});
+  here.send(to.worker, drain_atom::value, arrived{to.waiting});
 }
 void gateway::open(std::shared_ptr<net::etcd::watch_stream> s) {
   actors::notify(next().worker, open_atom::value, opened{std::move(s)});
@@ -32,5 +33,21 @@ void gateway::open(std::shared_ptr<net::etcd::keepalive_stream> s) {
 void gateway::open(std::shared_ptr<net::etcd::snapshot_stream> s) {
   actors::notify(next().worker, open_atom::value, opened{std::move(s)});
 }
+
+void entrance::lead_to(std::shared_ptr<net::etcd::handler> to) { to_.store(std::move(to)); }
+
+/// A call that is dropped fails by itself.
+void entrance::take(net::etcd::any_call c) {
+  if (auto to = to_.load()) to->take(std::move(c));
+}
+
+template <class Stream> void entrance::pass_on(std::shared_ptr<Stream> s) {
+  if (auto to = to_.load()) return to->open(std::move(s));
+  s->finish(server_stopped());
+}
+
+void entrance::open(std::shared_ptr<net::etcd::watch_stream> s) { pass_on(std::move(s)); }
+void entrance::open(std::shared_ptr<net::etcd::keepalive_stream> s) { pass_on(std::move(s)); }
+void entrance::open(std::shared_ptr<net::etcd::snapshot_stream> s) { pass_on(std::move(s)); }
 
 } // namespace troupe::actors::etcd

@@ -6,10 +6,8 @@
 
 namespace troupe::actors::etcd {
 
-tl::expected<endpoint, std::string> parse_endpoint(const std::string& text) {
-  auto wrong = [&](const char* why) {
-    return tl::make_unexpected(fmt::format("cannot listen on '{}': {}", text, why));
-  };
+error_or<endpoint> parse_endpoint(const std::string& text) {
+  auto wrong = [&](const char* why) { return failure(fmt::format("cannot listen on '{}': {}", text, why)); };
   auto colon = text.rfind(':');
   if (colon == std::string::npos) return wrong("expected HOST:PORT");
   endpoint out;

@@ -1,15 +1,109 @@
 #include "actors/store/member/shard.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/store/interface/channels.hpp"
+#include "actors/store/interface/backup.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
-#include "actors/store/member/backup_reader.hpp"
+#include "actors/store/interface/peer.hpp"
+#include "actors/store/interface/problems.hpp"
+#include "actors/store/interface/view.hpp"
 #include "actors/store/member/queries.hpp"
 #include "policies/framework/tunable.hpp"
+#include "policies/text/error.hpp"
+#include "storage/backup/writer.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
+
+struct backup_reader_state {
+  static inline const char* name = "backup_reader";
+  using self_pointer = stateful<backup_reader_state, backup_reader_actor::base>*;
+  explicit backup_reader_state(self_pointer s) : self(s) {}
+
+  task<> open(response_promise<shared<command_response>> promise);
+  caf::result<shared<mvcc::range_response>> read();
+  void check_recall();
+  void stop(caf::error reason);
+
+  self_pointer self;
+  viewable_actor member;
+  shard_view view;
+  std::string position; ///< Where the next piece begins on disk
+  std::uint64_t keys_read = 0;
+};
+
+/// This actor reads a disk, so spawn it with `spawn_blocking`.
+backup_reader_actor::behavior_type backup_reader(backup_reader_state::self_pointer self, viewable_actor member,
+                                                 const caf::strong_actor_ptr& client);
+
+task<> backup_reader_state::open(response_promise<shared<command_response>> promise) {
+  constexpr caf::timespan timeout = std::chrono::seconds(10);
+  try {
+    view = co_await self->request(member, timeout, state_atom::value);
+  } catch (const request_error& error) {
+    co_return promise.deliver(error.cause());
+  }
+  const auto leases = storage::backup::read_leases({{0, view.revision}, view.state});
+  if (!leases) co_return promise.deliver(make_error(errc::storage_failed, leases.error().text()));
+  command_response out;
+  out.header_revision = view.revision;
+  for (const auto& each : *leases)
+    out.leases.emplace_back(each.id, each.ttl_seconds);
+  promise.deliver(share(std::move(out)));
+  check_recall();
+}
+
+caf::result<shared<mvcc::range_response>> backup_reader_state::read() {
+  constexpr std::size_t piece_bytes = 256 << 10;
+  if (!view.state) return make_error(errc::invalid_argument, "the backup reader is not open");
+  mvcc::range_response piece;
+  piece.header_revision = view.revision;
+  std::size_t bytes = 0;
+  const auto done = storage::backup::read_keys({{0, view.revision}, view.state}, position, [&](mvcc::key_value kv) {
+    bytes += kv.key.size() + kv.value->size();
+    piece.kvs.push_back(std::make_shared<const mvcc::key_value>(std::move(kv)));
+    return bytes < piece_bytes;
+  });
+  if (!done) return make_error(errc::storage_failed, done.error().text());
+  keys_read += piece.kvs.size();
+  piece.more = !*done;
+  if (*done) stop({});
+  return share(std::move(piece));
+}
+
+void backup_reader_state::check_recall() {
+  constexpr caf::timespan interval = std::chrono::seconds(1);
+  if (view.group->recalled) return stop(make_error(errc::unavailable, "the store member had to release its snapshot"));
+  self->after("check_recall", interval, [this] { check_recall(); });
+}
+
+void backup_reader_state::stop(caf::error reason) {
+  view.state.reset();
+  self->quit(std::move(reason));
+}
+
+backup_reader_actor::behavior_type backup_reader(backup_reader_state::self_pointer self, viewable_actor member,
+                                                 const caf::strong_actor_ptr& client) {
+  self->monitor(client);
+  self->monitor(member);
+  self->state.member = std::move(member);
+  self->set_down_handler([self](caf::down_msg&) {
+    self->state.stop(make_error(errc::unavailable, "the store member or the backup has stopped"));
+  });
+  tell_state(self, [self] {
+    return api::json::object{{"revision", self->state.view.revision}, {"keysRead", self->state.keys_read}};
+  });
+  return {
+      [self](open_atom) -> caf::result<shared<command_response>> {
+        const auto promise = self->make_promise<shared<command_response>>();
+        start_task(self->state.open(promise));
+        return promise;
+      },
+      [self](read_atom) { return self->state.read(); },
+  };
+}
 
 namespace {
 
@@ -19,8 +113,7 @@ watch_table::callbacks watch_callbacks(shard_pointer self) {
           [self](const caf::actor_addr& s) { self->demonitor(s); }};
 }
 
-tl::expected<std::unique_ptr<raft::fsm>, std::string> start_raft(const store_dependencies& with,
-                                                                 const store_config& config) {
+error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with, const store_config& config) {
   auto& kv = *with.files->state;
   // The previous actor may have stopped in the middle of a turn.
   if (auto ok = kv.reload(); !ok) return tl::unexpected(ok.error().text());
@@ -44,7 +137,7 @@ tl::expected<std::unique_ptr<raft::fsm>, std::string> start_raft(const store_dep
   };
   auto& log = *with.files->log;
   auto fsm = raft::fsm::start(settings, log, {log.hard(), {kv.applied_index()}}, std::move(random));
-  if (!fsm) return tl::unexpected(std::string("the raft log can't be used"));
+  if (!fsm) return failure("the raft log can't be used");
   return std::move(*fsm);
 }
 
@@ -97,8 +190,7 @@ void shard::report_quorum() {
   const auto& fsm = member_.fsm();
   // A learner never campaigns, so it keeps a silent leader. A member without entries is still joining.
   if ((fsm.leader() && fsm.leader_silence() < config_.election_ticks) || member_.kv().applied_index() == 0) {
-    if (std::exchange(leaderless_ticks_, 0) >= ticks_max)
-      health::reporter(*self_).clear_all(quorum_problem(config_.shard).reason);
+    if (std::exchange(leaderless_ticks_, 0) >= ticks_max) health::reporter(*self_).clear_all(health::quorum_lost);
   } else if (++leaderless_ticks_ == ticks_max) {
     health::reporter(*self_).raise(quorum_problem(config_.shard));
   }
@@ -174,7 +266,7 @@ caf::result<mvcc::revision> shard::watch(const shared<watch_request>& request, c
 void shard::schedule_catch_up() {
   if (catch_up_scheduled_ || member_.stopped() || !watches_.behind()) return;
   catch_up_scheduled_ = true;
-  self_->send(self_, retry_atom::value);
+  self_->defer("catch_up_watches", [this] { catch_up(); });
 }
 
 void shard::catch_up() {
@@ -221,7 +313,8 @@ caf::result<group_answers> shard::serve_group(const Group& group, Handler handle
   return with_turn([&] {
     auto promise = self_->make_promise<group_answers>();
     auto responses = std::make_shared<answer_group>(promise, group.requests.size());
-    for (std::size_t i = 0; i < group.requests.size(); ++i) handle(group.requests[i], asker(responses, i));
+    for (std::size_t i = 0; i < group.requests.size(); ++i)
+      handle(group.requests[i], asker(responses, i));
     return promise;
   });
 }
@@ -261,15 +354,17 @@ shard_actor::behavior_type shard::make_behavior() {
       },
       [this](bound_atom, mvcc::revision highest) { proposals_.set_revision_bound(highest); },
       [this](status_atom) {
-auto result = status_of(member_);
-  result.watches = watches_.size();
-  result.waiting = proposals_.size();
-  result.changing = membership_.changing();
-return result;
-},
+        auto result = status_of(member_);
+        result.watches = watches_.size();
+        result.waiting = proposals_.size();
+        result.changing = membership_.changing();
+        return result;
+      },
       [this](state_atom) { return view_of(member_, snapshots_.installing()); },
       [this](load_atom) {
-        return caf::actor(spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender()));
+        const auto reader =
+            spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender());
+        return any_actor(reader).handle();
       },
       [this](peer_atom, const shared<raft::envelope>& message) {
         if (member_.stopped() || !message || message->to.value != config_.self) return;
@@ -288,13 +383,11 @@ return result;
         // The next sync and the responses must not wait for the mailbox.
         if (!member_.stopped() && log_written(done)) run();
       },
-      [this](written_atom, const trim_done& done) { trimmer_.trimmed(done); },
-      [this](written_atom, const snapshot_sent& done) { snapshots_.sent(done); },
-      [this](written_atom, const snapshot_received& done) { snapshots_.received(done); },
+      [this](trimmed_atom, const trim_done& done) { trimmer_.trimmed(done); },
+      [this](snapshot_sent_atom, const snapshot_sent& done) { snapshots_.sent(done); },
+      [this](snapshot_received_atom, const snapshot_received& done) { snapshots_.received(done); },
       [this](data_atom, const shared<snapshot_piece>& piece) { return snapshots_.receive(piece); },
       [this](run_atom) { run(); },
-      [this](tick_atom) { tick(); },
-      [this](retry_atom) { catch_up(); },
   };
 }
 
@@ -311,7 +404,7 @@ shard_actor::behavior_type store(shard_pointer self, store_dependencies with, st
   if (auto damage = with.files->damage(); !damage.empty()) return give_up(std::move(damage));
   const auto writer_id = with.files->take_over();
   auto fsm = start_raft(with, config);
-  if (!fsm) return give_up(fsm.error());
+  if (!fsm) return give_up(fsm.error().message());
   self->state.core = std::make_unique<shard>(self, std::move(with), std::move(config), std::move(*fsm), writer_id);
   return self->state.core->start();
 }

@@ -1,7 +1,6 @@
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/cel/checker.hpp"
 #include "policies/api/cel/estimate.hpp"
-#include "policies/api/cel/literals.hpp"
 #include "policies/api/cel/parser.hpp"
 
 namespace troupe::policies::cel {
@@ -52,8 +51,7 @@ bool program::selects(std::string_view variable_name, std::string_view field_nam
   return false;
 }
 
-tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
-                                           const options& how) {
+error_or<program> compile(std::string_view source, std::span<const variable> variables, const options& how) {
   std::vector<diagnostic> errors;
   auto body = std::make_shared<program::body>();
   try {
@@ -69,12 +67,12 @@ tl::expected<program, std::string> compile(std::string_view source, std::span<co
   return program(std::move(body));
 }
 
-std::string syntax_errors(std::string_view source) {
+error_or<> check_syntax(std::string_view source) {
   try {
     std::ignore = parse(source);
-    return "";
+    return {};
   } catch (const diagnostic& fatal) {
-    return describe(source, {fatal});
+    return failure(describe(source, {fatal}));
   }
 }
 

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/cel/type.hpp"
+#include "policies/text/error.hpp"
 #include <boost/json/value.hpp>
 #include <functional>
 #include <span>
-#include <tl/expected.hpp>
 
 /// The Common Expression Language as Kubernetes has it; docs/reference/cel.md tells what is in it.
 namespace troupe::policies::cel {
@@ -47,10 +47,10 @@ private:
 };
 
 /// The error is in cel-go's words: "ERROR: <input>:1:5: undefined field 'x'\n | self.x\n | ....^".
-[[nodiscard]] tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
-                                                         const options& how = {});
-/// What is wrong with the syntax alone, in the same words; empty if nothing is.
-[[nodiscard]] std::string syntax_errors(std::string_view source);
+[[nodiscard]] error_or<program> compile(std::string_view source, std::span<const variable> variables,
+                                        const options& how = {});
+/// Checks only the syntax. The messages are the same as those of a compilation.
+[[nodiscard]] error_or<> check_syntax(std::string_view source);
 
 /// The value of a variable, read through its declared type as far as the expression looks; nothing is copied.
 struct binding {
@@ -73,6 +73,7 @@ struct result {
   cel::kind kind = kind::error; ///< of the value before it became JSON
   std::string error;            ///< "no such key: x"; empty if there is a value
   bool over_limit = false;      ///< the error is "operation cancelled: actual cost limit exceeded"
+  bool lacks_overload = false;  ///< The arguments of a call match no overload.
   std::uint64_t cost = 0;
 
   [[nodiscard]] bool ok() const noexcept { return kind != kind::error; }

@@ -266,7 +266,8 @@ bool has_special_yaml_character(std::string_view bytes) {
 
 /// YAML converts numbers when it reads them, so that `1.0` is an integer.
 bool resolve_yaml_numbers(node& value, document_tree& tree) {
-  if (value.is == node::shape::number) return resolve_yaml_scalar(std::string(value.text), "?", tree, value).empty();
+  if (value.is == node::shape::number)
+    return resolve_yaml_scalar(std::string(value.text), "?", tree, value).has_value();
   for (auto* child = value.first; child; child = child->next)
     if (!resolve_yaml_numbers(*child, tree)) return false;
   return true;
@@ -285,7 +286,7 @@ bool read_json_as_yaml(std::string_view bytes, const decode_limits& limits, docu
   return same;
 }
 
-tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
+error_or<> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
   reader read(bytes, limits, into);
   if (!read.document()) return tl::unexpected(std::move(read.error));
   return {};

@@ -7,6 +7,7 @@
 #include "policies/text/base64.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/encoding.hpp"
+#include "policies/text/error.hpp"
 #include <bit>
 #include <fmt/format.h>
 #include <forward_list>
@@ -286,7 +287,7 @@ private:
     document_tree tree;
     auto read = read_json(raw, limits_, tree);
     values_ += tree.count();
-    if (!read) return fail(read.error()), false;
+    if (!read) return fail(read.error().message()), false;
     out = to_json(*tree.root);
     return true;
   }
@@ -299,7 +300,7 @@ private:
 
 } // namespace
 
-tl::expected<protobuf_envelope, std::string> open_envelope(std::string_view bytes) {
+error_or<protobuf_envelope> open_envelope(std::string_view bytes) {
   if (!bytes.starts_with(magic))
     return tl::unexpected(std::string("provided data does not appear to be a protobuf message, expected prefix "
                                       "[107 56 115 0]"));
@@ -336,8 +337,7 @@ tl::expected<protobuf_envelope, std::string> open_envelope(std::string_view byte
   return out;
 }
 
-tl::expected<json::object, std::string> decode_message(std::string_view message, const type_info& type,
-                                                       const decode_limits& limits) {
+error_or<json::object> decode_message(std::string_view message, const type_info& type, const decode_limits& limits) {
   message_decoder decoder(limits);
   auto out = decoder.message(message, type, 0);
   if (!decoder.error.empty()) return tl::unexpected(std::move(decoder.error));

@@ -1,15 +1,126 @@
 #include "policies/api/schema/yaml_reader.hpp"
 #include "policies/api/schema/go_text.hpp"
 #include "policies/api/schema/json_reader.hpp"
-#include "policies/api/schema/yaml_events.hpp"
 #include "policies/api/schema/yaml_scalar.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <memory>
+#include <new>
 #include <unordered_map>
+#include <yaml.h>
 
 namespace troupe::policies::schema {
+
+[[nodiscard]] text_place place_of(const yaml_mark_t& mark);
+
+/// The parser of libyaml, one event after the other. go-yaml was ported from it: it takes and refuses the same texts,
+/// with the same words, but for one that is made up for here.
+class yaml_events {
+public:
+  /// `bytes` must outlive it.
+  explicit yaml_events(std::string_view bytes) : bytes_(bytes) { begin(); }
+  yaml_events(const yaml_events&) = delete;
+  yaml_events& operator=(const yaml_events&) = delete;
+  ~yaml_events() { yaml_parser_delete(&parser_); }
+
+  struct event : yaml_event_t {
+    event() : yaml_event_t{} {}
+    event(const event&) = delete;
+    event& operator=(const event&) = delete;
+    ~event() { yaml_event_delete(this); }
+  };
+  bool next(event& out);
+
+  /// What `(*parser).fail` of go-yaml says.
+  [[nodiscard]] yaml_fault fault() const;
+
+private:
+  void begin();
+  bool resume_with_colons_masked();
+
+  std::string_view bytes_;
+  std::string masked_; ///< is read in place of the text once that was needed
+  yaml_parser_t parser_{};
+  std::size_t events_ = 0;
+};
+
+namespace {
+
+/// One character of private use, so that columns stay as they are.
+constexpr std::string_view masked_colon = "\U0010FFFD";
+
+/// go-yaml takes `[fd00::]` and `[a:, b]` as texts that end with a colon; libyaml refuses them.
+std::string with_colons_masked(std::string_view text) {
+  constexpr std::string_view after_word = ",?[]{}", no_word_end = " \t\r\n\"',[]{}";
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i)
+    if (text[i] == ':' && i > 0 && i + 1 < text.size() && after_word.find(text[i + 1]) != text.npos &&
+        no_word_end.find(text[i - 1]) == text.npos)
+      out += masked_colon;
+    else
+      out += text[i];
+  return out;
+}
+
+void unmask_colons(yaml_event_t& scalar) {
+  auto* value = scalar.data.scalar.value;
+  auto& length = scalar.data.scalar.length;
+  const std::string_view text(reinterpret_cast<const char*>(value), length);
+  length = 0;
+  for (std::size_t i = 0; i < text.size();) {
+    const bool masked = text.substr(i).starts_with(masked_colon);
+    value[length++] = masked ? ':' : value[i];
+    i += masked ? masked_colon.size() : 1;
+  }
+  value[length] = 0;
+}
+
+} // namespace
+
+text_place place_of(const yaml_mark_t& mark) {
+  return {static_cast<std::uint32_t>(mark.line + 1), static_cast<std::uint32_t>(mark.column + 1)};
+}
+
+void yaml_events::begin() {
+  if (!yaml_parser_initialize(&parser_)) throw std::bad_alloc();
+  yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(bytes_.data()), bytes_.size());
+}
+
+/// Once for a text, so that it is read twice at most.
+bool yaml_events::resume_with_colons_masked() {
+  if (!masked_.empty() || !parser_.problem || std::string_view(parser_.problem) != "found unexpected ':'" ||
+      parser_.encoding != YAML_UTF8_ENCODING || bytes_.find(masked_colon) != bytes_.npos)
+    return false;
+  bytes_ = masked_ = with_colons_masked(bytes_);
+  yaml_parser_delete(&parser_);
+  begin();
+  for (std::size_t i = 0; i < events_; ++i)
+    if (event known; !yaml_parser_parse(&parser_, &known)) return false;
+  return true;
+}
+
+bool yaml_events::next(event& out) {
+  while (!yaml_parser_parse(&parser_, &out))
+    if (!resume_with_colons_masked()) return false;
+  ++events_;
+  if (!masked_.empty() && out.type == YAML_SCALAR_EVENT) unmask_colons(out);
+  return true;
+}
+
+yaml_fault yaml_events::fault() const {
+  if (parser_.error == YAML_MEMORY_ERROR) throw std::bad_alloc();
+  yaml_fault out{parser_.problem ? parser_.problem : "unknown problem parsing YAML content"};
+  // Errors of the reader have no place.
+  out.at = parser_.error == YAML_READER_ERROR ? text_place{} : place_of(parser_.problem_mark);
+  if (parser_.error == YAML_READER_ERROR) return out;
+  if (parser_.context) out.begin = place_of(parser_.context_mark);
+  if (parser_.problem_mark.line != 0)
+    out.go_line = static_cast<std::uint32_t>(parser_.problem_mark.line + (parser_.error == YAML_SCANNER_ERROR));
+  else
+    out.go_line = static_cast<std::uint32_t>(parser_.context_mark.line);
+  return out;
+}
 
 namespace {
 
@@ -92,8 +203,8 @@ private:
   static std::string text_of(const yaml_char_t* from) {
     return from ? std::string(reinterpret_cast<const char*>(from)) : std::string();
   }
-  bool fail(std::string what) {
-    fault = {std::move(what), now_, now_};
+  bool fail(std::string what, bool valid_yaml = false) {
+    fault = {.what = std::move(what), .at = now_, .begin = now_, .valid_yaml = valid_yaml};
     return false;
   }
 
@@ -120,13 +231,12 @@ private:
     const std::string text(reinterpret_cast<const char*>(from.value), from.length);
     const bool plain = from.style == YAML_PLAIN_SCALAR_STYLE;
     if (how_.single && plain && has_invisible_edge(text)) return fail("an invisible character is part of a word");
-    auto error = resolve_yaml_scalar(text, from.tag ? text_of(from.tag) : plain ? "?" : "!", tree_, *made);
-    if (how_.as_written && !from.tag && made->key.empty() && (!error.empty() || made->is != node::shape::null)) {
+    const auto resolved = resolve_yaml_scalar(text, from.tag ? text_of(from.tag) : plain ? "?" : "!", tree_, *made);
+    if (how_.as_written && !from.tag && made->key.empty() && (!resolved || made->is != node::shape::null)) {
       made->is = node::shape::string;
       made->text = tree_.copy(text);
-    } else if (!error.empty()) {
-      constexpr std::string_view prefix = "yaml: ";
-      return fail(error.starts_with(prefix) ? error.substr(prefix.size()) : std::move(error));
+    } else if (!resolved) {
+      return fail(resolved.error().message(), resolved.error().code() == error_code::unsupported);
     }
     return add(made, now_, text_of(from.anchor), 1, 1);
   }
@@ -193,7 +303,8 @@ private:
     }
     std::string_view key;
     if (named.is == node::shape::null)
-      return fail("unsupported map key of type: %!s(<nil>), key: <nil>, value: " + go_syntax(*made));
+      return fail("unsupported map key of type: %!s(<nil>), key: <nil>, value: " + go_syntax(*made),
+                  /*valid_yaml=*/true);
     if (!yaml_key_text(named, key)) return fail("invalid map key: " + go_syntax(named));
     made->key = key;
     if (how_.places) (*how_.places)[made->order] = parent.key_at;
@@ -291,8 +402,8 @@ tl::expected<void, yaml_fault> read_yaml_text(std::string_view bytes, yaml_readi
   return {};
 }
 
-tl::expected<void, std::string> read_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into,
-                                          std::vector<std::string>& duplicates) {
+error_or<> read_yaml(std::string_view bytes, const decode_limits& limits, document_tree& into,
+                     std::vector<std::string>& duplicates) {
   if (read_json_as_yaml(bytes, limits, into)) return {};
   yaml_reading how{limits};
   auto read = read_yaml_text(bytes, how, into);
@@ -301,9 +412,7 @@ tl::expected<void, std::string> read_yaml(std::string_view bytes, const decode_l
   if (read) return {};
   const auto& why = read.error();
   const auto line = why.go_line == 0 ? std::string() : fmt::format("line {}: ", why.go_line);
-  // What is no JSON was YAML all the same.
-  const bool json = why.what.starts_with("json: ") || why.what.starts_with("unsupported map key");
-  return tl::unexpected(fmt::format("error converting YAML to JSON: {}{}{}", json ? "" : "yaml: ", line, why.what));
+  return failure("error converting YAML to JSON", error((why.valid_yaml ? "" : "yaml: ") + line + why.what));
 }
 
 } // namespace troupe::policies::schema

@@ -10,14 +10,13 @@ namespace {
 
 class custom_dns_parser {
 public:
-  using step = tl::expected<void, std::string>;
   custom_dns_parser(std::string_view cluster_domain, std::string_view dns_address)
       : cluster_domain_(cluster_domain), dns_address_(dns_address) {}
 
-  step add(std::string_view key, std::string_view content) {
+  error_or<> add(std::string_view key, std::string_view content) {
     if (key == "hosts") return add_hosts(content);
     if (key != "stubDomains" && key != "upstreamNameservers")
-      return tl::unexpected<std::string>("unknown key; use hosts, stubDomains or upstreamNameservers");
+      return troupe::failure("unknown key; use hosts, stubDomains or upstreamNameservers");
     const auto document = documents::document::read(content, {.as_written = true});
     if (!document) return tl::unexpected(document.error().text());
     if (document->value().is_null()) return {};
@@ -27,7 +26,7 @@ public:
   custom_dns result;
 
 private:
-  [[nodiscard]] tl::expected<std::string, std::string> domain_name(std::string_view written) const {
+  [[nodiscard]] error_or<std::string> domain_name(std::string_view written) const {
     auto name = text::lower(text::trim(written, "."));
     if (!validation::is_dns_subdomain(text::replace_all(name, "_", "x")).empty())
       return tl::unexpected(fmt::format("\"{}\" is not a DNS name", written));
@@ -36,7 +35,7 @@ private:
     return name;
   }
 
-  step add_hosts(std::string_view content) {
+  error_or<> add_hosts(std::string_view content) {
     for (const auto line : text::split(content, '\n')) {
       const auto entry = text::replace_all(text::trim(line.substr(0, line.find('#'))), "\t", " ");
       auto words = text::split(entry, ' ');
@@ -55,8 +54,8 @@ private:
     return {};
   }
 
-  step add_stub_domains(const api::json::value& domains) {
-    if (!domains.is_object()) return tl::unexpected<std::string>("expected a map from domains to lists of servers");
+  error_or<> add_stub_domains(const api::json::value& domains) {
+    if (!domains.is_object()) return troupe::failure("expected a map from domains to lists of servers");
     for (const auto& entry : domains.get_object()) {
       auto added =
           domain_name(entry.key()).and_then([&](const auto& name) { return add_servers(name, entry.value()); });
@@ -65,10 +64,10 @@ private:
     return {};
   }
 
-  step add_servers(const std::string& domain, const api::json::value& list) {
+  error_or<> add_servers(const std::string& domain, const api::json::value& list) {
     if (domain.empty() && list == api::json::array()) return {};
     if (!list.is_array() || list.get_array().empty())
-      return tl::unexpected<std::string>("expected a list of servers, such as [10.0.0.2, 10.0.0.3]");
+      return troupe::failure("expected a list of servers, such as [10.0.0.2, 10.0.0.3]");
     name_servers servers;
     for (const auto& item : list.get_array()) {
       const auto written = item.is_string() ? std::string(item.get_string()) : api::json::serialize(item);
@@ -82,7 +81,7 @@ private:
       if (address == parse_any_ip(dns_address_) || address == parse_any_ip("0.0.0.0") || address == parse_any_ip("::"))
         return tl::unexpected(host + " is cluster DNS itself");
       if (!servers.addresses.empty() && *port != servers.port)
-        return tl::unexpected<std::string>("all servers in a list must use the same port");
+        return troupe::failure("all servers in a list must use the same port");
       servers.addresses.push_back(*address);
       servers.port = *port;
     }
@@ -104,8 +103,8 @@ const std::pair<const std::string, name_servers>* custom_dns::servers_for(std::s
   }
 }
 
-tl::expected<custom_dns, std::string> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,
-                                                       std::string_view dns_address) {
+error_or<custom_dns> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,
+                                      std::string_view dns_address) {
   custom_dns_parser parser(cluster_domain, dns_address);
   for (const auto& entry : data)
     if (auto added = parser.add(entry.key(), api::string_at(data, {entry.key()})); !added)

@@ -3,6 +3,7 @@
 #include "policies/api/cli/manifests.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/registry/kind.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -14,21 +15,21 @@ namespace {
 constexpr std::string_view manifest_plugins[] = {"MutatingAdmissionPolicy", "MutatingAdmissionWebhook",
                                                  "ValidatingAdmissionPolicy", "ValidatingAdmissionWebhook"};
 
-std::string static_restriction_error(const api::object& object) {
-  if (!object.name().ends_with(".static.k8s.io")) return "the name must end with .static.k8s.io";
+error_or<> check_static_restrictions(const api::object& object) {
+  if (!object.name().ends_with(".static.k8s.io")) return failure("the name must end with .static.k8s.io");
   if (object.spec().contains("paramKind") || object.spec().contains("paramRef"))
-    return "a static manifest cannot have spec.paramKind or spec.paramRef";
+    return failure("a static manifest cannot have spec.paramKind or spec.paramRef");
   for (const auto& hook : api::list_at(object.body(), {"webhooks"}))
     if (api::object_at(hook, {"clientConfig", "service"}))
-      return "a static manifest needs clientConfig.url instead of clientConfig.service";
+      return failure("a static manifest needs clientConfig.url instead of clientConfig.service");
   return {};
 }
 
-tl::expected<api::object_ptr, std::string> decode_static_manifest(const api::json::value& document) {
+error_or<api::object_ptr> decode_static_manifest(const api::json::value& document) {
   const auto kind =
       api::group_version_kind::parse(api::string_at(document, {"apiVersion"}), api::string_at(document, {"kind"}));
   if (kind.api_version() != "admissionregistration.k8s.io/v1" || !schema::registry::builtin().find(kind))
-    return tl::unexpected<std::string>("expected a policy, binding or webhook of admissionregistration.k8s.io/v1");
+    return troupe::failure("expected a policy, binding or webhook of admissionregistration.k8s.io/v1");
   auto decoded =
       schema::decode(schema::body_format::json, api::json::serialize(document), kind, schema::field_validation::strict);
   if (!decoded) return tl::unexpected(decoded.error().message);
@@ -37,13 +38,13 @@ tl::expected<api::object_ptr, std::string> decode_static_manifest(const api::jso
   const auto errors = validation::validate_create(rules.valid, validation::scope::cluster, decoded->body);
   if (!errors.empty()) return tl::unexpected(errors.front().field + ": " + errors.front().message());
   auto object = api::object::make(std::move(decoded->body));
-  if (auto error = static_restriction_error(*object); !error.empty()) return tl::unexpected(std::move(error));
+  if (auto valid = check_static_restrictions(*object); !valid) return failure(valid.error());
   return object;
 }
 
 } // namespace
 
-tl::expected<std::vector<api::json::value>, std::string> manifest_documents(std::string_view content) {
+error_or<std::vector<api::json::value>> manifest_documents(std::string_view content) {
   try {
     return kubectl::read_manifests(content);
   } catch (const kubectl::failure& error) {
@@ -51,9 +52,9 @@ tl::expected<std::vector<api::json::value>, std::string> manifest_documents(std:
   }
 }
 
-tl::expected<std::vector<std::string>, std::string> manifest_directories(const api::json::value& configuration) {
+error_or<std::vector<std::string>> manifest_directories(const api::json::value& configuration) {
   const auto* plugins = api::array_at(configuration, {"plugins"});
-  if (!plugins) return tl::unexpected<std::string>("an AdmissionConfiguration needs a list of plugins");
+  if (!plugins) return troupe::failure("an AdmissionConfiguration needs a list of plugins");
   std::vector<std::string> out;
   for (const auto& plugin : *plugins) {
     const auto name = api::string_at(plugin, {"name"});
@@ -72,10 +73,10 @@ tl::expected<std::vector<std::string>, std::string> manifest_directories(const a
   return out;
 }
 
-tl::expected<std::vector<api::object_ptr>, std::string> read_static_manifests(std::string_view content) {
+error_or<std::vector<api::object_ptr>> read_static_manifests(std::string_view content) {
   const auto parsed = manifest_documents(content);
   if (!parsed) return tl::unexpected(parsed.error());
-  if (parsed->empty()) return tl::unexpected<std::string>("found no policy or webhook configuration");
+  if (parsed->empty()) return troupe::failure("found no policy or webhook configuration");
   std::vector<api::object_ptr> out;
   std::set<std::pair<std::string_view, std::string_view>> names;
   for (const auto& document : *parsed) {

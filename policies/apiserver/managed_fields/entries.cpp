@@ -1,6 +1,5 @@
 #include "policies/apiserver/managed_fields/entries.hpp"
-#include "policies/apiserver/managed_fields/entry.hpp"
-#include "policies/apiserver/managed_fields/fields_text.hpp"
+#include "policies/apiserver/managed_fields/field_set.hpp"
 #include <algorithm>
 #include <set>
 #include <tuple>
@@ -16,6 +15,15 @@ constexpr std::string_view joined_manager = "ancient-changes";
 std::string_view text_in(const json::value& entry, std::string_view name) { return api::string_at(entry, {name}); }
 
 bool is_update(const json::value& entry) { return text_in(entry, "operation") == "Update"; }
+
+/// The entry of a manager; `fields` is the text of its set.
+json::object make_entry(const std::string& identifier, std::string_view version, std::string_view time,
+                        std::string_view fields) {
+  auto who = json::parse(identifier);
+  return compose_entry(
+      {text_in(who, "manager"), text_in(who, "operation") == "Apply", version, text_in(who, "subresource"), time},
+      fields);
+}
 
 } // namespace
 
@@ -77,14 +85,6 @@ json::object compose_entry(const entry_head& head, std::string_view fields) {
   out.emplace("fieldsV1", fields);
   if (!head.subresource.empty()) out.emplace("subresource", head.subresource);
   return out;
-}
-
-json::object make_entry(const std::string& identifier, std::string_view version, std::string_view time,
-                        std::string_view fields) {
-  auto who = json::parse(identifier);
-  return compose_entry(
-      {text_in(who, "manager"), text_in(who, "operation") == "Apply", version, text_in(who, "subresource"), time},
-      fields);
 }
 
 void sort_entries(json::array& entries) {

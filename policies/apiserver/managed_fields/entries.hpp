@@ -1,8 +1,10 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "policies/apiserver/managed_fields/owners.hpp"
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 /// The members of `metadata.managedFields`.
 namespace troupe::policies::managed_fields {
@@ -22,9 +24,6 @@ struct register_of_owners {
 [[nodiscard]] std::optional<register_of_owners> read_entries(const json::array& entries);
 [[nodiscard]] json::array write_entries(const register_of_owners& all);
 
-/// The entry of a manager; `fields` is the text of its set.
-[[nodiscard]] json::object make_entry(const std::string& identifier, std::string_view version, std::string_view time,
-                                      std::string_view fields);
 /// Appliers first, then by time and name.
 void sort_entries(json::array& entries);
 
@@ -33,5 +32,17 @@ void sort_entries(json::array& entries);
 
 /// Joins the oldest entries of updates until there are not more than ten, as far as their versions allow.
 void limit_entries(json::array& entries);
+
+namespace json = api::json;
+
+/// What a member of `metadata.managedFields` says beside its fields.
+struct entry_head {
+  std::string_view manager;
+  bool applies = false;
+  std::string_view version, subresource, time; ///< the last two may be empty
+};
+
+/// `fields` is the text of the set.
+[[nodiscard]] json::object compose_entry(const entry_head& head, std::string_view fields);
 
 } // namespace troupe::policies::managed_fields

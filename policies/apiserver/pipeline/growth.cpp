@@ -1,8 +1,8 @@
 #include "policies/apiserver/pipeline/growth.hpp"
-#include "policies/api/document_size.hpp"
 #include "policies/api/document_text.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/framework/events/causes.hpp"
+#include "policies/framework/health/catalog.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -122,7 +122,8 @@ api::status no_capacity(const proposed_write& write, const capacity::restriction
       write.type, write.key.name,
       fmt::format("{} {}, because node {} is close to its {}. {}", affected, causes::store_full.text, state.node,
                   is_memory ? "memory budget" : "storage quota", capacity::remedy_text(state.kind)));
-  status.details.causes.push_back({is_memory ? "NearMemoryBudget" : "NearStorageQuota", usage_text(state), ""});
+  status.details.causes.push_back(
+      {is_memory ? health::near_memory_budget.reason : health::near_storage_quota.reason, usage_text(state), ""});
   return status;
 }
 

@@ -190,10 +190,6 @@ bool same_at(const json::object& a, const json::object& b, api::path where) noex
   return same_value(api::find(a, where), api::find(b, where));
 }
 
-void check_not_negative(report& out, const field_path& at, const json::object& in, std::string_view name) {
-  if (auto number = api::int_at(in, {name}); number < 0) out.invalid(at / name, number, not_negative);
-}
-
 void check_immutable(report& out, const field_path& at, const json::value* now, const json::value* before,
                      std::string_view type) {
   const auto *a = now ? now->if_object() : nullptr, *b = before ? before->if_object() : nullptr;
@@ -213,11 +209,6 @@ void check_optional_one_of(report& out, const field_path& at, const json::object
   if (!absent(in, name)) check_supported(out, at / name, api::string_at(in, {name}), supported);
 }
 
-void check_required(report& out, const field_path& at, const json::object& in, std::string_view name,
-                    std::string_view detail) {
-  if (api::string_at(in, {name}).empty()) out.required(at / name, detail);
-}
-
 void check_supported(report& out, const field_path& at, std::string_view value,
                      std::initializer_list<std::string_view> supported) {
   if (std::find(supported.begin(), supported.end(), value) == supported.end()) out.not_supported(at, value, supported);
@@ -229,16 +220,6 @@ void check_required_name(report& out, const field_path& at, std::string_view nam
   out.invalid(at, name, rule(name));
 }
 
-void check_name_unless_empty(report& out, const field_path& at, const json::object& in, std::string_view name,
-                             name_rule rule) {
-  if (const auto value = api::string_at(in, {name}); !value.empty()) out.invalid(at / name, value, rule(value));
-}
-
-void check_name_if_present(report& out, const field_path& at, const json::object& in, std::string_view name,
-                           name_rule rule) {
-  if (const auto value = api::string_at(in, {name}); !absent(in, name)) out.invalid(at / name, value, rule(value));
-}
-
 bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max) {
   if (!list || list->size() <= count_max) return true;
   out.too_many(at, list->size(), count_max);
@@ -248,6 +229,48 @@ bool fits(report& out, const field_path& at, const json::array* list, std::size_
 void check_token_lifetime(report& out, const field_path& at, std::int64_t seconds) {
   if (seconds < 600) out.invalid(at, seconds, "may not specify a duration less than 10 minutes");
   if (seconds > std::int64_t{1} << 32) out.invalid(at, seconds, "may not specify a duration larger than 2^32 seconds");
+}
+
+void check_not_negative(report& out, const int_field& field) {
+  if (*field < 0) out.invalid(field, not_negative);
+}
+
+void check_immutable(report& out, const any_field& field, const any_field& old, std::string_view type) {
+  check_immutable(out, field, field.raw(), old.raw(), type);
+}
+
+void check_required(report& out, const string_field& field, std::string_view detail) {
+  if (field.empty()) out.required(field, detail);
+}
+
+void check_one_of(report& out, const string_field& field, std::initializer_list<std::string_view> supported) {
+  check_one_of(out, field, *field, supported);
+}
+
+void check_supported(report& out, const string_field& field, std::initializer_list<std::string_view> supported) {
+  check_supported(out, field, *field, supported);
+}
+
+void check_optional_one_of(report& out, const string_field& field, std::initializer_list<std::string_view> supported) {
+  if (field.is_set()) check_supported(out, field, supported);
+}
+
+void check_format(report& out, const string_field& field, name_rule rule) { out.invalid(field, rule(*field)); }
+
+void check_required_name(report& out, const string_field& field, name_rule rule, std::string_view detail) {
+  check_required_name(out, field, *field, rule, detail);
+}
+
+void check_name_unless_empty(report& out, const string_field& field, name_rule rule) {
+  if (!field.empty()) check_format(out, field, rule);
+}
+
+void check_name_if_present(report& out, const string_field& field, name_rule rule) {
+  if (field.is_set()) check_format(out, field, rule);
+}
+
+bool fits(report& out, const any_field& list, std::size_t count_max) {
+  return fits(out, list, list.if_array(), count_max);
 }
 
 } // namespace troupe::policies::validation

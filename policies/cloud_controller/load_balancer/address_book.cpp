@@ -1,10 +1,9 @@
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/cluster_ips.hpp"
-#include "policies/api/services/reserved_addresses.hpp"
-#include "policies/api/services/served_ports.hpp"
-#include "policies/cloud_controller/load_balancer/address_request.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/interface/routes.hpp"
+#include "policies/text/address_span.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -70,15 +69,15 @@ bool pool_contains(const address_pool& pool, const any_ip& address) {
 
 } // namespace
 
-tl::expected<address_pool, std::string> parse_pool(std::string_view list) {
+error_or<address_pool> parse_pool(std::string_view list) {
   address_pool out;
   for (auto text : services::comma_separated(list)) {
     auto span = services::parse_span(text);
     if (!span)
-      return tl::unexpected(fmt::format(
+      return failure(fmt::format(
           "\"{}\" is not an address, range or CIDR, such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28", text));
     if (is_unusable(*span))
-      return tl::unexpected(fmt::format("\"{}\" has addresses that other hosts cannot connect to", text));
+      return failure(fmt::format("\"{}\" has addresses that other hosts cannot connect to", text));
     const auto second = services::next_address(span->first);
     if (text.find('/') != text.npos && second < span->last) {
       span->first = second;
@@ -177,7 +176,7 @@ std::vector<const address_book::claim*> address_book::rivals_of(std::string_view
   return out;
 }
 
-std::string address_book::reserved_port(const claim& wanted, const api::json::array& nodes) const {
+error_or<> address_book::check_reserved_ports(const claim& wanted, const api::json::array& nodes) const {
   auto cluster_ports = member_ports_;
   for (auto& node : nodes)
     cluster_ports.insert(api::int_at(node, {"kubeletPort"}));
@@ -186,15 +185,16 @@ std::string address_book::reserved_port(const claim& wanted, const api::json::ar
     const std::string_view user = tcp && cluster_ports.contains(number) ? "is in use by the cluster itself"
                                                                         : services::fixed_port_use(tcp, number);
     if (!user.empty())
-      return fmt::format("port {}/{} of the nodes {}; choose another, or start the cluster with --load-balancer-pool",
-                         number, protocol, user);
+      return failure(
+          fmt::format("port {}/{} of the nodes {}; choose another, or start the cluster with --load-balancer-pool",
+                      number, protocol, user));
   }
   return {};
 }
 
 /// A Service that had the port before the first Ingress keeps it. Otherwise anyone who may create an Ingress could take
 /// the ports from another ingress controller.
-std::string address_book::ingress_port(corev1::service service, const api::json::array& nodes) const {
+error_or<> address_book::check_ingress_ports(corev1::service service, const api::json::array& nodes) const {
   std::set<std::int64_t> in_use;
   for (auto& node : nodes)
     if (auto* ports = api::array_at(node, {"ingressPorts"}))
@@ -210,18 +210,18 @@ std::string address_book::ingress_port(corev1::service service, const api::json:
     if (gateway != gateway_ports_.end() &&
         ((gateway->second == "HTTP" && number != 443) || (gateway->second == "HTTPS" && number != 80)))
       continue;
-    return fmt::format("port {}/TCP of the nodes serves Ingresses; choose another, or start the cluster with "
-                       "--load-balancer-pool",
-                       number);
+    return failure(fmt::format("port {}/TCP of the nodes serves Ingresses; choose another, or start the cluster with "
+                               "--load-balancer-pool",
+                               number));
   }
   return {};
 }
 
-address_book::outcome address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
+error_or<address_book::claim> address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   wanted.on_nodes = true;
-  if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
-  if (auto why = ingress_port(service, nodes); !why.empty()) return tl::unexpected(why);
+  if (auto usable = check_reserved_ports(wanted, nodes); !usable) return failure(usable.error());
+  if (auto usable = check_ingress_ports(service, nodes); !usable) return failure(usable.error());
   const auto asked = service.spec().load_balancer_ip();
   for (bool with_endpoints : {true, false}) {
     if (!wanted.addresses.empty()) break;
@@ -246,9 +246,9 @@ address_book::outcome address_book::from_nodes(corev1::service service, const ap
   for (auto* rival : rivals_of(service.uid()))
     if (clash(wanted, *rival)) {
       auto taken = std::ranges::find_if(wanted.ports, [&](auto& p) { return rival->ports.contains(p); });
-      return tl::unexpected(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
-                                        "the cluster with --load-balancer-pool",
-                                        taken->number, taken->protocol, rival->service.text()));
+      return failure(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
+                                 "the cluster with --load-balancer-pool",
+                                 taken->number, taken->protocol, rival->service.text()));
     }
   return wanted;
 }
@@ -263,8 +263,8 @@ bool address_book::defers_request(corev1::service service, const address_pool& p
          });
 }
 
-address_book::outcome address_book::from_pool(corev1::service service, const address_pool& pool,
-                                              const api::json::array& nodes) const {
+error_or<address_book::claim> address_book::from_pool(corev1::service service, const address_pool& pool,
+                                                      const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   auto of_nodes = member_addresses_;
   for (auto& node : nodes)
@@ -289,11 +289,10 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
   for (const auto text : request.addresses) {
     auto asked = services::parse_any_ip(text);
     if (!asked || !pool_contains(pool, *asked))
-      return tl::unexpected(fmt::format("{} {:.60} is not in the pool", request.source, text));
+      return failure(fmt::format("{} {:.60} is not in the pool", request.source, text));
     if (auto user = users.find(*asked); !is_free(*asked))
-      return tl::unexpected(
-          fmt::format("{} {} is in use by {}", request.source, text,
-                      user == users.end() ? "a node" : "the Service " + user->second->service.text()));
+      return failure(fmt::format("{} {} is in use by {}", request.source, text,
+                                 user == users.end() ? "a node" : "the Service " + user->second->service.text()));
     preferred.insert(preferred.begin(), *asked);
   }
   for (bool v4 : {true, false}) {
@@ -307,11 +306,11 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
     else if (v4 && first_of(pool, v4, [](auto&) { return true; }))
       break;
   }
-  if (wanted.addresses.empty()) return tl::unexpected(std::string("the pool has no free address for it"));
+  if (wanted.addresses.empty()) return failure("the pool has no free address for it");
   for (const auto text : request.addresses)
     if (std::ranges::count(wanted.addresses, services::parse_any_ip(text).value_or(any_ip())) == 0)
-      return tl::unexpected(fmt::format("{} {} cannot be used: a Service gets one address for each of its ipFamilies",
-                                        request.source, text));
+      return failure(fmt::format("{} {} cannot be used: a Service gets one address for each of its ipFamilies",
+                                 request.source, text));
   return wanted;
 }
 
@@ -319,7 +318,7 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
 api::json::object address_book::refuse(corev1::service service, const api::json::array& nodes, const std::string& why) {
   api::json::object out{{"error", why}, {"final", true}};
   auto* own = held_by(service.uid());
-  if (own && ((own->on_nodes && !reserved_port(*own, nodes).empty()) ||
+  if (own && ((own->on_nodes && !check_reserved_ports(*own, nodes)) ||
               std::ranges::any_of(rivals_of(service.uid()), [own](auto* rival) { return clash(*own, *rival); }))) {
     out["ingress"] = api::json::array();
     release(service.uid());
@@ -341,7 +340,7 @@ api::json::object address_book::ensure(const api::json::object& request) {
     for (auto& address : own->addresses)
       pool.push_back({address, address});
   auto found = pool.empty() ? from_nodes(service, *nodes) : from_pool(service, pool, *nodes);
-  if (!found) return refuse(service, *nodes, found.error());
+  if (!found) return refuse(service, *nodes, found.error().message());
   erase_uid(waiting_, service.uid());
   if (auto* own = held_by(service.uid()); own && *own != *found) wake_waiting();
   granted_.insert_or_assign(std::string(service.uid()), *found);
@@ -356,6 +355,46 @@ api::json::object address_book::ensure(const api::json::object& request) {
     out["warning"] = fmt::format("the Service keeps its address, although the annotation {} requests another one; to "
                                  "move it, set spec.loadBalancerIP, or remove the annotation and add it again",
                                  address_request_of(service).source);
+  return out;
+}
+
+namespace {
+
+constexpr std::string_view address_annotations[] = {"metallb.io/loadBalancerIPs", "metallb.universe.tf/loadBalancerIPs",
+                                                    "kube-vip.io/loadbalancerIPs", "lbipam.cilium.io/ips",
+                                                    "io.cilium/lb-ipam-ips"};
+constexpr std::string_view sharing_annotations[] = {sharing_annotation, "metallb.io/allow-shared-ip",
+                                                    "metallb.universe.tf/allow-shared-ip",
+                                                    "lbipam.cilium.io/sharing-key"};
+constexpr std::string_view pool_annotations[] = {"metallb.io/address-pool", "metallb.universe.tf/address-pool"};
+
+} // namespace
+
+address_request address_request_of(corev1::service service) {
+  address_request out{.addresses = services::comma_separated(service.spec().load_balancer_ip())};
+  for (const auto key : address_annotations)
+    if (out.addresses.empty()) out = {key, services::comma_separated(service.annotations()[key])};
+  for (const auto key : sharing_annotations)
+    if (out.sharing_key.empty()) out.sharing_key = service.annotations()[key];
+  return out;
+}
+
+std::string ignored_annotations(corev1::service service, bool has_pool) {
+  const auto request = address_request_of(service);
+  std::string out;
+  const auto ignore = [&](std::string_view key, std::string_view reason) {
+    if (!service.annotations()[key].empty())
+      out += fmt::format("{}the annotation {} is ignored, because {}", out.empty() ? "" : "; ", key, reason);
+  };
+  for (const auto key : address_annotations) {
+    if (!has_pool)
+      ignore(key, "the cluster has no address pool; run 'troupe config set load-balancer-pool=RANGE'");
+    else if (services::comma_separated(service.annotations()[key]) != request.addresses)
+      ignore(key, fmt::format("{} takes precedence", request.source));
+  }
+  for (const auto key : pool_annotations)
+    if (request.addresses.empty())
+      ignore(key, "pools have no names; request an address with metallb.io/loadBalancerIPs");
   return out;
 }
 

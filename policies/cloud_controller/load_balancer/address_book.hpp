@@ -2,9 +2,11 @@
 #include "policies/api/object.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/address_span.hpp"
+#include "policies/text/error.hpp"
 #include <map>
 #include <set>
-#include <tl/expected.hpp>
+#include <string>
+#include <vector>
 
 namespace troupe::policies::load_balancer {
 
@@ -13,7 +15,7 @@ using address_pool = std::vector<services::address_span>;
 
 /// Prefixes, ranges and single addresses with commas between. The first address of a prefix is left out, and for IPv4
 /// the last: they are those of the network itself where the prefix is a whole one.
-[[nodiscard]] tl::expected<address_pool, std::string> parse_pool(std::string_view list);
+[[nodiscard]] error_or<address_pool> parse_pool(std::string_view list);
 
 inline constexpr std::string_view builtin_class = "troupe.dev/load-balancer";
 /// Services with the same value may have one address, if their ports differ.
@@ -61,20 +63,19 @@ private:
     bool operator==(const claim&) const = default;
   };
   using claims = std::map<std::string, claim, std::less<>>; ///< by uid
-  using outcome = tl::expected<claim, std::string>;
 
   static claim claim_of(corev1::service service);
   static bool clash(const claim& one, const claim& other);
   [[nodiscard]] const claim* held_by(std::string_view uid) const;
   /// The claims that this Service has to give way to.
   [[nodiscard]] std::vector<const claim*> rivals_of(std::string_view uid) const;
-  /// Why it cannot have these ports of the nodes; empty if it can.
-  [[nodiscard]] std::string reserved_port(const claim& wanted, const api::json::array& nodes) const;
-  /// Why it cannot have a port on which the nodes serve Ingresses; empty if it needs none or may have it.
-  [[nodiscard]] std::string ingress_port(corev1::service service, const api::json::array& nodes) const;
-  [[nodiscard]] outcome from_nodes(corev1::service service, const api::json::array& nodes) const;
-  [[nodiscard]] outcome from_pool(corev1::service service, const address_pool& pool,
-                                  const api::json::array& nodes) const;
+  /// Fails if the nodes reserve one of the ports.
+  [[nodiscard]] error_or<> check_reserved_ports(const claim& wanted, const api::json::array& nodes) const;
+  /// Fails if the Service needs a port on which the nodes serve Ingresses, and may not have it.
+  [[nodiscard]] error_or<> check_ingress_ports(corev1::service service, const api::json::array& nodes) const;
+  [[nodiscard]] error_or<claim> from_nodes(corev1::service service, const api::json::array& nodes) const;
+  [[nodiscard]] error_or<claim> from_pool(corev1::service service, const address_pool& pool,
+                                          const api::json::array& nodes) const;
   [[nodiscard]] api::json::object refuse(corev1::service service, const api::json::array& nodes,
                                          const std::string& why);
   /// Whether the Service keeps its addresses although an annotation requests others.
@@ -91,5 +92,18 @@ private:
   /// By UID, the unchanged annotation of each Service that already had pool addresses when it was first observed.
   std::map<std::string, std::string, std::less<>> inherited_requests_;
 };
+
+/// The pool addresses that a Service requests, in its spec or with the annotations of MetalLB, kube-vip or Cilium. The
+/// views refer to the Service.
+struct address_request {
+  std::string_view source = "loadBalancerIP"; ///< The field or annotation that has `addresses`
+  std::vector<std::string_view> addresses{};
+  std::string_view sharing_key{};
+};
+
+[[nodiscard]] address_request address_request_of(corev1::service service);
+
+/// Returns a warning about the annotations of those controllers that have no effect, or an empty string.
+[[nodiscard]] std::string ignored_annotations(corev1::service service, bool has_pool);
 
 } // namespace troupe::policies::load_balancer

@@ -4,9 +4,9 @@
 
 namespace troupe::policies::cluster {
 
-tl::expected<s3_location, std::string> parse_s3_url(std::string_view url) {
+error_or<s3_location> parse_s3_url(std::string_view url) {
   const auto invalid = [](std::string_view reason) {
-    return tl::unexpected(fmt::format("{}; use a URL such as https://s3.example.com/BUCKET/FOLDER", reason));
+    return failure(fmt::format("{}; use a URL such as https://s3.example.com/BUCKET/FOLDER", reason));
   };
   if (!url.starts_with("https://") && !url.starts_with("http://")) return invalid("the scheme is not https or http");
   auto parts = text::split(text::trim(url, "/"), '/');
@@ -23,7 +23,7 @@ tl::expected<s3_location, std::string> parse_s3_url(std::string_view url) {
   return out;
 }
 
-tl::expected<s3_credentials, std::string> parse_s3_credentials(std::string_view content) {
+error_or<s3_credentials> parse_s3_credentials(std::string_view content) {
   s3_credentials out;
   bool in_default_profile = true;
   for (auto line : text::split(content, '\n')) {
@@ -39,7 +39,7 @@ tl::expected<s3_credentials, std::string> parse_s3_credentials(std::string_view 
     if (key == "aws_session_token") out.session_token = value;
   }
   if (out.access_key.empty() || out.secret_key.empty())
-    return tl::unexpected<std::string>("the default profile needs aws_access_key_id and aws_secret_access_key");
+    return failure("the default profile needs aws_access_key_id and aws_secret_access_key");
   return out;
 }
 

@@ -2,7 +2,7 @@
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/join/placement_change.hpp"
-#include "policies/proxy/interface/node_cidrs.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
 #include <charconv>
@@ -77,7 +77,7 @@ std::vector<node_record> stock_nodes_in(const cluster_view& c) {
 }
 
 api::result<void> check_name(const join_request& r, const cluster_view& c) {
-  if (auto error = node_name_error(r.name); !error.empty()) return refused(api::bad_request(std::move(error)));
+  if (auto valid = validate_node_name(r.name); !valid) return refused(api::bad_request(valid.error().message()));
   for (auto& n : c.nodes)
     if (!n.removed && n.name == r.name)
       return refused(taken(fmt::format("the name {0} is taken by a node of the cluster (id {1}, {2}): choose another "
@@ -92,16 +92,18 @@ api::result<void> check_name(const join_request& r, const cluster_view& c) {
 
 } // namespace
 
-std::string node_name_error(const std::string& name) {
+error_or<> validate_node_name(const std::string& name) {
   if (auto errors = validation::is_dns_subdomain(name); !errors.empty())
-    return fmt::format("\"{}\" is not a valid node name: {}; choose another with --node-name", name, errors.front());
+    return failure(
+        fmt::format("\"{}\" is not a valid node name: {}; choose another with --node-name", name, errors.front()));
   if (name.size() > name_max)
-    return fmt::format("the node name \"{}\" is too long: the limit is {} characters; choose another with --node-name",
-                       name, name_max);
+    return failure(
+        fmt::format("the node name \"{}\" is too long: the limit is {} characters; choose another with --node-name",
+                    name, name_max));
   return {};
 }
 
-std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual) {
+error_or<> validate_network_flags(const cluster_settings& expected, const cluster_settings& actual) {
   for (const auto& [flag, member] : {std::pair("--cluster-cidr", &cluster_settings::cluster_cidr),
                                      std::pair("--service-cidr", &cluster_settings::service_cidr),
                                      std::pair("--cluster-domain", &cluster_settings::domain),
@@ -109,21 +111,24 @@ std::string network_conflict(const cluster_settings& expected, const cluster_set
     // A flag from before the change to dual-stack names only the primary CIDR.
     if (!(expected.*member).empty() && expected.*member != actual.*member &&
         expected.*member != services::primary_item(actual.*member))
-      return fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
-                         flag, expected.*member, actual.*member);
+      return failure(
+          fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
+                      flag, expected.*member, actual.*member));
   return {};
 }
 
-std::string join_network_conflict(const join_request& request, const cluster_settings& actual) {
+error_or<> validate_join_network(const join_request& request, const cluster_settings& actual) {
   if ((actual.network == "wireguard" && !request.wireguard) || (actual.network == "vxlan" && !request.vxlan))
-    return fmt::format("troupe on this host does not support --network {}: install the version that the cluster runs",
-                       actual.network);
+    return failure(
+        fmt::format("troupe on this host does not support --network {}: install the version that the cluster runs",
+                    actual.network));
   if (services::has_ipv6(actual.cluster_cidr) && !request.ipv6)
-    return "troupe on this host does not support IPv6: install the version that the cluster runs";
+    return failure("troupe on this host does not support IPv6: install the version that the cluster runs");
   if (const auto family = text::family_of(request.address); services::item_for(family, actual.cluster_cidr).empty())
-    return fmt::format("the cluster does not use {}, so the node address {} is unusable; set another with --node-ip",
-                       text::name_of(family), request.address);
-  return network_conflict(request.expected, actual);
+    return failure(
+        fmt::format("the cluster does not use {}, so the node address {} is unusable; set another with --node-ip",
+                    text::name_of(family), request.address));
+  return validate_network_flags(request.expected, actual);
 }
 
 api::result<void> check_token(const token_record* token, std::int64_t now) {
@@ -207,22 +212,22 @@ bool is_free_pod_range(const std::string& pod_cidr, const std::vector<node_recor
          });
 }
 
-tl::expected<node_record, std::string> readmit(const cluster::node_identity& node, const renew_request& request,
-                                               const cluster_view& view) {
-  using error = tl::unexpected<std::string>;
-  if (node.control_plane) return error("it is a control-plane node of the replaced cluster");
-  if (request.pod_cidr.empty() || !request.placed) return error("its release cannot be readmitted");
+error_or<node_record> readmit(const cluster::node_identity& node, const renew_request& request,
+                              const cluster_view& view) {
+  if (node.control_plane) return failure("it is a control-plane node of the replaced cluster");
+  if (request.pod_cidr.empty() || !request.placed) return failure("its release cannot be readmitted");
   auto holders = stock_nodes_in(view);
   holders.insert(holders.end(), view.nodes.begin(), view.nodes.end());
   if (std::ranges::any_of(holders, [&](const auto& other) { return !other.removed && other.name == node.name; }))
-    return error("another node has its name");
+    return failure("another node has its name");
   const auto whole = network::parse_subnet(services::primary_item(view.cluster_cidr));
   const auto own = network::parse_subnet(request.pod_cidr);
   const auto capacity = network::node_capacity(view.cluster_cidr);
   bool is_valid = false;
   for (std::uint32_t i = 0; whole && !is_valid && i < capacity; ++i) is_valid = own == network::node_cidr(*whole, i);
-  if (!is_valid) return error("its pod CIDR is not one of this cluster");
-  if (!is_free_pod_range(request.pod_cidr, holders)) return error("another node has its pod CIDR " + request.pod_cidr);
+  if (!is_valid) return failure("its pod CIDR is not one of this cluster");
+  if (!is_free_pod_range(request.pod_cidr, holders))
+    return failure("another node has its pod CIDR " + request.pod_cidr);
   node_record out{.id = node.id, .name = node.name, .pod_cidr = request.pod_cidr, .joined = view.now};
   out.placed = request.placed;
   out.place(request.placed->components & cluster::worker_components);
@@ -312,6 +317,20 @@ api::result<node_record> may_remove(const std::string& name, const std::vector<n
     if (auto ok = check_needs(nodes, gone); !ok) return api::failure(ok.error());
   }
   return *found;
+}
+
+bool failure_limit::may_try(const std::string& address, queueing::instant now) {
+  auto one = each_.find(address);
+  return all_.available(now) >= 1 && (one == each_.end() || one->second.available(now) >= 1);
+}
+
+void failure_limit::failed(const std::string& address, queueing::instant now) {
+  if (each_.size() >= addresses_max)
+    std::erase_if(each_, [&](auto& e) { return e.second.available(now) >= each_burst; });
+  // With more guessers than are worth remembering the common bound holds alone.
+  if (each_.size() < addresses_max || each_.contains(address))
+    (void)each_.try_emplace(address, each_per_second, each_burst).first->second.try_take(now);
+  (void)all_.try_take(now);
 }
 
 } // namespace troupe::policies::joining

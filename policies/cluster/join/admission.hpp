@@ -1,10 +1,14 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/status.hpp"
-#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/interface/join_messages.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/identity.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/framework/queueing/token_bucket.hpp"
+#include "policies/text/error.hpp"
+#include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,16 +47,15 @@ struct cluster_view {
 
 /// Returns the record of a node that joined after the restored backup, or the reason why it must join again. It gets
 /// only components of the worker role, because its certificate does not prove more.
-[[nodiscard]] tl::expected<cluster::node_record, std::string>
-readmit(const cluster::node_identity& node, const renew_request& request, const cluster_view& view);
+[[nodiscard]] error_or<cluster::node_record> readmit(const cluster::node_identity& node, const renew_request& request,
+                                                     const cluster_view& view);
 
-/// Why a node cannot have this name; empty if it can.
-[[nodiscard]] std::string node_name_error(const std::string& name);
+[[nodiscard]] error_or<> validate_node_name(const std::string& name);
 
-/// Names the first network flag in `expected` that differs from the cluster's setting; empty if none does.
-[[nodiscard]] std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual);
+/// The error names the first network flag in `expected` that differs from the cluster's setting.
+[[nodiscard]] error_or<> validate_network_flags(const cluster_settings& expected, const cluster_settings& actual);
 /// Also rejects a release that would send unencrypted pod traffic in a WireGuard cluster.
-[[nodiscard]] std::string join_network_conflict(const join_request& request, const cluster_settings& actual);
+[[nodiscard]] error_or<> validate_join_network(const join_request& request, const cluster_settings& actual);
 
 /// An id that no node ever had; `last` is the highest that was given to one that joined.
 [[nodiscard]] std::uint64_t next_id(const std::vector<cluster::node_record>& nodes, std::uint64_t last);
@@ -73,5 +76,20 @@ enum class fit { good, too_old, too_new, unreadable };
 /// or has a component that the cluster needs.
 [[nodiscard]] api::result<cluster::node_record> may_remove(const std::string& name,
                                                            const std::vector<cluster::node_record>& nodes);
+
+/// Slows down those who guess: counts failed joins by address, and all of them together, since addresses may be many.
+/// A secret has 128 bits, so this guards the cluster's time and logs, not the secret.
+class failure_limit {
+public:
+  /// Whether this address may try now.
+  [[nodiscard]] bool may_try(const std::string& address, queueing::instant now);
+  void failed(const std::string& address, queueing::instant now);
+
+private:
+  static constexpr double each_per_second = 0.2, each_burst = 10, all_per_second = 5, all_burst = 100;
+  static constexpr std::size_t addresses_max = 1024;
+  std::map<std::string, queueing::token_bucket> each_;
+  queueing::token_bucket all_{all_per_second, all_burst};
+};
 
 } // namespace troupe::policies::joining

@@ -42,12 +42,12 @@ bool sightings::add(const cluster_sighting& seen) {
   return true;
 }
 
-tl::expected<cluster_sighting, std::string> sightings::result() const {
+error_or<cluster_sighting> sightings::result() const {
   if (clusters_.size() > 1) {
     std::vector<std::string> names;
     for (auto& c : clusters_)
       names.push_back(fmt::format("{} at {} (CA {}…)", c.name, to_text(c.own.front()), c.ca.substr(0, ca_shown)));
-    return tl::make_unexpected(
+    return failure(
         fmt::format("{} clusters respond to this discovery secret: {}; give each its own secret with 'troupe token "
                     "discovery-secret', or select one with --join and a join string from 'troupe token create'",
                     clusters_.size(), fmt::join(names, ", ")));

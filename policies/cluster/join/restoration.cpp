@@ -53,8 +53,8 @@ std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t l
   return same != nodes.end() ? same->id : next_id(nodes, last);
 }
 
-tl::expected<restored_members, std::string> restore_members(std::vector<node_record> nodes, node_record own,
-                                                            const std::string& cluster_cidr) {
+error_or<restored_members> restore_members(std::vector<node_record> nodes, node_record own,
+                                           const std::string& cluster_cidr) {
   restored_members out;
   const auto before = nodes;
   std::uint64_t generation = own.placed ? own.placed->generation : 0;
@@ -80,7 +80,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   if (!is_free_pod_range(own.pod_cidr, nodes)) {
     auto range = free_pod_range(cluster_cidr, nodes);
     if (!range)
-      return tl::make_unexpected(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));
+      return failure(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));
     own.pod_cidr = std::move(*range);
   }
   own.control_plane = true;
@@ -98,19 +98,19 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   return out;
 }
 
-tl::expected<std::vector<node_record>, std::string> with_addresses(std::vector<node_record> nodes,
-                                                                   const std::vector<std::string>& assignments) {
+error_or<std::vector<node_record>> with_addresses(std::vector<node_record> nodes,
+                                                  const std::vector<std::string>& assignments) {
   for (const auto& assignment : assignments) {
     const auto separator = assignment.find('=');
     const auto name = assignment.substr(0, separator), address = assignment.substr(separator + 1);
     const auto ip = services::parse_address(address);
     if (separator == std::string::npos || !ip || ip->unspecified())
-      return tl::make_unexpected(
+      return failure(
           fmt::format("\"{}\" is not a node name with an IP address, such as host1=10.1.0.1", assignment));
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
-    if (node == nodes.end()) return tl::make_unexpected(fmt::format("this node knows no node \"{}\"", name));
+    if (node == nodes.end()) return failure(fmt::format("this node knows no node \"{}\"", name));
     if (const auto family = text::family_of(node->pod_cidr); ip->family() != family)
-      return tl::make_unexpected(
+      return failure(
           fmt::format("{}: the cluster's nodes connect over {}", assignment, text::name_of(family)));
     node->address = node->address_hint = ip->to_string();
   }

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/cluster/settings/messages.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <optional>
 #include <vector>
@@ -30,12 +31,12 @@ public:
   /// Handles a request of the member `node`.
   [[nodiscard]] sync_response sync(std::uint64_t node, const sync_request& request);
   /// Validates a version and makes it the desired one.
-  [[nodiscard]] tl::expected<void, std::string> propose(settings_version next);
+  [[nodiscard]] error_or<> propose(settings_version next);
   /// Takes over the data of the API objects, or records why it is invalid.
   void import_objects(value_map requested);
   /// Returns the version that `troupe config set` or `unset` asks for.
-  [[nodiscard]] tl::expected<settings_version, std::string> edited(value_map requested, const value_map& set,
-                                                                   const value_map& unset) const;
+  [[nodiscard]] error_or<settings_version> edited(value_map requested, const value_map& set,
+                                                  const value_map& unset) const;
   /// Rolls out a reverted version again.
   void retry();
   /// Applies the timeouts and ends a finished rollout. The state has not changed for `idle`.
@@ -65,5 +66,16 @@ private:
 
   const catalog* known_;
 };
+
+// What administrators see of the settings. No result contains a credential.
+
+/// The response to `GET /troupe/v1/settings`.
+[[nodiscard]] api::json::object describe(const rollout& current);
+/// The data of the status ConfigMap.
+[[nodiscard]] value_map status_data(const rollout& current);
+/// Lists the settings whose value differs between the targets.
+[[nodiscard]] api::json::array describe_changes(const rollout& before, const rollout& after);
+/// Explains which hosts lack their settings and are not about to get them. Returns an empty string if none do.
+[[nodiscard]] std::string stalled_hosts(const rollout& current);
 
 } // namespace troupe::policies::stored_settings

@@ -1,11 +1,14 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/schema/registry.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/autoscaling_v2.hpp"
+#include "policies/text/error.hpp"
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace troupe::policies::controllers {
 
@@ -23,16 +26,13 @@ struct tolerances {
   [[nodiscard]] bool covers(double ratio) const noexcept { return 1 - down <= ratio && ratio <= 1 + up; }
 };
 
-/// The list of figures that an adapter has for one metric, or why there is none.
-using adapter_answer = tl::expected<api::object_ptr, std::string>;
-
 /// What the autoscaler's target has.
 struct scaled_pods {
   std::int64_t replicas = 0;             ///< `spec.replicas` of its scale
   std::span<const api::object_ptr> pods; ///< those that its selector chooses
   /// Their PodMetrics, or why there are none.
-  tl::expected<std::span<const api::object_ptr>, std::string> metrics;
-  std::span<const adapter_answer> answers{}; ///< by the places of the autoscaler's metrics
+  error_or<std::span<const api::object_ptr>> metrics;
+  std::span<const error_or<api::object_ptr>> answers{}; ///< by the places of the autoscaler's metrics
 };
 
 /// What one resource metric asks for: a share of what pods request, or an amount for each.
@@ -51,12 +51,42 @@ struct replica_proposal {
 };
 
 /// Pods without figures count against a change, in either direction; pods that are not ready yet count against more.
-[[nodiscard]] tl::expected<replica_proposal, std::string>
-propose_replicas(const resource_target& target, const scaled_pods& of, const tolerances& tolerated,
-                 const autoscaler_config& config, api::time_point now);
+[[nodiscard]] error_or<replica_proposal> propose_replicas(const resource_target& target, const scaled_pods& of,
+                                                          const tolerances& tolerated, const autoscaler_config& config,
+                                                          api::time_point now);
 /// The same for figures of another kind: thousandths by the names of pods, and what each should have.
-[[nodiscard]] tl::expected<replica_proposal, std::string>
-propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
-                 const scaled_pods& of, const tolerances& tolerated);
+[[nodiscard]] error_or<replica_proposal> propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures,
+                                                          std::int64_t average_milli, const scaled_pods& of,
+                                                          const tolerances& tolerated);
+
+// Metrics of an autoscaler that an adapter serves: `Pods`, `Object` and `External`.
+
+/// A request to custom.metrics.k8s.io or external.metrics.k8s.io, in the parts of its path.
+struct metric_question {
+  std::string group, version, ns, resource, name, metric;
+  std::map<std::string, std::string> query;
+};
+
+/// Whether one of `spec.metrics` is of such a type.
+[[nodiscard]] bool needs_adapter(autoscalingv2::metric_spec metric) noexcept;
+/// What is to be asked for it, or why nobody can be. `selector` chooses the target's pods.
+[[nodiscard]] error_or<metric_question> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
+                                                     std::string_view selector, const schema::registry& types);
+
+/// One metric of an autoscaler: what it proposes, or why it cannot.
+struct judged_metric {
+  std::int64_t replicas = 0;
+  std::string name;
+  api::json::object status{{"type", ""}};
+  std::string failure;            ///< with its kind in front; empty: it was judged
+  std::string_view failed_reason; ///< "FailedGetResourceMetric"
+  std::string why;                ///< for condition and event
+};
+[[nodiscard]] judged_metric failed_metric(std::string_view reason, std::string why, const std::string& failure);
+
+/// From the adapter's answer. `present`: `status.replicas` of the target's scale.
+[[nodiscard]] judged_metric judge_answer(autoscalingv2::metric_spec metric, const error_or<api::object_ptr>& answer,
+                                         std::string_view ns, const scaled_pods& target, std::int64_t present,
+                                         const tolerances& tolerated);
 
 } // namespace troupe::policies::controllers

@@ -4,15 +4,62 @@
 #include "policies/api/schema/descriptor.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/policy_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/framework/controller/condition.hpp"
+#include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
 
 namespace troupe::policies::controllers {
+
+namespace {
+
+bool counts_the_same(const api::object& a, const api::object& b) {
+  return a.deleting() == b.deleting() && api::is_pod_ready(a) == api::is_pod_ready(b) &&
+         text::equal_json(a.labels(), b.labels()) &&
+         text::equal_json(controller_of(a).document(), controller_of(b).document());
+}
+
+} // namespace
+
+budget_pods::budget_pods(const api::object& budget, const api::object_table& pods)
+    : selector(api::label_selector::from(policyv1::pod_disruption_budget(budget).spec().selector())
+                   .value_or(api::label_selector::nothing())) {
+  for_each_in(pods, std::string(budget.ns()), [this](const api::object_ptr& pod) { add(pod, 1); });
+}
+
+bool budget_pods::add(const api::object_ptr& pod, std::int64_t sign) {
+  if (!pod || !selector.matches(pod->labels())) return false;
+  count += sign;
+  if (!pod->deleting() && api::is_pod_ready(*pod)) healthy += sign;
+  const auto owner = controller_of(*pod);
+  const auto key = fmt::format("{} {} {} {}", owner.name(), owner.kind(), owner.api_version(), owner.uid());
+  const auto group = by_controller.try_emplace(key, owner_group{0, pod}).first;
+  group->second.count += sign;
+  if (group->second.count == 0) by_controller.erase(group);
+  return true;
+}
+
+const budget_pods& budget_tally::pods_of(const api::object& budget, const api::object_table& pods) {
+  return budgets_.try_emplace(budget.key(), budget, pods).first->second;
+}
+
+std::vector<api::object_key> budget_tally::pod_changed(const api::object_ptr& before, const api::object_ptr& after,
+                                                       const api::object_table& budgets) {
+  std::vector<api::object_key> out;
+  if (budgets.empty() || (before && after && counts_the_same(*before, *after))) return out;
+  for_each_in(budgets, std::string((after ? after : before)->ns()), [&](const api::object_ptr& budget) {
+    const auto known = budgets_.find(budget->key());
+    if (known == budgets_.end()) return out.push_back(budget->key());
+    const bool was_selected = known->second.add(before, -1), is_selected = known->second.add(after, 1);
+    if (was_selected || is_selected) out.push_back(known->first);
+  });
+  return out;
+}
 
 namespace {
 
@@ -47,7 +94,7 @@ public:
     std::int64_t expected = pods_.count, desired = 0;
     if (most || (least && least->is_string())) {
       auto wanted = wanted_pods();
-      if (!wanted) return fail(wanted.error());
+      if (!wanted) return fail(wanted.error().message());
       expected = *wanted;
       auto part = number_or_share(most ? most : least, expected, rounding::up);
       desired = most ? std::max<std::int64_t>(0, expected - part) : part;
@@ -56,7 +103,8 @@ public:
     }
     auto granted = open_grants();
     auto healthy = pods_.healthy;
-    for (const auto& grant : granted) healthy -= api::is_pod_ready(*selected_pod(grant.key()));
+    for (const auto& grant : granted)
+      healthy -= api::is_pod_ready(*selected_pod(grant.key()));
     // Without pods nothing is allowed either: the first ones may come before this looks again.
     auto allowed = expected > 0 ? std::max<std::int64_t>(0, healthy - desired) : 0;
     json::object status(budget_.status(), json::storage_ptr());
@@ -81,7 +129,7 @@ private:
   }
 
   /// The total number of replicas of the pods' controllers. Pods without a controller do not count.
-  tl::expected<std::int64_t, std::string> wanted_pods() {
+  error_or<std::int64_t> wanted_pods() {
     std::map<std::string_view, std::int64_t> sizes;
     bool unmanaged = false;
     for (const auto& [reference, group] : pods_.by_controller) {
@@ -90,8 +138,7 @@ private:
       unmanaged |= !owner;
       if (!owner) continue;
       const auto found = workload_of(owner);
-      if (!found)
-        return tl::unexpected(fmt::format("found no controllers for pod \"{}\": {}", pod->name(), found.error()));
+      if (!found) return failure(fmt::format("found no controllers for pod \"{}\": {}", pod->name(), found.error()));
       sizes[found->uid] = found->replicas;
     }
     if (unmanaged)
@@ -99,7 +146,8 @@ private:
                              "Some selected pods have no controller, so the expected number of pods is too low. To "
                              "count them, set spec.minAvailable to an integer."});
     std::int64_t all = 0;
-    for (auto& [uid, size] : sizes) all += size;
+    for (auto& [uid, size] : sizes)
+      all += size;
     return all;
   }
 
@@ -108,11 +156,11 @@ private:
     return found && found->uid() == owner.uid() ? found.get() : nullptr;
   }
 
-  static tl::unexpected<std::string> missing(metav1::owner_reference owner) {
-    return tl::unexpected(fmt::format("{} \"{}\" not found", owner.kind(), owner.name()));
+  static tl::unexpected<error> missing(metav1::owner_reference owner) {
+    return failure(fmt::format("{} \"{}\" not found", owner.kind(), owner.name()));
   }
 
-  tl::expected<workload, std::string> workload_of(metav1::owner_reference owner) const {
+  error_or<workload> workload_of(metav1::owner_reference owner) const {
     const bool replicated = owner.kind() == "ReplicationController" && kind_of(owner).group.empty();
     const auto* table = replicated                      ? &view_.replication_controllers
                         : is_apps(owner, "StatefulSet") ? &view_.stateful_sets
@@ -128,7 +176,7 @@ private:
     return workload{found->uid(), appsv1::replica_set(*found).spec().replicas().value_or(1)};
   }
 
-  tl::expected<workload, std::string> custom_workload(metav1::owner_reference owner) const {
+  error_or<workload> custom_workload(metav1::owner_reference owner) const {
     const auto wanted = kind_of(owner);
     const scalable_type* type = nullptr;
     const api::object* found = nullptr;
@@ -138,14 +186,13 @@ private:
       // The table has the object in its stored version, and each version can have another path.
       if (!type || (found && found->api_version() == each.gvk.api_version())) type = &each;
     }
-    if (!type) return tl::unexpected(fmt::format("{} does not implement the scale subresource", owner.kind()));
+    if (!type) return failure(fmt::format("{} does not implement the scale subresource", owner.kind()));
     if (!found) return missing(owner);
     // The cache loads the bodies within a minute after the CRD gains the subresource.
-    if (found->is_partial())
-      return tl::unexpected(fmt::format("{} \"{}\" is not loaded yet", owner.kind(), owner.name()));
+    if (found->is_partial()) return failure(fmt::format("{} \"{}\" is not loaded yet", owner.kind(), owner.name()));
     const auto* value = schema::value_at(found->body(), type->replicas_path);
     if (!value || !value->is_int64())
-      return tl::unexpected(fmt::format("{} \"{}\" has no replica count", owner.kind(), owner.name()));
+      return failure(fmt::format("{} \"{}\" has no replica count", owner.kind(), owner.name()));
     return workload{found->uid(), std::clamp<std::int64_t>(value->get_int64(), 0, INT32_MAX)};
   }
 

@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/controller_manager/volume/persistent_claim.hpp"
 #include "policies/framework/controller/plan.hpp"
 
 /// The persistent volume controller: claims get volumes, and volumes follow their claims.
@@ -21,8 +20,5 @@ struct storage_view {
 /// VolumeResizeFailed.
 void grow(plan& out, const storage_view& view, const api::object_ptr& claim, const api::object_ptr& volume,
           api::time_point now);
-
-/// Takes the signs of growing from a claim's status when the volume has the size.
-void settle_growth(json::object& status, const api::object& volume);
 
 } // namespace troupe::policies::controllers

@@ -1,6 +1,6 @@
 #include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/api/cli/text.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
 #include <fmt/format.h>
 
@@ -57,7 +57,7 @@ api::json::array problem_documents(const std::vector<health::listed_problem>& pr
   return out;
 }
 
-std::string problem_message(const health::problem& found) {
+std::string problem_message(const health::problem_text& found) {
   return found.subject.empty() ? found.cause : found.subject + ": " + found.cause;
 }
 

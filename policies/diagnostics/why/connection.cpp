@@ -1,10 +1,13 @@
 #include "policies/diagnostics/why/connection.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/api/selector.hpp"
 #include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/diagnostics/why/gather.hpp"
-#include "policies/diagnostics/why/policy_mismatch.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/diagnostics/why/settings.hpp"
 #include "policies/proxy/interface/verdict.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -24,8 +27,7 @@ std::vector<json::object> running_pods(const evidence& e) {
 }
 
 /// Returns a Service port. For a destination that is not a Service, it makes one from the query or the pod's ports.
-tl::expected<json::object, std::string> find_port(const connection_query& query, const json::object& destination,
-                                                  corev1::pod server) {
+error_or<json::object> find_port(const connection_query& query, const json::object& destination, corev1::pod server) {
   const auto number = text::parse_integer<std::uint16_t>(query.port);
   json::array ports = corev1::service(destination).spec().ports().document();
   // Clients of a headless Service connect to its pods directly.
@@ -44,9 +46,9 @@ tl::expected<json::object, std::string> find_port(const connection_query& query,
     if (matches && services::port_protocol(port) == query.protocol) return port.document();
     available.push_back(fmt::format("{}/{}", port.port(), services::port_protocol(port)));
   }
-  return tl::make_unexpected(fmt::format("it has no {} port {}; it has {}", query.protocol,
-                                         or_default(query.port, "to use by default"),
-                                         or_default(text::join(available, ", "), "none")));
+  return failure(fmt::format("it has no {} port {}; it has {}", query.protocol,
+                             or_default(query.port, "to use by default"),
+                             or_default(text::join(available, ", "), "none")));
 }
 
 /// What the policies of one end's namespace need.
@@ -79,22 +81,24 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
   if (!from || !to) return tl::make_unexpected(from ? to.error() : from.error());
   connection_result result{why(*to, now), {}, to->unreadable, {*from, *to}};
   result.unreadable.insert(from->unreadable.begin(), from->unreadable.end());
-  std::erase_if(result.reasons, [](const reason& each) { return each.code == "Isolated"; }); // Replaced by the details.
+  std::erase_if(result.reasons,
+                [](const reason& each) { return each.code == codes::isolated; }); // Replaced by the details.
   findings client_findings(*from, now, result.reasons), server_findings(*to, now, result.reasons);
   const auto clients = running_pods(*from);
   if (clients.empty()) {
-    client_findings.add("NotReady", "it has no running pod to connect from");
+    client_findings.add(codes::not_ready, "it has no running pod to connect from");
     std::ranges::move(why(*from, now), std::back_inserter(result.reasons));
     return result;
   }
   const corev1::pod client = clients.front();
   const bool is_service = known_kind(to->object) == "Service";
   if (is_service && !uses_cluster_dns(client))
-    client_findings.add("NoClusterDNS", "its dnsPolicy uses the node's resolver, which does not know Service names");
+    client_findings.add(codes::no_cluster_dns,
+                        "its dnsPolicy uses the node's resolver, which does not know Service names");
   const auto servers = running_pods(*to);
   const auto port = find_port(query, to->object, servers.empty() ? corev1::pod() : servers.front());
   if (!port) {
-    server_findings.add(is_service ? "ServicePortNotFound" : "PortNotFound", port.error());
+    server_findings.add(is_service ? codes::service_port_not_found : codes::port_not_found, port.error().message());
     return result;
   }
   const auto source = read_side(query.from_namespace, notes, result),
@@ -118,11 +122,71 @@ tl::expected<connection_result, read_error> explain_connection(const connection_
                                   policy_mismatch(attempt, way, end.policies)));
       return names.empty();
     };
-    const bool may_leave = report(client_findings, "EgressDenied", network_policy::outbound, source);
-    if (report(server_findings, "IngressDenied", network_policy::inbound, destination) && may_leave && !refusal)
+    const bool may_leave = report(client_findings, codes::egress_denied, network_policy::outbound, source);
+    if (report(server_findings, codes::ingress_denied, network_policy::inbound, destination) && may_leave && !refusal)
       result.allowed.push_back(path);
   }
   return result;
+}
+
+namespace {
+
+std::string peer_mismatch(networkingv1::network_policy_peer rule, const network_policy::policy_peer& peer,
+                          std::string_view policy_namespace) {
+  if (rule.ip_block())
+    return fmt::format("{} does not cover the address {}", quote_fields(rule, {"ipBlock"}), peer.pod.status().pod_ip());
+  if (peer.pod.spec().host_network()) return "selectors do not match hostNetwork pods, nodes or external addresses";
+  std::vector<std::string> parts;
+  const auto compare = [&](std::string_view kind, metav1::label_selector wanted, api::string_map labels) {
+    if (const auto selector = api::label_selector::from(wanted); wanted && selector && !selector->matches(labels))
+      parts.push_back(fmt::format("{0}Selector {1:.200} does not match the {0}'s labels [{2:.300}]", kind,
+                                  selector->text(), api::label_selector::from_labels(labels).text()));
+  };
+  compare("namespace", rule.namespace_selector(), peer.namespace_labels);
+  compare("pod", rule.pod_selector(), peer.pod.labels());
+  if (!rule.namespace_selector() && peer.pod.ns() != policy_namespace)
+    parts.push_back(
+        fmt::format("a podSelector without a namespaceSelector does not reach the namespace {}", peer.pod.ns()));
+  if (rule.namespace_selector() && rule.pod_selector())
+    parts.emplace_back("both selectors of one entry must match (AND, not OR)");
+  return text::join(parts, ", and ");
+}
+
+} // namespace
+
+std::string policy_mismatch(const network_policy::connection& attempt, network_policy::direction way,
+                            std::span<const api::json::object> policies) {
+  constexpr std::size_t parts_max = 6;
+  const bool is_inbound = way == network_policy::inbound;
+  const std::string_view section = is_inbound ? "ingress" : "egress", peers = is_inbound ? "from" : "to";
+  const auto peer =
+      is_inbound ? attempt.from : network_policy::policy_peer{attempt.to.pod, attempt.to_namespace_labels};
+  std::vector<std::string> parts;
+  for (const auto& policy : policies) {
+    const networkingv1::network_policy view = policy;
+    if (policies_denying(attempt, way, std::span(&policy, 1)).empty()) continue;
+    const api::list_view<api::view> rules = api::find(policy, {"spec", section});
+    if (rules.empty()) parts.push_back(fmt::format("{} has no {} rule", view.name(), section));
+    for (std::size_t i = 0; i < rules.size() && parts.size() < parts_max; ++i) {
+      // The firewall's own evaluation decides which half of the rule fails.
+      const auto denies_without = [&](std::string_view field) {
+        auto reduced = policy, rule = rules[i].document();
+        rule.erase(field);
+        api::set_at(reduced, {"spec", section}, api::json::array(1, rule));
+        return !policies_denying(attempt, way, std::span(&reduced, 1)).empty();
+      };
+      const auto place = fmt::format("in {}[{}] of {}", section, i, view.name());
+      if (denies_without(peers))
+        parts.push_back(fmt::format("{}, {} does not match the number, name or protocol of the destination's port {}",
+                                    place, quote_fields(rules[i], {"ports"}), attempt.to.number));
+      if (denies_without("ports"))
+        for (const auto each :
+             api::list_view<networkingv1::network_policy_peer>(api::find(rules[i].document(), {peers})))
+          parts.push_back(fmt::format("{}, {}", place, peer_mismatch(each, peer, view.ns())));
+    }
+  }
+  if (parts.size() > parts_max) parts.resize(parts_max);
+  return text::join(parts, "; ");
 }
 
 } // namespace troupe::policies::inspection

@@ -9,7 +9,6 @@
 #include "policies/diagnostics/why/health_rules.hpp"
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/log_rules.hpp"
-#include "policies/diagnostics/why/permission_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -116,7 +115,7 @@ bool add_targeting_notes(diagnosis& out, const json::object& workload, notebook&
     for (const auto& source : **all) {
       if (!targets_workload(source, workload)) continue;
       for (auto& each : why(evidence_for(source, notes, gather_scope::objects), now)) {
-        if (each.object != name_of(source) || is_notice(each) || each.code == "NotObserved") continue;
+        if (each.object != name_of(source) || is_notice(each) || each.code == codes::not_observed) continue;
         each.fix = advice_for(each).fix;
         each.detail = harmless;
         out.reasons.push_back(std::move(each));

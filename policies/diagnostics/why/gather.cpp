@@ -249,7 +249,7 @@ struct reader {
       if (needed.is_ambiguous && hints({find_type("namespaces"), {}, needed.ns, {}, {}}).empty()) continue;
       const auto missing_before = e.missing.size();
       const auto* service =
-          resolve(e, {"backend in " + needed.source, {}, "Service", needed.ns, needed.name, true, "Dependency"});
+          resolve(e, {"backend in " + needed.source, {}, "Service", needed.ns, needed.name, true, details::dependency});
       if (e.missing.size() > missing_before && e.missing.back().elsewhere.empty() && settled(e.object) &&
           (!needed.is_certain || needed.is_ambiguous))
         e.missing.back().detail = harmless;
@@ -395,7 +395,7 @@ tl::expected<target, read_error> resolve_target(std::string_view text, notebook&
   if (found) return std::move(*found);
   if (is_custom)
     if (const auto types = notes.custom_types(); !types) return tl::make_unexpected(types.error());
-  return tl::make_unexpected(read_error{400, found.error(), "BadRequest"});
+  return tl::make_unexpected(read_error{400, found.error().message(), "BadRequest"});
 }
 
 evidence evidence_for(const json::object& object, notebook& notes, gather_scope scope) {

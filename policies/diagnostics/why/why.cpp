@@ -1,11 +1,16 @@
 #include "policies/diagnostics/why/why.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/api/selector.hpp"
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/api/views/resource_v1.hpp"
 #include "policies/apiserver/interface/missing.hpp"
+#include "policies/controller_manager/interface/taint_eviction.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/failure_rules.hpp"
 #include "policies/diagnostics/why/references.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/framework/events/causes.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -16,37 +21,6 @@ namespace troupe::policies::inspection {
 namespace {
 
 namespace json = api::json;
-using rules = void (*)(findings&);
-
-constexpr std::pair<std::string_view, rules> rules_by_kind[] = {
-    {"Pod", check_pod},
-    {"Deployment", check_replicas},
-    {"ReplicaSet", check_replicas},
-    {"ReplicationController", check_replicas},
-    {"StatefulSet", check_replicas},
-    {"DaemonSet", check_replicas},
-    {"Job", check_job},
-    {"CronJob", check_cron_job},
-    {"HorizontalPodAutoscaler", check_autoscaler},
-    {"PodDisruptionBudget", check_disruption_budget},
-    {"Service", check_service},
-    {"Ingress", check_ingress},
-    {"Gateway", check_gateway},
-    {"NetworkPolicy", check_network_policy},
-    {"PersistentVolumeClaim", check_volume_claim},
-    {"PersistentVolume", check_volume},
-    {"ResourceClaim", check_resource_claim},
-    {"Role", check_role},
-    {"ClusterRole", check_role},
-    {"ResourceQuota", check_quota},
-    {"Node", check_node},
-};
-
-rules rules_for(const json::object& object) {
-  for (const auto& [kind, check] : rules_by_kind)
-    if (kind == known_kind(object)) return check;
-  return is_route(object) ? check_route : check_status;
-}
 
 /// Whether a dependent is only a record of the past, such as an evicted pod that has been replaced.
 bool is_history(const json::object& dependent, const evidence& owner, bool owner_is_healthy, api::time_point now) {
@@ -54,7 +28,7 @@ bool is_history(const json::object& dependent, const evidence& owner, bool owner
     return known_kind(owner.object) == "CronJob" && is_superseded(dependent, owner.children);
   // A pod that is evicted again and again looks healthy in between.
   const auto is_recent_eviction = [&](corev1::pod pod) {
-    return pod.status().reason() == "Evicted" && pod.status().start_time() >= now - std::chrono::minutes(10);
+    return pod.status().reason() == codes::evicted && pod.status().start_time() >= now - std::chrono::minutes(10);
   };
   if (is_recent_eviction(dependent) && std::ranges::count_if(owner.children, is_recent_eviction) > 1) return false;
   return owner_is_healthy && known_kind(dependent) == "Pod" && !api::is_active(dependent);
@@ -74,7 +48,7 @@ void examine(const evidence& e, api::time_point now, std::vector<reason>& all) {
     out.add(e.outage->code, e.outage->text);
   for (const auto& node : e.tainted) {
     for (const auto& taint : taints_against(e.object, node.object))
-      findings(node, now, all).add("Tainted", fmt::format("it accepts only pods that tolerate {}", taint));
+      findings(node, now, all).add(codes::tainted, fmt::format("it accepts only pods that tolerate {}", taint));
     examine(node, now, all);
   }
   for (const auto& dependent : e.below)
@@ -151,17 +125,78 @@ std::vector<reason> why(const evidence& e, api::time_point now) {
   std::vector<reason> out;
   if (!api::object_view(e.object).deleting())
     for (const auto& field : coverage::missing_for(known_kind(e.object), e.object))
-      findings(e, now, out).add("NotSupported", field.text());
+      findings(e, now, out).add(codes::not_supported, field.text());
   examine(e, now, out);
   // A cordon does not affect a pod that runs already.
-  if (std::ranges::count(out, "Unschedulable", &reason::code) == 0)
-    std::erase_if(out, [](const reason& each) { return each.code == "VolumeOnCordonedNode"; });
+  if (std::ranges::count(out, codes::unschedulable, &reason::code) == 0)
+    std::erase_if(out, [](const reason& each) { return each.code == codes::volume_on_cordoned_node; });
   // A workload without pods is a problem only if another object needs them.
-  const bool lacks_endpoints = std::ranges::count(out, "NoEndpoints", &reason::code) > 0;
+  const bool lacks_endpoints = std::ranges::count(out, codes::no_endpoints, &reason::code) > 0;
   for (auto& each : out)
-    if (each.code == "NoNodes" ? !lacks_endpoints : each.code == "ScaledToZero" && each.object == name_of(e.object))
+    if (each.code == codes::no_nodes ? !lacks_endpoints
+                                     : each.code == codes::scaled_to_zero && each.object == name_of(e.object))
       each.detail = harmless;
   return out;
+}
+
+bool waits_for_taints(corev1::pod pod) {
+  const auto scheduled = api::find_condition(pod.status().conditions(), "PodScheduled");
+  return scheduled.status() == "False" &&
+         (causes::taint.is_in(scheduled.message()) || causes::cordoned_nodes.is_in(scheduled.message()));
+}
+
+std::vector<std::string> taints_against(corev1::pod pod, corev1::node node) {
+  std::vector<std::string> out;
+  for (const auto taint : node.spec().taints()) {
+    const auto tolerates = [&](auto toleration) { return controllers::tolerates(toleration, taint); };
+    if (taint.effect() == "PreferNoSchedule" || std::ranges::any_of(pod.spec().tolerations(), tolerates)) continue;
+    const auto value = taint.value();
+    out.push_back(fmt::format("{}{}{}:{}", taint.key(), value.empty() ? "" : "=", value, taint.effect()));
+  }
+  return out;
+}
+
+namespace {
+
+std::string_view webhook_in(std::string_view message) {
+  const auto before = fmt::format("{} \"", causes::webhook_call.text);
+  const auto at = message.find(before);
+  if (at == message.npos) return {};
+  message.remove_prefix(at + before.size());
+  return message.substr(0, message.find('"'));
+}
+
+} // namespace
+
+std::string failed_webhook(const api::json::object& object, const std::vector<api::json::object>& events) {
+  if (settled(object)) return {};
+  for (const auto condition : conditions_of(object))
+    if (auto name = webhook_in(condition.message()); !name.empty()) return std::string(name);
+  for (const corev1::event event : events)
+    if (auto name = webhook_in(event.message()); !name.empty()) return std::string(name);
+  return {};
+}
+
+bool runs_pods_of(const api::json::object& workload, const api::json::object& service) {
+  // Every built-in workload has its pod template in the same field as a Deployment.
+  const auto labels = appsv1::deployment(workload).spec().template_().labels();
+  const auto selector = corev1::service(service).spec().selector();
+  return labels && selector && api::label_selector::from_labels(selector).matches(labels) &&
+         api::object_view(workload).ns() == api::object_view(service).ns();
+}
+
+reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook) {
+  if (runs_pods_of(object, webhook.service))
+    return {webhook.configuration, codes::webhook_blocks_itself,
+            fmt::format("the webhook {} must admit its own pods; exclude the namespace {} with its namespaceSelector, "
+                        "or set its failurePolicy to Ignore until they run",
+                        webhook.name, api::object_view(object).ns())};
+  const auto behind = webhook.service.empty()
+                          ? std::string()
+                          : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
+                                        name_of(webhook.service), api::object_view(webhook.service).ns());
+  return {webhook.configuration, codes::webhook_fails,
+          fmt::format("the webhook {} does not respond{}", webhook.name, behind)};
 }
 
 } // namespace troupe::policies::inspection

@@ -1,5 +1,5 @@
 #include "policies/kubelet/devices/ledger.hpp"
-#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -98,8 +98,7 @@ void ledger::keep_only(const std::set<std::string>& pods) {
   std::erase_if(given_, [&](auto& a) { return !pods.contains(a.pod); });
 }
 
-tl::expected<std::optional<choice>, std::string> ledger::choose(const asker& who, const std::string& resource,
-                                                                std::size_t count) const {
+error_or<std::optional<choice>> ledger::choose(const asker& who, const std::string& resource, std::size_t count) const {
   choice out;
   out.count = count;
   id_set taken, kept; // By anybody; by containers of the pod that run on.
@@ -109,22 +108,22 @@ tl::expected<std::optional<choice>, std::string> ledger::choose(const asker& who
     if (a.pod != who.pod) continue;
     if (a.container == who.container) {
       if (a.devices.size() == count) return std::nullopt;
-      return tl::unexpected(fmt::format("pod \"{}\" container \"{}\" changed request for resource \"{}\" from {} to {}",
-                                        who.pod, who.container, resource, a.devices.size(), count));
+      return failure(fmt::format("pod \"{}\" container \"{}\" changed request for resource \"{}\" from {} to {}",
+                                 who.pod, who.container, resource, a.devices.size(), count));
     }
     bool ends = std::ranges::find(who.init, a.container) != who.init.end();
     (ends ? out.given : kept).insert(a.devices.begin(), a.devices.end());
   }
   if (count == 0) return std::nullopt;
   auto stock = stocks_.find(resource);
-  if (stock == stocks_.end()) return tl::unexpected(fmt::format("cannot allocate unregistered device {}", resource));
+  if (stock == stocks_.end()) return failure(fmt::format("cannot allocate unregistered device {}", resource));
   if (stock->second.healthy.empty())
-    return tl::unexpected(fmt::format("no healthy devices present; cannot allocate unhealthy devices {}", resource));
+    return failure(fmt::format("no healthy devices present; cannot allocate unhealthy devices {}", resource));
   out.given = without(without(out.given, kept), stock->second.broken);
   out.free = without(stock->second.healthy, taken);
   if (auto needed = count - std::min(count, out.given.size()); out.free.size() < needed)
-    return tl::unexpected(fmt::format("requested number of devices unavailable for {}. Requested: {}, Available: {}",
-                                      resource, needed, out.free.size()));
+    return failure(fmt::format("requested number of devices unavailable for {}. Requested: {}, Available: {}", resource,
+                               needed, out.free.size()));
   return out;
 }
 

@@ -1,5 +1,5 @@
 #include "policies/kubelet/node/node_memory.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <fmt/format.h>
@@ -47,11 +47,11 @@ std::map<std::string, std::int64_t> huge_page_limits(corev1::container container
   return out;
 }
 
-tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium) {
+error_or<std::string> page_size_of_medium(corev1::pod pod, std::string_view medium) {
   if (medium.empty() || medium == "Memory") return std::string();
   const auto wanted = page_bytes_after(medium, "HugePages-");
   if (medium != "HugePages" && wanted == 0)
-    return tl::unexpected(fmt::format(R"(unknown storage medium "{}"; use "", "Memory" or "HugePages-SIZE")", medium));
+    return failure(fmt::format(R"(unknown storage medium "{}"; use "", "Memory" or "HugePages-SIZE")", medium));
   std::vector all{pod.spec().resources()};
   for (auto& c : containers_of(pod))
     all.push_back(c.spec.resources());
@@ -60,10 +60,8 @@ tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std:
     for (auto [name, limit] : resources.limits())
       if (const auto bytes = page_bytes_after(name, page_resource); bytes > 0 && (wanted == 0 || bytes == wanted))
         sizes.insert(bytes);
-  if (sizes.empty())
-    return tl::unexpected(std::string("hugePages storage requested, but there is no resource request for huge pages"));
-  if (sizes.size() > 1)
-    return tl::unexpected(std::string("medium HugePages can't be used if container requests multiple huge page sizes"));
+  if (sizes.empty()) return failure("hugePages storage requested, but there is no resource request for huge pages");
+  if (sizes.size() > 1) return failure("medium HugePages can't be used if container requests multiple huge page sizes");
   // The size becomes a mount option, so it must not be the pod's own text.
   return page_size_text(*sizes.begin());
 }

@@ -3,6 +3,7 @@
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/pod/expansion.hpp"
 #include "policies/kubelet/pod/resources.hpp"
+#include "policies/kubelet/volumes/volume_place.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -48,7 +49,7 @@ oci::security security_of(corev1::pod pod, corev1::container container) {
 }
 
 /// Kubernetes' fieldSeccompProfile.
-or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, const container_inputs& in) {
+error_or<std::string> seccomp_of(corev1::pod pod, corev1::container container, const container_inputs& in) {
   const auto profile =
       first_set(container.security_context().seccomp_profile(), pod.spec().security_context().seccomp_profile());
   const auto type = profile.type();
@@ -56,18 +57,18 @@ or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, co
   if (type != "Localhost") return std::string("Unconfined");
   auto file = profile.localhost_profile().value_or("");
   if (file.empty())
-    return tl::unexpected(std::string("localhostProfile must be set if seccompProfile type is Localhost."));
+    return failure("localhostProfile must be set if seccompProfile type is Localhost.");
   return fmt::format("{}{}/{}", oci::seccomp_file_prefix, in.seccomp_dir, file);
 }
 
-or_text<void> expand_command_line(corev1::pod pod, corev1::container container, oci::container_config& config) {
+error_or<> expand_command_line(corev1::pod pod, corev1::container container, oci::container_config& config) {
   const auto lookup = lookup_in(config.env);
   auto bytes_left = expansion_limit(pod);
   for (auto [written, words] : {std::pair{container.command(), &config.command}, {container.args(), &config.args}})
     for (auto word : written) {
       auto expanded = expand(word, lookup, bytes_left);
       if (!expanded)
-        return tl::unexpected(
+        return failure(
             fmt::format("command and args are larger than the limit of {} bytes", expansion_limit(pod)));
       bytes_left -= expanded->size();
       words->push_back(std::move(*expanded));
@@ -156,8 +157,8 @@ oci::resources pod_limits(corev1::pod pod) {
   return r;
 }
 
-or_text<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
-                                                   container_inputs in) {
+error_or<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
+                                                    container_inputs in) {
   if (auto complaint = root_complaint(pod, container, in); !complaint.empty()) return tl::unexpected(complaint);
   const auto spec = container.spec;
   oci::container_config c;
@@ -194,6 +195,34 @@ or_text<oci::container_config> container_config_of(corev1::pod pod, const contai
   c.fallback_to_logs = spec.termination_message_policy() == "FallbackToLogsOnError";
   c.target = std::move(in.target);
   return c;
+}
+
+oci::sandbox_config sandbox_config_of(corev1::pod pod, std::uint32_t attempt, const cluster_dns& dns,
+                                      std::string_view logs_dir) {
+  oci::sandbox_config s;
+  s.name = pod.name();
+  s.ns = pod.ns();
+  s.uid = pod.uid();
+  s.attempt = attempt;
+  s.host_network = pod.spec().host_network();
+  s.host_pid = pod.spec().host_pid();
+  s.host_ipc = pod.spec().host_ipc();
+  s.share_processes = pod.spec().share_process_namespace().value_or(false);
+  for (auto& container : containers_of(pod))
+    s.privileged |= container.spec.security_context().privileged().value_or(false);
+  if (!s.host_network) s.hostname = pod_hostname(pod, dns.domain);
+  s.dns = pod_dns(pod, dns);
+  s.ports = host_ports(pod);
+  s.labels = {
+      {"io.kubernetes.pod.name", s.name}, {"io.kubernetes.pod.namespace", s.ns}, {"io.kubernetes.pod.uid", s.uid}};
+  for (auto [key, value] : pod.annotations())
+    s.annotations.emplace(key, value);
+  for (auto entry : pod.spec().security_context().sysctls())
+    s.sysctls.emplace(entry.name(), entry.value());
+  if (!logs_dir.empty()) s.log_directory = log_directory(logs_dir, pod);
+  s.cgroup_parent = cgroup_parent(pod);
+  s.limits = pod_limits(pod);
+  return s;
 }
 
 } // namespace troupe::policies::node

@@ -2,8 +2,10 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
 #include "policies/kubelet/pod/downward.hpp"
+#include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <optional>
 #include <string>
 #include <utility>
@@ -32,8 +34,8 @@ struct container_inputs {
 
 /// The runtime's configuration of a container: command and arguments expanded, security contexts of pod and container
 /// merged, resources as kernel numbers. The error is the message of CreateContainerConfigError.
-[[nodiscard]] or_text<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
-                                                                 container_inputs inputs);
+[[nodiscard]] error_or<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
+                                                                  container_inputs inputs);
 
 /// Resources of one container as kernel numbers.
 [[nodiscard]] oci::resources container_limits(corev1::pod pod, corev1::container container, const node_memory& node);
@@ -45,5 +47,9 @@ struct container_inputs {
 
 /// Group that owns the pod's volumes (securityContext.fsGroup); empty if none.
 [[nodiscard]] std::optional<std::int64_t> volume_group(corev1::pod pod);
+
+/// The runtime's configuration of a pod's sandbox.
+[[nodiscard]] oci::sandbox_config sandbox_config_of(corev1::pod pod, std::uint32_t attempt, const cluster_dns& dns,
+                                                    std::string_view logs_dir);
 
 } // namespace troupe::policies::node

@@ -28,7 +28,7 @@ std::optional<std::string_view> subscript(std::string_view path, std::string_vie
 
 } // namespace
 
-or_text<std::string> field_value(corev1::pod pod, std::string_view path, const pod_facts& facts) {
+error_or<std::string> field_value(corev1::pod pod, std::string_view path, const pod_facts& facts) {
   auto first = [](const std::vector<std::string>& ips) { return ips.empty() ? std::string() : ips.front(); };
   if (path == "metadata.name") return std::string(pod.name());
   if (path == "metadata.namespace") return std::string(pod.ns());
@@ -43,17 +43,17 @@ or_text<std::string> field_value(corev1::pod pod, std::string_view path, const p
   if (path == "status.hostIPs") return fmt::format("{}", fmt::join(facts.host_ips, ","));
   if (path == "status.podIP") return first(facts.pod_ips);
   if (path == "status.podIPs") return fmt::format("{}", fmt::join(facts.pod_ips, ","));
-  return tl::unexpected(fmt::format("unsupported fieldPath: {}", path));
+  return failure(fmt::format("unsupported fieldPath: {}", path));
 }
 
-or_text<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
-                                    const pod_facts& facts, api::resource_list pod_limits) {
+error_or<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
+                                     const pod_facts& facts, api::resource_list pod_limits) {
   auto dot = resource.find('.');
   auto list = resource.substr(0, dot);
   auto name = dot == std::string_view::npos ? std::string_view{} : resource.substr(dot + 1);
   bool known = name == "cpu" || name == "memory" || name == "ephemeral-storage" || name.starts_with("hugepages-");
   if ((list != "limits" && list != "requests") || !known)
-    return tl::unexpected(fmt::format("unsupported container resource : {}", resource));
+    return failure(fmt::format("unsupported container resource : {}", resource));
   auto amount = (list == "limits" ? container.resources().limits() : container.resources().requests())[name];
   if (list == "limits" && amount.zero()) amount = pod_limits[name];
   if (list == "limits" && amount.zero()) amount = facts.allocatable[name];

@@ -1,10 +1,10 @@
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/api/conditions.hpp"
-#include "policies/api/devices/extended_claim.hpp"
+#include "policies/api/devices/claim.hpp"
 #include "policies/framework/mutations.hpp"
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/preemption.hpp"
-#include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -99,8 +99,9 @@ placement_decision check_placement(const api::object_ptr& pod, const api::object
   if (!shortages.empty()) {
     auto victims = pods_to_preempt(*pod, others.staying, shortages);
     if (victims) return {out_of(shortages.front()), true, std::move(*victims)};
-    return {refusal{"UnexpectedAdmissionError",
-                    "Unexpected error while attempting to recover from admission failure: " + victims.error()}};
+    return {
+        refusal{"UnexpectedAdmissionError",
+                "Unexpected error while attempting to recover from admission failure: " + victims.error().message()}};
   }
   if (others.terminating.empty()) return {};
   auto all = others.staying;

@@ -1,5 +1,4 @@
 #include "policies/kubelet/pod/pod_plan.hpp"
-#include "policies/kubelet/pod/restart_all.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -17,7 +16,7 @@ bool any_app_was_started(corev1::pod pod, const pod_record& record) {
 /// Whether a container runs with another image than the pod has by now. Others can't change theirs, or run only once.
 bool is_outdated(const container_ref& c, const container_record& r) {
   return r.running() && (c.kind == container_kind::app || c.kind == container_kind::sidecar) &&
-         !r.current->image.empty() && r.current->image != c.spec.image();
+         !r.current.value().image.empty() && r.current.value().image != c.spec.image();
 }
 
 /// Adds the start of a container that has no run or whose run ended, or its wait.
@@ -28,10 +27,10 @@ void start_or_wait(corev1::pod pod, const container_ref& c, const pod_record& re
   if (r.busy) return;
   if (r.hold_until > now) return wake_at(r.hold_until);
   // A new image may be the fix for the crashes, so it starts at once.
-  const bool again =
-      r.exited() && !r.current->replaced && (r.current->image.empty() || r.current->image == c.spec.image());
+  const bool again = r.exited() && !r.current.value().replaced &&
+                     (r.current.value().image.empty() || r.current.value().image == c.spec.image());
   if (again) {
-    auto due = r.crash.due(r.current->ended.value_or(r.current->finished));
+    auto due = r.crash.due(r.current.value().ended.value_or(r.current.value().finished));
     if (due > now) {
       plan.waits.push_back({std::string(c.name()), "CrashLoopBackOff", crash_text(pod, c.name(), r.crash.delay)});
       wake_at(due);
@@ -54,7 +53,7 @@ bool plan_init(corev1::pod pod, const std::vector<container_ref>& all, const pod
       if (!r.running()) start_or_wait(pod, c, record, now, plan);
       if (!apps_started && !(r.running() && r.started)) return false;
     } else if (c.kind == container_kind::init && !apps_started) {
-      if (r.exited() && r.current->exit_code == 0 && !r.stale) continue;
+      if (r.exited() && r.current.value().exit_code == 0 && !r.stale) continue;
       if (!r.running()) start_or_wait(pod, c, record, now, plan);
       return false;
     }
@@ -91,12 +90,14 @@ bool restarts(corev1::pod pod, const container_ref& container, const container_r
   if (policy.empty()) policy = "Always";
   bool ruled = !action_for(container.spec, exited.exit_code).empty();
   switch (container.kind) {
-    case container_kind::sidecar: return true;
-    case container_kind::ephemeral: return false;
-    case container_kind::init:
-      return exited.exit_code != 0 && (ruled || policy != "Never");
-    case container_kind::app:
-      return ruled || policy == "Always" || (policy == "OnFailure" && exited.exit_code != 0);
+  case container_kind::sidecar:
+    return true;
+  case container_kind::ephemeral:
+    return false;
+  case container_kind::init:
+    return exited.exit_code != 0 && (ruled || policy != "Never");
+  case container_kind::app:
+    return ruled || policy == "Always" || (policy == "OnFailure" && exited.exit_code != 0);
   }
   return false;
 }
@@ -107,8 +108,8 @@ bool is_finished(corev1::pod pod, const pod_record& record) {
   bool apps_started = any_app_was_started(pod, record);
   for (auto& c : all) {
     auto& r = record.of(c.name());
-    if (c.kind == container_kind::init && !apps_started && r.exited() && r.current->exit_code != 0 &&
-        !restarts(pod, c, *r.current))
+    if (c.kind == container_kind::init && !apps_started && r.exited() && r.current.value().exit_code != 0 &&
+        !restarts(pod, c, r.current.value()))
       return true;
   }
   return std::all_of(all.begin(), all.end(), [&](auto& c) {
@@ -122,7 +123,7 @@ bool is_initialized(corev1::pod pod, const pod_record& record) {
   if (any_app_was_started(pod, record)) return true;
   for (auto& c : containers_of(pod)) {
     auto& r = record.of(c.name());
-    if (c.kind == container_kind::init && !(r.exited() && r.current->exit_code == 0 && !r.stale)) return false;
+    if (c.kind == container_kind::init && !(r.exited() && r.current.value().exit_code == 0 && !r.stale)) return false;
     if (c.kind == container_kind::sidecar && !(r.running() && r.started)) return false;
   }
   return true;
@@ -159,10 +160,58 @@ pod_plan plan_pod(corev1::pod pod, const pod_record& record, api::time_point now
     bool due = c.kind == container_kind::ephemeral || (initialized && app && !held);
     if (!due || r.running()) continue;
     auto before = plan.starts.size();
-    if (!r.exited() || restarts(pod, c, *r.current)) start_or_wait(pod, c, record, now, plan);
+    if (!r.exited() || restarts(pod, c, r.current.value())) start_or_wait(pod, c, record, now, plan);
     held = held || (app && plan.starts.size() > before && plan.starts.back().holds_next);
   }
   return plan;
+}
+
+namespace {
+
+constexpr std::string_view restart_all = "RestartAllContainers", reason = "RestartingAllContainers",
+                           message = "The container is removed because RestartAllContainers in place";
+
+} // namespace
+
+std::string_view action_for(corev1::container container, std::int64_t exit_code) {
+  for (auto rule : container.restart_policy_rules())
+    if (rule.exit_codes().values().contains(exit_code) == (rule.exit_codes().operator_() == "In")) return rule.action();
+  return {};
+}
+
+bool could_restart_all(corev1::pod pod) {
+  for (auto& container : containers_of(pod))
+    for (auto rule : container.spec.restart_policy_rules())
+      if (rule.action() == restart_all) return true;
+  return false;
+}
+
+bool calls_for_restart_of_all(corev1::pod pod, const pod_record& record) {
+  auto all = containers_of(pod);
+  return std::any_of(all.begin(), all.end(), [&](auto& c) {
+    auto& r = record.of(c.name());
+    return c.kind != container_kind::ephemeral && r.exited() && !r.stale && !r.current->replaced &&
+           action_for(c.spec, r.current->exit_code) == restart_all;
+  });
+}
+
+void begin_anew(corev1::pod pod, pod_record& record) {
+  for (auto& c : containers_of(pod)) {
+    auto found = record.containers.find(c.name());
+    if (c.kind == container_kind::ephemeral || found == record.containers.end() || !found->second.exited()) continue;
+    auto& r = found->second;
+    auto& current = r.current.value();
+    if (current.replaced) { // The container was stopped for this restart.
+      current.reason = reason;
+      current.message = message;
+    }
+    current.replaced = r.stale = true;
+    r.started = r.ready = r.hooked = r.holds_next = false;
+    r.waiting_reason = reason;
+    r.waiting_message = message;
+    r.hold_until = {};
+  }
+  record.restarting_all = false;
 }
 
 } // namespace troupe::policies::node

@@ -1,9 +1,21 @@
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
+
+void back_off::next(api::time_point now, api::time_point since) {
+  bool fresh = delay == api::duration{} || since - updated > 2 * limit;
+  delay = fresh ? initial : queueing::backoff_delay(delay, limit, 1);
+  updated = now;
+}
+
+api::time_point back_off::due(api::time_point since) const {
+  if (delay == api::duration{} || since - updated > 2 * limit) return since;
+  return since + delay;
+}
 
 std::vector<container_ref> containers_of(corev1::pod pod) {
   std::vector<container_ref> out;

@@ -21,35 +21,35 @@ struct bound_pair {
   api::object_ptr claim, volume;
 };
 
-or_text<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_name, bool own,
-                                  const object_source& source) {
+error_or<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_name, bool own,
+                                   const object_source& source) {
   auto claim = source.claim ? source.claim(claim_name) : nullptr;
   if (!claim)
-    return tl::unexpected(
+    return failure(
         fmt::format("failed to fetch PVC from API server: persistentvolumeclaims \"{}\" not found", claim_name));
   if (own && (!claim->controller_owner() || metav1::owner_reference(claim->controller_owner()).uid() != pod.uid()))
-    return tl::unexpected(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(),
-                                      claim_name, pod.ns(), pod.name()));
-  if (!volumes::is_bound(*claim)) return tl::unexpected(std::string("PVC is not bound"));
+    return failure(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(), claim_name,
+                               pod.ns(), pod.name()));
+  if (!volumes::is_bound(*claim)) return failure("PVC is not bound");
   auto name = corev1::persistent_volume_claim(*claim).spec().volume_name();
   auto volume = source.persistent_volume ? source.persistent_volume(name) : nullptr;
   if (!volume)
-    return tl::unexpected(
+    return failure(
         fmt::format("failed to fetch PV \"{}\" from API server: persistentvolumes \"{}\" not found", name, name));
   if (!volumes::belongs_to(*volume, *claim))
-    return tl::unexpected(fmt::format("PV \"{}\" is not bound to PVC {}/{}", name, pod.ns(), claim_name));
+    return failure(fmt::format("PV \"{}\" is not bound to PVC {}/{}", name, pod.ns(), claim_name));
   return bound_pair{std::move(claim), std::move(volume)};
 }
 
-/// Why no container can use the volume as it wants to; empty if all can.
-std::string wrong_mode(corev1::pod pod, std::string_view name, const api::object& volume) {
+/// Fails if a container mounts a block volume, or uses a file system as a device.
+error_or<> check_volume_mode_usage(corev1::pod pod, std::string_view name, const api::object& volume) {
   bool block = volumes::is_block(volume);
   const auto uses_it = [&](auto each) { return each.name() == name; };
   for (auto& c : containers_of(pod))
     if (block ? std::ranges::any_of(c.spec.volume_mounts(), uses_it)
               : std::ranges::any_of(c.spec.volume_devices(), uses_it))
-      return fmt::format("volume {} has volumeMode {}, but is specified in {}", name, block ? "Block" : "Filesystem",
-                         block ? "volumeMounts" : "volumeDevices");
+      return failure(fmt::format("volume {} has volumeMode {}, but is specified in {}", name,
+                                 block ? "Block" : "Filesystem", block ? "volumeMounts" : "volumeDevices"));
   return {};
 }
 
@@ -90,7 +90,7 @@ std::string claim_name_of(corev1::pod pod, corev1::volume volume) {
   return std::string(volume.persistent_volume_claim().claim_name());
 }
 
-or_text<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source) {
+error_or<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source) {
   std::vector<claimed_volume> out;
   for (auto each : pod.spec().volumes()) {
     std::string name(each.name());
@@ -98,13 +98,13 @@ or_text<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const obje
     auto claim = claim_name_of(pod, each);
     if (claim.empty()) continue;
     auto refuse = [&](std::string_view why) {
-      return tl::unexpected(fmt::format("Unable to attach or mount volumes: unmounted volumes=[{}], unattached "
-                                        "volumes=[], failed to process volumes=[{}]: {}",
-                                        name, name, why));
+      return failure(fmt::format("Unable to attach or mount volumes: unmounted volumes=[{}], unattached "
+                                 "volumes=[], failed to process volumes=[{}]: {}",
+                                 name, name, why));
     };
     auto found = volume_behind(pod, claim, static_cast<bool>(each.ephemeral()), source);
     if (!found) return refuse(fmt::format("error processing PVC {}/{}: {}", pod.ns(), claim, found.error()));
-    if (auto why = wrong_mode(pod, name, *found->volume); !why.empty()) return refuse(why);
+    if (auto valid = check_volume_mode_usage(pod, name, *found->volume); !valid) return refuse(valid.error().message());
     bool read_only = each.persistent_volume_claim().read_only();
     out.push_back({std::move(name), std::move(found->volume), read_only, std::move(found->claim)});
   }

@@ -77,12 +77,13 @@ std::optional<std::chrono::seconds> limit_update_period(const api::object* csi_d
   return seconds ? std::optional(std::min(std::chrono::seconds(*seconds), longest)) : std::nullopt;
 }
 
-std::string registration_error(const api::object& node, const node_driver& driver) {
-  if (driver.node_id.empty()) return fmt::format("driver {} reports an empty node ID", driver.name);
+error_or<> check_driver_registration(const api::object& node, const node_driver& driver) {
+  if (driver.node_id.empty()) return failure(fmt::format("driver {} reports an empty node ID", driver.name));
   for (const auto& [key, value] : driver.topology)
     if (const auto label = corev1::node(node).labels().find(key); label && *label != value)
-      return fmt::format("driver {} reports the topology {}={}, but the node's label is {}; correct or remove it",
-                         driver.name, key, value, *label);
+      return failure(
+          fmt::format("driver {} reports the topology {}={}, but the node's label is {}; correct or remove it",
+                      driver.name, key, value, *label));
   return {};
 }
 
@@ -103,10 +104,8 @@ bool has_outdated_entry(const api::object& known, const node_driver& driver) {
   });
 }
 
-bool is_final_error(std::string_view error) {
-  constexpr std::array pending{"Canceled", "DeadlineExceeded", "Unavailable", "ResourceExhausted", "Aborted"};
-  return std::ranges::none_of(
-      pending, [&](const char* code) { return error.starts_with(fmt::format("rpc error: code = {} ", code)); });
+bool is_final_error(error_code code) {
+  return code != error_code::canceled && code != error_code::timed_out && code != error_code::unavailable;
 }
 
 } // namespace troupe::policies::volumes

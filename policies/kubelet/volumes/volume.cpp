@@ -62,16 +62,16 @@ struct collector {
   std::size_t bytes_left;
   user_id default_user;
 
-  or_text<void> add(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
+  error_or<> add(std::string_view path, std::string bytes, std::uint32_t mode, user_id owner) {
     const auto size = cost_of_file(path, bytes);
     if (size > bytes_left)
-      return tl::unexpected(std::string(volume_content_error));
+      return failure(std::string(volume_content_error));
     bytes_left -= size;
     out[clean_path(path)] = {std::move(bytes), mode, owner.value_or(default_user.value_or(-1))};
     return {};
   }
 
-  or_text<void> all_keys(const api::object& from, bool secret, std::uint32_t mode) {
+  error_or<> all_keys(const api::object& from, bool secret, std::uint32_t mode) {
     for (auto data : {plain_data(from, secret), base64_data(from, secret)})
       for (auto [key, text] : data)
         if (auto bytes = bytes_of_key(from, secret, key))
@@ -79,13 +79,13 @@ struct collector {
     return {};
   }
 
-  template <class Source> or_text<void> keys(Source from, std::string_view name, bool secret, std::uint32_t mode) {
+  template <class Source> error_or<> keys(Source from, std::string_view name, bool secret, std::uint32_t mode) {
     const bool optional = from.optional().value_or(false);
     auto& get = secret ? source.secret : source.config_map;
     auto object = get ? get(name) : nullptr;
     if (!object) {
       if (optional) return {};
-      return tl::unexpected(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
+      return failure(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
     }
     if (from.items().empty()) return all_keys(*object, secret, mode);
     for (auto item : from.items()) {
@@ -101,14 +101,14 @@ struct collector {
     return {};
   }
 
-  or_text<void> downward(api::list_view<corev1::downward_api_volume_file> items, std::uint32_t mode) {
+  error_or<> downward(api::list_view<corev1::downward_api_volume_file> items, std::uint32_t mode) {
     for (auto item : items) {
-      or_text<std::string> text;
+      error_or<std::string> text;
       if (const auto field = item.field_ref()) {
         text = field_value(pod, field.field_path(), facts);
       } else if (const auto resource = item.resource_field_ref()) {
         const auto container = container_named(pod, resource.container_name()).spec;
-        if (!container) return tl::unexpected(fmt::format("container {} not found", resource.container_name()));
+        if (!container) return failure(fmt::format("container {} not found", resource.container_name()));
         text =
             resource_value(container, resource.resource(), resource.divisor(), facts, pod.spec().resources().limits());
       }
@@ -118,9 +118,9 @@ struct collector {
     return {};
   }
 
-  or_text<void> token(corev1::service_account_token_projection from, std::uint32_t mode) {
+  error_or<> token(corev1::service_account_token_projection from, std::uint32_t mode) {
     auto found = tokens.find(need_of(from));
-    if (found == tokens.end()) return tl::unexpected(std::string("failed to fetch token: no token yet"));
+    if (found == tokens.end()) return failure("failed to fetch token: no token yet");
     add_credential(from.path(), found->second, mode, from.user());
     return {};
   }
@@ -139,10 +139,10 @@ struct collector {
       if (!path.empty()) add_credential(path, {}, mode, from.user());
   }
 
-  or_text<void> projected(corev1::projected_volume_source from) {
+  error_or<> projected(corev1::projected_volume_source from) {
     const auto mode = mode_of(from.default_mode());
     for (auto each : from.sources()) {
-      or_text<void> done;
+      error_or<> done;
       if (const auto map = each.config_map())
         done = keys(map, map.name(), false, mode);
       else if (const auto secret = each.secret())
@@ -203,10 +203,10 @@ api::time_point token_refresh_time(api::time_point issued, api::time_point expir
   return issued + std::min<api::duration>(life * 8 / 10, std::chrono::hours(24) - std::chrono::minutes(15));
 }
 
-or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
-                                     const pod_facts& facts, const token_table& tokens, std::size_t bytes_max) {
+error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
+                                      const pod_facts& facts, const token_table& tokens, std::size_t bytes_max) {
   collector c{pod, source, facts, tokens, {}, bytes_max, default_user_of(volume)};
-  or_text<void> done;
+  error_or<> done;
   if (const auto map = volume.config_map())
     done = c.keys(map, map.name(), false, mode_of(map.default_mode()));
   else if (const auto secret = volume.secret())
@@ -217,8 +217,21 @@ or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, con
     done = c.projected(volume.projected());
   if (!done) return tl::unexpected(done.error());
   for (const auto& [path, file] : c.out)
-    if (auto error = content_path_error(path); !error.empty()) return tl::unexpected(std::move(error));
+    if (auto valid = check_content_path(path); !valid) return failure(valid.error());
   return std::move(c.out);
+}
+
+std::optional<atomic_write> plan_atomic_write(const volume_files& present, const volume_files& wanted, bool first,
+                                              api::time_point now) {
+  if (!first && present == wanted) return std::nullopt;
+  atomic_write out;
+  auto text = api::format_micro_time(now); // 2026-11-22T16:00:00.123456Z
+  std::replace(text.begin(), text.end(), '-', '_');
+  std::replace(text.begin(), text.end(), 'T', '_');
+  std::replace(text.begin(), text.end(), ':', '_');
+  text.pop_back();
+  out.directory = fmt::format("..{}000", text);
+  return out;
 }
 
 } // namespace troupe::policies::node

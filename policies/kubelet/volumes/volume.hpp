@@ -2,6 +2,7 @@
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/environment.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -48,14 +49,25 @@ inline constexpr std::string_view volume_content_error =
 
 /// Content of a configMap, secret, downwardAPI or projected volume. The error is the text behind
 /// `MountVolume.SetUp failed for volume "v" : `.
-[[nodiscard]] or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
-                                                   const pod_facts& facts, const token_table& tokens,
-                                                   std::size_t bytes_max = volume_content_max);
+[[nodiscard]] error_or<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
+                                                    const pod_facts& facts, const token_table& tokens,
+                                                    std::size_t bytes_max = volume_content_max);
 
 /// Decodes the `data` of a Secret. A value that is not base64 becomes empty.
 [[nodiscard]] std::map<std::string, std::string> secret_data(corev1::secret secret);
 
 /// Whether volume_content applies to it.
 [[nodiscard]] bool has_content(corev1::volume volume);
+
+/// How a content volume changes without readers seeing a mixture (Kubernetes' AtomicWriter): the files lie in a
+/// directory of their own, "..data" is a link to it that is replaced by rename, and each top name is a link to
+/// "..data/<name>".
+struct atomic_write {
+  std::string directory; ///< name of the new one: "..2026_11_22_16_00_00.123456000"
+};
+
+/// The steps from the files that are there to those that shall be; empty if they are equal.
+[[nodiscard]] std::optional<atomic_write> plan_atomic_write(const volume_files& present, const volume_files& wanted,
+                                                            bool first, api::time_point now);
 
 } // namespace troupe::policies::node

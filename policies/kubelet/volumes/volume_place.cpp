@@ -21,7 +21,7 @@ std::string_view plugin_of(corev1::volume volume) {
   return "kubernetes.io~empty-dir";
 }
 
-or_text<std::string> expand_sub_path(std::string_view expression, const variable_lookup& lookup) {
+error_or<std::string> expand_sub_path(std::string_view expression, const variable_lookup& lookup) {
   constexpr std::size_t path_bytes_max = 4096; // PATH_MAX of Linux.
   std::string missing;
   const auto note_missing = [&](std::string_view variable) {
@@ -30,8 +30,8 @@ or_text<std::string> expand_sub_path(std::string_view expression, const variable
     return value;
   };
   auto path = expand(expression, note_missing, path_bytes_max);
-  if (!missing.empty()) return tl::unexpected(fmt::format("missing value for \"{}\"", missing));
-  if (!path) return tl::unexpected(fmt::format("the path is longer than {} bytes", path_bytes_max));
+  if (!missing.empty()) return failure(fmt::format("missing value for \"{}\"", missing));
+  if (!path) return failure(fmt::format("the path is longer than {} bytes", path_bytes_max));
   return std::move(*path);
 }
 
@@ -41,8 +41,8 @@ std::string pod_directory(std::string_view pods_dir, corev1::pod pod) {
   return fmt::format("{}/{}", pods_dir, pod.uid());
 }
 
-or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
-                                                 const claimed_places& claimed) {
+error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
+                                                  const claimed_places& claimed) {
   std::vector<volume_place> out;
   for (auto v : pod.spec().volumes()) {
     volume_place p;
@@ -72,7 +72,7 @@ or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_vi
       p.path = found->second.path;
       p.read_only = found->second.read_only;
     } else if (v.document().size() > 1) {
-      return tl::unexpected(fmt::format("no volume plugin matched for volume \"{}\"", p.name));
+      return failure(fmt::format("no volume plugin matched for volume \"{}\"", p.name));
     } else { // A volume without a source is an emptyDir.
       p.kind = volume_kind::empty;
     }
@@ -86,8 +86,8 @@ bool is_safe_sub_path(std::string_view path) {
   return std::ranges::count(text::split(path, '/'), "..") == 0;
 }
 
-or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,
-                                                  const variable_lookup& lookup) {
+error_or<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,
+                                                   const variable_lookup& lookup) {
   std::vector<planned_mount> out;
   std::unordered_map<std::string_view, const volume_place*> by_name;
   for (auto& place : places)
@@ -96,7 +96,7 @@ or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, c
     auto name = m.name();
     const auto* place = by_name[name];
     if (!place)
-      return tl::unexpected(
+      return failure(
           fmt::format("cannot find volume \"{}\" to mount into container \"{}\"", name, container.name()));
     planned_mount out_mount;
     out_mount.mount.host_path = place->path;
@@ -117,13 +117,13 @@ or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, c
     if (auto expression = m.sub_path_expr(); !expression.empty()) {
       auto expanded = expand_sub_path(expression, lookup);
       if (!expanded)
-        return tl::unexpected(
+        return failure(
             fmt::format("failed to expand subPathExpr of volumeMount \"{}\": {}", name, expanded.error()));
       out_mount.sub_path = std::move(*expanded);
     }
     if (!is_safe_sub_path(out_mount.sub_path))
-      return tl::unexpected(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"",
-                                        name, container.name()));
+      return failure(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"", name,
+                                 container.name()));
     if (place->kind == volume_kind::image) {
       out_mount.mount.image = std::exchange(out_mount.mount.host_path, {});
       out_mount.mount.image_path = std::exchange(out_mount.sub_path, {});
@@ -133,23 +133,23 @@ or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, c
   return out;
 }
 
-or_text<std::vector<oci::device>> volume_devices(corev1::container container, const claimed_places& claimed) {
+error_or<std::vector<oci::device>> volume_devices(corev1::container container, const claimed_places& claimed) {
   std::vector<oci::device> out;
   for (auto each : container.volume_devices()) {
     auto name = each.name();
     std::string path(each.device_path());
     if (!path.starts_with('/'))
-      return tl::unexpected(fmt::format("error DevicePath `{}` must be an absolute path", path));
+      return failure(fmt::format("error DevicePath `{}` must be an absolute path", path));
     auto found = claimed.find(name);
     if (found == claimed.end() || !found->second.block)
-      return tl::unexpected(
+      return failure(
           fmt::format("cannot find volume \"{}\" to pass into container \"{}\"", name, container.name()));
     out.push_back({found->second.path, std::move(path), found->second.read_only ? "r" : "rwm"});
   }
   return out;
 }
 
-std::string host_path_complaint(std::string_view path, std::string_view type, std::string_view found) {
+error_or<> check_host_path_type(std::string_view path, std::string_view type, std::string_view found) {
   if (type.empty()) return {};
   auto base = type == "DirectoryOrCreate" ? "Directory" : type == "FileOrCreate" ? "File" : type;
   if (found == base || (found.empty() && base != type)) return {};
@@ -159,8 +159,8 @@ std::string host_path_complaint(std::string_view path, std::string_view type, st
               : base == "CharDevice"  ? "a character device"
               : base == "BlockDevice" ? "a block device"
                                       : std::string_view{};
-  if (noun.empty()) return fmt::format("{} is an invalid volume type", type);
-  return fmt::format("hostPath type check failed: {} is not {}", path, noun);
+  if (noun.empty()) return failure(fmt::format("{} is an invalid volume type", type));
+  return failure(fmt::format("hostPath type check failed: {} is not {}", path, noun));
 }
 
 std::string log_directory(std::string_view logs, corev1::pod pod) {

@@ -3,6 +3,7 @@
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/expansion.hpp"
 #include "policies/runtime/interface/config.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -44,8 +45,8 @@ using claimed_places = std::map<std::string, claimed_place, std::less<>>;
 [[nodiscard]] std::string pod_directory(std::string_view pods_dir, corev1::pod pod);
 /// Places of the volumes of a pod below `pod_dir`, of those of claims only where plugins have brought them; fails for a
 /// volume type that nodes of Troupe cannot mount.
-[[nodiscard]] or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
-                                                               const claimed_places& claimed = {});
+[[nodiscard]] error_or<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
+                                                                const claimed_places& claimed = {});
 
 /// Whether a sub path stays inside of its volume: relative and without "..".
 [[nodiscard]] bool is_safe_sub_path(std::string_view path);
@@ -58,16 +59,16 @@ struct planned_mount {
   bool has_content = false; ///< The kubelet writes the volume's files.
 };
 /// The volume mounts of a container; `lookup` expands subPathExpr.
-[[nodiscard]] or_text<std::vector<planned_mount>>
+[[nodiscard]] error_or<std::vector<planned_mount>>
 volume_mounts(corev1::container container, const std::vector<volume_place>& places, const variable_lookup& lookup);
 
 /// The block devices of a container (`volumeDevices`).
-[[nodiscard]] or_text<std::vector<oci::device>> volume_devices(corev1::container container,
-                                                               const claimed_places& claimed);
+[[nodiscard]] error_or<std::vector<oci::device>> volume_devices(corev1::container container,
+                                                                const claimed_places& claimed);
 
-/// Why a host path of that type cannot be used; empty if it can. `found` is what lies there: "", "Directory", "File",
+/// Fails if a host path of that type cannot be used. `found` is its actual type: "", "Directory", "File",
 /// "Socket", "CharDevice", "BlockDevice". DirectoryOrCreate and FileOrCreate accept that nothing is there.
-[[nodiscard]] std::string host_path_complaint(std::string_view path, std::string_view type, std::string_view found);
+[[nodiscard]] error_or<> check_host_path_type(std::string_view path, std::string_view type, std::string_view found);
 
 /// "<logs>/<ns>_<pod>_<uid>": the sandbox's log directory, as /var/log/pods.
 [[nodiscard]] std::string log_directory(std::string_view logs, corev1::pod pod);

@@ -1,7 +1,6 @@
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/services/balanced_service.hpp"
-#include "policies/api/services/served_ports.hpp"
 #include "policies/proxy/interface/routes.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/text/address.hpp"
@@ -81,7 +80,7 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
     for (auto& entry : status_entries(*node))
       ours.push_back(std::move(entry));
   ours.insert(ours.end(), others.begin(), others.end());
-  if (present.document() == ours) return std::nullopt;
+  if (text::equal_json(present.document(), ours)) return std::nullopt;
   return ours;
 }
 

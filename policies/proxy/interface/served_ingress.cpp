@@ -1,7 +1,7 @@
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/api/editors/networking_v1.hpp"
-#include "policies/api/services/access_annotations.hpp"
-#include "policies/proxy/interface/route_options.hpp"
+#include "policies/api/services/nginx_annotations.hpp"
+#include "policies/proxy/interface/routing_table.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 
@@ -123,7 +123,8 @@ std::optional<api::json::object> served_copy(const api::object& ingress, const a
     // Earlier releases would serve a canary as a route of its own, without the restrictions of the main Ingress.
     if (const auto canary = nginx_annotation(ingress, "canary"); !canary.empty() && canary != "false")
       copy.set_spec({});
-    if (const auto* spec = api::find(ingress.body(), {"spec"}); spec != nullptr && *spec != out["spec"])
+    if (const auto* spec = api::find(ingress.body(), {"spec"});
+        spec != nullptr && !text::equal_json(*spec, out["spec"]))
       nginx["spec"] = *spec;
     out["nginx"] = std::move(nginx);
   }

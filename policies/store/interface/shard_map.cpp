@@ -6,6 +6,35 @@ namespace troupe::policies::cluster {
 
 namespace {
 
+shard_map with(shard_map map, std::optional<encryption> wanted) {
+  if (map.encrypted == wanted) return map;
+  map.encrypted = std::move(wanted);
+  ++map.changes;
+  return map;
+}
+
+} // namespace
+
+std::string_view key_for(const shard_map& map, std::string_view type) {
+  if (!map.encrypted || !map.encrypted->types.contains(std::string(type))) return {};
+  return map.encrypted->key;
+}
+
+shard_map with_encryption(shard_map map, std::string key, std::set<std::string> types, bool key_needs_keyring) {
+  const bool needs_keyring = key_needs_keyring || (map.encrypted && map.encrypted->needs_keyring);
+  return with(std::move(map), encryption{std::move(key), std::move(types), needs_keyring});
+}
+
+shard_map with_plain_values(shard_map map) {
+  if (!map.encrypted) return map;
+  auto types = map.encrypted->types;
+  return with_encryption(std::move(map), {}, std::move(types));
+}
+
+shard_map without_encryption(shard_map map) { return with(std::move(map), std::nullopt); }
+
+namespace {
+
 constexpr std::string_view pods = "pods", leases = "leases.coordination.k8s.io", events = "events";
 
 shard_move* find_move(shard_map& map, std::string_view type) {
@@ -76,7 +105,7 @@ shard_map with_volatile_shard(shard_map map) {
   return map;
 }
 
-tl::expected<shard_map, std::string> with_move(shard_map map, const std::string& type, std::uint32_t to, loss how) {
+error_or<shard_map> with_move(shard_map map, const std::string& type, std::uint32_t to, loss how) {
   auto bad = [](std::string why) { return tl::make_unexpected(std::move(why)); };
   auto* target = map.find(to);
   if (!target) return bad(fmt::format("there is no shard {}; create one with 'troupe store shards add'", to));
@@ -96,7 +125,7 @@ tl::expected<shard_map, std::string> with_move(shard_map map, const std::string&
   return map;
 }
 
-tl::expected<shard_map, std::string> with_large_layout(shard_map map, std::uint64_t founder) {
+error_or<shard_map> with_large_layout(shard_map map, std::uint64_t founder) {
   const std::vector<std::vector<std::string_view>> groups{{pods}, {leases, events}};
   for (auto& group : groups) {
     auto to = goes_to_memory(map, group.front()) ? 0 : goal_of(map, group.front());
@@ -157,6 +186,7 @@ shard_map with_group(shard_map map, std::uint32_t id, volatile_group group) {
     if (s.id != id || !s.in_memory || *s.in_memory == group) continue;
     s.in_memory = std::move(group);
     ++map.changes;
+    break;
   }
   return map;
 }
@@ -187,9 +217,12 @@ shard_step next_step(const shard_map& map, const shard_facts& facts) {
   auto* target = map.find(m.to);
   if (!ready || !target || target->founder != 0) return {};
   switch (m.phase) {
-    case move_phase::begun: return {kind::close_source, m.from, m.to, m.type};
-    case move_phase::copying: return {kind::copy, m.from, m.to, m.type};
-    case move_phase::placed: break;
+  case move_phase::begun:
+    return {kind::close_source, m.from, m.to, m.type};
+  case move_phase::copying:
+    return {kind::copy, m.from, m.to, m.type};
+  case move_phase::placed:
+    break;
   }
   if (!facts.settled) return {};
   return {kind::forget_source, m.from, m.to, m.type};
@@ -203,7 +236,8 @@ bool unfinished(const shard_map& map) {
 std::optional<shard_handover> spread(const std::vector<shard_leadership>& all, std::uint64_t self) {
   constexpr int difference_min = 2;
   std::map<std::uint64_t, int> led;
-  for (auto& s : all) ++led[s.leader];
+  for (auto& s : all)
+    ++led[s.leader];
   for (auto s = all.rbegin(); s != all.rend(); ++s) {
     if (s->shard == 0 || s->leader != self) continue;
     std::uint64_t to = 0;

@@ -1,6 +1,6 @@
-#include "actors/runtime/embedded/external_network.hpp"
+#include "actors/runtime/embedded/sandbox_network.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/cni/chain.hpp"
+#include "net/cni/network.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -91,7 +91,7 @@ TEST_F(external_network_test, a_failed_add_whose_del_fails_too_is_eventually_dro
   external_network network(config);
   fail("a.ADD");
   fail("a.DEL");
-  EXPECT_EQ(network.attach(pod, "/ns").error(), "plugin type=\"a\" failed: broken");
+  EXPECT_EQ(network.attach(pod, "/ns").error().message(), "plugin type=\"a\" failed: broken");
   for (int attempt = 0; attempt < 3; ++attempt)
     EXPECT_EQ(network.detach_orphans().size(), 1u);
   EXPECT_FALSE(is_saved());
@@ -108,7 +108,8 @@ TEST_F(external_network_test, the_last_attempt_fails_only_for_a_pod_that_was_att
 
 TEST_F(external_network_test, a_result_needs_an_address) {
   write("b.ADD.sh", "echo {}; exit 0");
-  EXPECT_EQ(external_network(config).attach(pod, "/ns").error(), "the plugins assigned no IP address to eth0");
+  EXPECT_EQ(external_network(config).attach(pod, "/ns").error().message(),
+            "the plugins assigned no IP address to eth0");
   write("b.ADD.sh", "echo done; exit 0");
   EXPECT_FALSE(external_network(config).attach(pod, "/ns"));
 }
@@ -117,19 +118,23 @@ TEST_F(external_network_test, a_plugin_that_hangs_is_killed) {
   write("a.ADD.sh", "exec sleep 60");
   const auto added = net::cni::add_chain(net::cni::plugins(dir), net::cni::load_network(dir).value(), {},
                                          std::chrono::milliseconds(50));
-  EXPECT_EQ(added.error(), "plugin type=\"a\" failed: timed out");
+  EXPECT_EQ(added.error().message(), "plugin type=\"a\" failed: timed out");
 }
 
 TEST_F(external_network_test, readiness_needs_the_binaries_and_from_version_1_1_their_status) {
   const external_network network(config);
   fail("b.STATUS");
-  EXPECT_EQ(network.problem(), "");
+  const auto problem = [&] {
+    const auto ready = network.check();
+    return ready ? "" : ready.error().message();
+  };
+  EXPECT_EQ(problem(), "");
   use_version("1.1.0");
-  EXPECT_EQ(network.problem(), "plugin type=\"b\" failed: broken");
+  EXPECT_EQ(problem(), "plugin type=\"b\" failed: broken");
   write("b.VERSION.sh", R"(echo '{"supportedVersions":["1.0.0"]}'; exit 0)");
-  EXPECT_TRUE(network.problem().starts_with("the CNI plugin \"b\" does not support version 1.1.0"));
+  EXPECT_TRUE(problem().starts_with("the CNI plugin \"b\" does not support version 1.1.0"));
   std::filesystem::remove(dir + "/b");
-  EXPECT_EQ(network.problem(), "the CNI plugin \"b\" is not installed in " + dir);
+  EXPECT_EQ(problem(), "the CNI plugin \"b\" is not installed in " + dir);
   EXPECT_FALSE(network.attach(pod, "/ns"));
   EXPECT_FALSE(is_saved());
 }

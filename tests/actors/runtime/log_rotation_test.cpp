@@ -18,8 +18,8 @@ struct log_rotation_test : testing::Test {
   void SetUp() override { fs::create_directories(directory); }
   void TearDown() override { fs::remove_all(directory); }
 
-  files::outcome rotate(int second, std::uint32_t keep) {
-    return rotate_log_file(log, fmt::format("2026-01-01T00:00:{:02}Z", second), keep, [this]() -> files::outcome {
+  error_or<> rotate(int second, std::uint32_t keep) {
+    return rotate_log_file(log, fmt::format("2026-01-01T00:00:{:02}Z", second), keep, [this]() -> error_or<> {
       if (!writer_listens) return tl::unexpected(std::string("nobody listens"));
       return files::write(log, "");
     });
@@ -49,7 +49,7 @@ TEST_F(log_rotation_test, a_log_goes_through_its_ages) {
 TEST_F(log_rotation_test, without_a_writer_that_listens_the_log_keeps_its_name) {
   ASSERT_TRUE(files::write(log, "text"));
   writer_listens = false;
-  EXPECT_EQ(rotate(1, 5).error(), "nobody listens");
+  EXPECT_EQ(rotate(1, 5).error().message(), "nobody listens");
   EXPECT_EQ(files::read(log), "text");
 }
 

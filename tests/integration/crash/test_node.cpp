@@ -18,8 +18,8 @@ using policies::node::volume_kind;
 
 namespace {
 
-template <class T> T must(tl::expected<T, std::string> result) {
-  if (!result) throw std::runtime_error(result.error());
+template <class T> T must(error_or<T> result) {
+  if (!result) throw std::runtime_error(result.error().message());
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 
@@ -102,7 +102,7 @@ std::vector<policies::oci::mount_point> test_node::make_volumes(const test_pod& 
   host.mount.host_path = "/run";
   host.mount.container_path = "/host";
   host.sub_path = "bystander";
-  return kubelet::resolve_mounts(mounts, directory_of(pod) + "/pins");
+  return kubelet::resolve_mounts(mounts, directory_of(pod) + "/pins").mounts;
 }
 
 std::uint32_t test_node::run(const test_pod& pod) {

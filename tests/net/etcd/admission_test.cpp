@@ -68,10 +68,10 @@ protected:
     pb::PutResponse a;
     return pb::KV::NewStub(channel)->Put(&context, {}, &a);
   }
-  tl::expected<void, std::string> fetch(const certificates::credential& who) {
+  error_or<> fetch(const certificates::credential& who) {
     client_config c{"127.0.0.1:" + std::to_string(running->port()),
                     client_tls{all().authority.certificate_pem, who.certificate_pem, who.key.private_pem()}};
-    return fetch_snapshot(c, [](std::string_view) { return tl::expected<void, std::string>(); });
+    return fetch_snapshot(c, [](std::string_view) { return error_or<>(); });
   }
   obliging answers;
   std::atomic<int> judged{0};
@@ -89,7 +89,7 @@ TEST_F(admission_test, streams_are_guarded_too) {
   EXPECT_TRUE(fetch(all().master).has_value());
   auto refused = fetch(all().user);
   ASSERT_FALSE(refused.has_value());
-  EXPECT_NE(refused.error().find("permission denied"), std::string::npos);
+  EXPECT_NE(refused.error().message().find("permission denied"), std::string::npos);
 }
 
 TEST_F(admission_test, a_certificate_is_judged_once_a_connection) {
@@ -114,7 +114,7 @@ TEST_F(admission_test, a_renewed_certificate_is_shown_to_new_connections_and_old
   auto seen = [&](const certificates::credential& trusted) {
     client_config c{"127.0.0.1:" + std::to_string(running->port()),
                     client_tls{trusted.certificate_pem, all().master.certificate_pem, all().master.key.private_pem()}};
-    return fetch_snapshot(c, [](std::string_view) { return tl::expected<void, std::string>(); }).has_value();
+    return fetch_snapshot(c, [](std::string_view) { return error_or<>(); }).has_value();
   };
   EXPECT_TRUE(seen(other));
   EXPECT_FALSE(seen(all().authority));

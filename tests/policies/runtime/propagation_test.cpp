@@ -1,11 +1,12 @@
-#include "policies/runtime/propagation.hpp"
+#include "policies/runtime/mounts.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::oci {
 namespace {
 
 std::string error_with(propagation wanted, const source_mount& source) {
-  return propagation_error({"/mnt/disks/one", "/v", false, wanted}, source);
+  const auto valid = check_mount_propagation({"/mnt/disks/one", "/v", false, wanted}, source);
+  return valid ? "" : valid.error().message();
 }
 
 TEST(propagation, bidirectional_needs_a_shared_mount) {

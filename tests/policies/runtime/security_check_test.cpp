@@ -1,10 +1,14 @@
-#include "policies/runtime/capabilities.hpp"
 #include "policies/runtime/security_check.hpp"
 #include "policies/runtime/spec.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {
 namespace {
+
+std::string security_violation(const sandbox_config& pod, const security& wanted, const api::json::object& spec) {
+  const auto valid = check_security(pod, wanted, spec);
+  return valid ? "" : valid.error().message();
+}
 
 spec_input restricted_container() {
   spec_input in;

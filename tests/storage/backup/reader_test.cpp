@@ -1,7 +1,8 @@
+#include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
-#include "storage/snapshot/chunk.hpp"
+#include "storage/snapshot/snapshot.hpp"
 #include "tests/storage/backup/fixture.hpp"
 #include <random>
 
@@ -81,7 +82,7 @@ TEST(reader, reads_the_format_of_one_shard) {
   for (std::uint64_t n : {std::uint64_t(1), std::uint64_t(0), std::uint64_t(sum)}) out.number(n);
   chunk(snapshot::chunk_kind::end);
   bytes.resize((bytes.size() + block_bytes - 1) / block_bytes * block_bytes);
-  digest d;
+  text::sha256_hasher d;
   d.add(bytes);
   bytes += d.finish();
   reader r(from(bytes));
@@ -175,7 +176,7 @@ TEST(reader, survives_noise) {
 }
 
 TEST(reader, passes_on_why_the_file_could_not_be_read) {
-  auto r = verify([](char*, std::size_t) -> tl::expected<std::size_t, std::string> {
+  auto r = verify([](char*, std::size_t) -> error_or<std::size_t> {
     return tl::make_unexpected("the disk is gone");
   });
   EXPECT_EQ(r.error().text(), "reading or writing failed: the disk is gone");

@@ -1,5 +1,5 @@
-#include "policies/cluster/backup_schedule.hpp"
-#include "tools/backup/choose_file.hpp"
+#include "policies/backup/interface/backup_schedule.hpp"
+#include "tools/backup/backup_file.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::tools::backup {
@@ -19,7 +19,7 @@ struct backup_file_choice : ::testing::Test {
   [[nodiscard]] std::string choose(std::string_view lineage = "") const {
     const auto chosen = choose_backup_file(
         names, lineage, [this](const std::string& name) { return std::ranges::count(damaged, name) == 0; });
-    return chosen ? *chosen : "error: " + chosen.error();
+    return chosen ? *chosen : "error: " + chosen.error().message();
   }
 };
 

@@ -1,4 +1,4 @@
-#include "tools/store/etcd_service.hpp"
+#include "tools/store/etcd_process.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "actors/store/member/store.hpp"
 #include "net/certificates/certificate.hpp"
@@ -58,7 +58,7 @@ TEST(etcd_service, a_backup_of_a_store_within_a_process_is_for_masters) {
       ASSERT_TRUE(tls.has_value()) << tls.error();
       std::size_t bytes = 0;
       auto done = net::etcd::fetch_snapshot({"127.0.0.1:" + std::to_string((*service)->port()), *tls},
-                                            [&](std::string_view piece) -> tl::expected<void, std::string> {
+                                            [&](std::string_view piece) -> error_or<> {
                                               bytes += piece.size();
                                               return {};
                                             });
@@ -66,7 +66,7 @@ TEST(etcd_service, a_backup_of_a_store_within_a_process_is_for_masters) {
       EXPECT_EQ(done.has_value(), may);
       EXPECT_EQ(bytes > 0, may);
       if (!may) {
-        EXPECT_NE(done.error().find("permission denied"), std::string::npos) << done.error();
+        EXPECT_NE(done.error().message().find("permission denied"), std::string::npos) << done.error();
       }
     }
   }

@@ -7,23 +7,24 @@
 namespace troupe::tools::chaos::live {
 
 namespace json = api::json;
-using failure = tl::unexpected<std::string>;
 using policies::chaos::fault_kind;
 
 namespace {
 
-/// Why a node can't be broken; empty: it can.
-std::string refusal_of(const json::object& faults, std::string_view name) {
+error_or<> check_allows_faults(const json::object& faults, std::string_view name) {
   for (auto& n : api::list_at(faults, {"nodes"}))
-    if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name)
-      return std::string(api::string_at(*o, {"error"}));
-  return "it does not report whether it allows fault injection";
+    if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name) {
+      const std::string reason(api::string_at(*o, {"error"}));
+      if (reason.empty()) return {};
+      return failure(reason);
+    }
+  return failure("it does not report whether it allows fault injection");
 }
 
 } // namespace
 
-tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& nodes, const json::object& faults,
-                                                           const policies::chaos::shape& wanted) {
+error_or<std::vector<place>> choose_nodes(const json::object& nodes, const json::object& faults,
+                                          const policies::chaos::shape& wanted) {
   std::vector<place> masters, workers;
   for (auto& n : api::list_at(nodes, {"items"})) {
     auto* o = n.if_object();
@@ -39,12 +40,11 @@ tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& n
                                wanted.control_plane, wanted.workers, masters.size(), workers.size()));
   masters.insert(masters.end(), workers.begin(), workers.end());
   for (auto& n : masters)
-    if (auto why = refusal_of(faults, n.name); !why.empty()) return failure(fmt::format("{}: {}", n.name, why));
+    if (const auto allowed = check_allows_faults(faults, n.name); !allowed) return failure(n.name, allowed.error());
   return masters;
 }
 
-tl::expected<std::vector<node_order>, std::string> orders_of(const policies::chaos::fault& f,
-                                                             const std::vector<place>& nodes) {
+error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f, const std::vector<place>& nodes) {
   node_order one{.fault = std::string(policies::chaos::text(f.what)), .by_ms = f.amount_ms, .actor = f.actor};
   if (f.node > 0) one.node = nodes[f.node - 1].name;
   switch (f.what) {

@@ -2,33 +2,88 @@
 #include "actors/runtime/interface/living.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/fd.hpp"
 #include "net/process/programs.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
-#include "tools/chaos/live/loop_disk.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <poll.h>
 #include <sched.h>
+#include <string>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 namespace troupe::tools::chaos::live {
 
-namespace process = net::process;
-
 namespace {
+
+// A disk that loses unsynced data when its power fails: ext4 in the sparse file `<mount_point>.img`. The kernel
+// releases its loop device with the last mount.
+
+std::string disk_image_of(const std::string& mount_point) { return mount_point + ".img"; }
+
+/// The image needs no flushes, because the machine keeps its power. The other options stop ext4 from writing data that
+/// was never synced, which would hide a missing fsync.
+words mount_disk_command(const std::string& mount_point) {
+  constexpr const char* options = "loop,nobarrier,noinit_itable,noauto_da_alloc,commit=600";
+  return {"mount", "-t", "ext4", "-o", options, disk_image_of(mount_point), mount_point};
+}
+
+/// The commands that create the disk, and mount it on an existing directory.
+std::vector<words> create_disk_commands(const std::string& mount_point) {
+  return {{"mkfs.ext4", "-q", "-J", "size=16", "-E", "lazy_itable_init,lazy_journal_init", disk_image_of(mount_point),
+           "16G"},
+          mount_disk_command(mount_point)};
+}
+
+/// Fails all further writes, without flushing anything. Rejects a directory that is not the mount of such a disk.
+error_or<> cut_disk_power(const std::string& mount_point) {
+  const net::process::fd root(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat status{};
+  if (!root || ::fstat(root.number(), &status) != 0)
+    return failure(fmt::format("cannot open {}: {}", mount_point, std::strerror(errno)));
+  // On a plain directory, the call below would shut down the machine's own file system.
+  const auto backing =
+      read_or_empty(fmt::format("/sys/dev/block/{}:{}/loop/backing_file", major(status.st_dev), minor(status.st_dev)));
+  if (std::error_code error; !std::filesystem::equivalent(text::trim(backing), disk_image_of(mount_point), error))
+    return failure(fmt::format("{} is not a mount of {}", mount_point, disk_image_of(mount_point)));
+  constexpr auto ext4_shutdown = _IOR('X', 125, std::uint32_t);
+  std::uint32_t no_log_flush = 2;
+  if (::ioctl(root.number(), ext4_shutdown, &no_log_flush) != 0)
+    return failure(fmt::format("cannot shut down {}: {}", mount_point, std::strerror(errno)));
+  return {};
+}
+
+/// The commands that mount the disk again, after it has lost power and was unmounted.
+std::vector<words> restore_disk_commands(const std::string& mount_point) {
+  const auto image = disk_image_of(mount_point), copy = image + ".copy";
+  // Removing the directory detaches the mounts that other hosts have inherited. An open file can still keep the failed
+  // file system alive, so the new mount uses a copy.
+  return {{"rmdir", "--", mount_point},
+          {"mkdir", "--", mount_point},
+          {"cp", "--sparse=always", image, copy},
+          {"mv", copy, image},
+          mount_disk_command(mount_point)};
+}
+
+namespace process = net::process;
 
 constexpr const char* disk_size_max = "1g";
 
@@ -57,7 +112,7 @@ void release_reserved(const std::string& folder) {
 }
 
 /// The same program for the whole run, even if its file is replaced.
-done keep_program(const std::string& file) {
+error_or<> keep_program(const std::string& file) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(file).parent_path(), error);
   auto own = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -71,7 +126,7 @@ done keep_program(const std::string& file) {
   return {};
 }
 
-done carry_out(const words& argv) {
+error_or<> carry_out(const words& argv) {
   auto got = run(argv);
   if (got.ok()) return {};
   return failure(fmt::format("{}: {}{}", text::join(argv, " "), got.err, got.out));
@@ -79,7 +134,7 @@ done carry_out(const words& argv) {
 
 } // namespace
 
-tl::expected<std::unique_ptr<hosts>, std::string> hosts::make(const policies::chaos::shape& shape, bool small_disks) {
+error_or<std::unique_ptr<hosts>> hosts::make(const policies::chaos::shape& shape, bool small_disks) {
   if (::geteuid() != 0) return failure("the live engine creates namespaces, which requires root");
   for (const char* program : {"ip", "nft", "tc", "mount"})
     if (process::find_program(program).empty())
@@ -118,7 +173,7 @@ hosts::~hosts() {
 std::string hosts::name(std::uint64_t node) const { return policies::chaos::node_name(node, shape_); }
 std::string hosts::data(std::uint64_t node) const { return fmt::format("{}/{}/data", folder(), name(node)); }
 
-done hosts::start_keeper() {
+error_or<> hosts::start_keeper() {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return failure("cannot create a pipe for the cleanup process");
   process::fd reading(ends[0]);
@@ -127,12 +182,12 @@ done hosts::start_keeper() {
                               .env = {path_variable()},
                               .files = {{reading.number(), 0}},
                               .new_session = true});
-  if (!made) return failure("cannot start the cleanup process: " + made.error());
+  if (!made) return failure("cannot start the cleanup process", made.error());
   keeper_ = std::move(*made);
   return {};
 }
 
-done hosts::prepare() {
+error_or<> hosts::prepare() {
   if (auto ok = write_state(state_); !ok) return ok;
   if (auto ok = start_keeper(); !ok) return ok;
   if (auto ok = keep_program(program_); !ok) return ok;
@@ -158,7 +213,7 @@ done hosts::prepare() {
   return {};
 }
 
-done hosts::add_loop_disk(std::uint64_t node) {
+error_or<> hosts::add_loop_disk(std::uint64_t node) {
   if (small_disks_ && node <= shape_.control_plane) return failure("its disk is a tmpfs for the fullDisk fault");
   state_.mounts.push_back(data(node));
   if (auto ok = write_state(state_); !ok) return ok;
@@ -168,11 +223,11 @@ done hosts::add_loop_disk(std::uint64_t node) {
   return {};
 }
 
-done hosts::cut_power(std::uint64_t node) {
+error_or<> hosts::cut_power(std::uint64_t node) {
   check_bystanders_of(node); // A power failure destroys the evidence.
   auto& h = all_[node];
   // The disk fails first, because unmounting a container's overlay syncs it.
-  auto cut = h.has_loop_disk ? cut_disk_power(data(node)) : done{};
+  auto cut = h.has_loop_disk ? cut_disk_power(data(node)) : error_or<>{};
   h.first.stop();
   if (!cut || !h.has_loop_disk) return cut;
   if (auto ok = net::owned::directory(folder()).unmount(name(node) + "/data"); !ok) return ok;
@@ -189,12 +244,13 @@ void hosts::at_bridge(const std::function<void()>& make) const {
   if (moved && ::setns(home.number(), CLONE_NEWNET) != 0) std::abort(); // Nothing after this would be where it should.
 }
 
-done hosts::boot(std::uint64_t node) {
+error_or<> hosts::boot(std::uint64_t node) {
   auto& h = all_[node];
   if (h.first.running()) return {};
   h.first.stop();
   if (h.plugged)
-    for (auto& command : unplug_commands(state_.id, node)) static_cast<void>(run(command));
+    for (auto& command : unplug_commands(state_.id, node))
+      static_cast<void>(run(command));
   h.plugged = true;
   for (auto& command : plug_commands(state_.id, node))
     if (auto ok = carry_out(command); !ok) return ok;
@@ -225,11 +281,12 @@ void hosts::check_bystanders_of(std::uint64_t node) {
 }
 
 const std::string& hosts::harm_to_bystanders() {
-  for (std::uint64_t n = 1; n <= size(); ++n) check_bystanders_of(n);
+  for (std::uint64_t n = 1; n <= size(); ++n)
+    check_bystanders_of(n);
   return harm_;
 }
 
-done hosts::start(std::uint64_t node, const words& arguments) {
+error_or<> hosts::start(std::uint64_t node, const words& arguments) {
   if (auto ok = boot(node); !ok) return ok;
   auto& h = all_[node];
   auto place = fmt::format("{}/{}", folder(), name(node));
@@ -244,13 +301,13 @@ done hosts::start(std::uint64_t node, const words& arguments) {
   what.files = {{log.number(), 1}, {log.number(), 2}};
   what.new_session = true;
   auto made = h.first.start(what);
-  if (!made) return failure(fmt::format("cannot start {}: {}", name(node), made.error()));
+  if (!made) return failure(fmt::format("cannot start {}", name(node)), made.error());
   h.child = std::move(*made);
   if (h.paused > 0) signal(node, SIGSTOP);
   return {};
 }
 
-tl::expected<std::string, std::string> hosts::call(std::uint64_t node, const words& arguments) {
+error_or<std::string> hosts::call(std::uint64_t node, const words& arguments) {
   if (auto ok = boot(node); !ok) return failure(ok.error());
   words argv{program_};
   argv.insert(argv.end(), arguments.begin(), arguments.end());
@@ -298,17 +355,19 @@ void hosts::disk_size(std::uint64_t node, bool full) const {
   static_cast<void>(run({"mount", "-o", "remount,size=" + size, data(node)}));
 }
 
-done hosts::apply_rules() const {
+error_or<> hosts::apply_rules() const {
   return carry_out(within(namespace_of(state_.id, 0), {"nft", rules_of(active_, size())}));
 }
 
 void hosts::note(const std::string& text, bool begins) {
-  if (begins) state_.faults.push_back(text);
-  else std::erase(state_.faults, text);
+  if (begins)
+    state_.faults.push_back(text);
+  else
+    std::erase(state_.faults, text);
   static_cast<void>(write_state(state_));
 }
 
-done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
+error_or<> hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   auto what = measures_of(f, state_.id, size(), can_);
   if (what && what->fills_disk && (!small_disks_ || f.node > shape_.control_plane))
     what = failure("the host has no dedicated disk");
@@ -324,7 +383,7 @@ done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   if (what->kills) stop(f.node);
   if (what->darkens) return cut_power(f.node);
   if (what->kills_container) return kill_container(f);
-  return what->cuts ? apply_rules() : done{};
+  return what->cuts ? apply_rules() : error_or<>{};
 }
 
 void hosts::end(const policies::chaos::fault& f, const std::string& text) {
@@ -333,7 +392,8 @@ void hosts::end(const policies::chaos::fault& f, const std::string& text) {
   auto same = [&](auto& a) { return a.what == f.what && a.node == f.node && a.at_ms == f.at_ms && a.other == f.other; };
   if (auto at = std::find_if(active_.begin(), active_.end(), same); at != active_.end()) active_.erase(at);
   auto& h = all_[f.node];
-  for (auto& command : what->end) static_cast<void>(run(command));
+  for (auto& command : what->end)
+    static_cast<void>(run(command));
   if (what->kills) --h.down;
   if (what->pauses && --h.paused == 0) signal(f.node, SIGCONT);
   if (what->fills_disk && --h.full == 0) disk_size(f.node, false);
@@ -341,7 +401,7 @@ void hosts::end(const policies::chaos::fault& f, const std::string& text) {
   note(text, false);
 }
 
-done hosts::kill_container(const policies::chaos::fault& f) const {
+error_or<> hosts::kill_container(const policies::chaos::fault& f) const {
   auto all = actors::runtime::living_containers();
   std::erase_if(all, [own = instance(f.node)](auto& c) { return c.instance != own; });
   if (all.empty()) return failure("no container is running on the node");

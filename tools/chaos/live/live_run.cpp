@@ -82,7 +82,7 @@ void live_run::supervise() {
     // What a fault has killed is back as soon as that ends.
     if (hosts_->ended(node) != 128 + SIGKILL && now_ms() < at->second + restart_ms) continue;
     ended_ms_.erase(at);
-    if (auto ok = hosts_->start(node, again(node)); !ok) violated(ok.error());
+    if (auto ok = hosts_->start(node, again(node)); !ok) violated(ok.error().message());
   }
 }
 
@@ -95,7 +95,7 @@ bool live_run::answers(std::size_t server) {
   return ask(server, {.path = "/readyz", .limit = milliseconds(1'000)}).code == 200;
 }
 
-done live_run::await(std::uint64_t node, const std::string& what, const std::function<bool()>& until) {
+error_or<> live_run::await(std::uint64_t node, const std::string& what, const std::function<bool()>& until) {
   for (auto end = now_ms() + scenario_.ready_ms; now_ms() < end;) {
     if (until()) return {};
     if (!hosts_->running(node) || interrupted()) break;
@@ -104,7 +104,7 @@ done live_run::await(std::uint64_t node, const std::string& what, const std::fun
   return failure(fmt::format("{}: {} did not happen: {}", hosts_->name(node), what, hosts_->last_words(node)));
 }
 
-done live_run::add_server(std::uint64_t node) {
+error_or<> live_run::add_server(std::uint64_t node) {
   auto to = resolve({.kubeconfig = hosts_->data(1) + "/kubeconfig"});
   if (!to) return failure(to.error());
   to->host = address_of(node);
@@ -112,7 +112,7 @@ done live_run::add_server(std::uint64_t node) {
   return servers_->add(*to);
 }
 
-done live_run::start_cluster() {
+error_or<> live_run::start_cluster() {
   if (scenario_.cluster.random_placement)
     return failure("the live engine cannot start a random placement: use --engine sim, or remove cluster.placement");
   if (scenario_.cluster.tiny_limits)
@@ -172,10 +172,10 @@ void live_run::plan_faults() {
     auto text = chaos::describe(f, [this](std::uint64_t node) { return nodes_[node - 1].name; });
     auto orders = orders_of(f, nodes_);
     bool ordered = !hosts_;
-    auto why = orders ? std::string() : orders.error();
+    auto why = orders ? std::string() : orders.error().message();
     if (hosts_) {
       auto possible = measures_of(f, hosts_->id(), hosts_->size(), hosts_->can());
-      why = possible ? "" : possible.error();
+      why = possible ? "" : possible.error().message();
       ordered = possible && possible->ordered;
     }
     if (!why.empty()) {
@@ -215,11 +215,11 @@ void live_run::come_to_rest() {
   report_.rest_ms = now_ms() - report_.end_ms;
 }
 
-tl::expected<report, std::string> live_run::run() {
+error_or<report> live_run::run() {
   auto no_begin = [](const std::string& why) {
     return failure(interrupted() ? "interrupted before the run began" : why);
   };
-  if (auto ok = start_cluster(); !ok) return no_begin(ok.error());
+  if (auto ok = start_cluster(); !ok) return no_begin(ok.error().message());
   std::uint64_t next = 0;
   auto ready = [&] {
     if (looks_ > 0 || now_ms() < next) return false;
@@ -229,7 +229,7 @@ tl::expected<report, std::string> live_run::run() {
     return false;
   };
   if (!go_on(ready, scenario_.ready_ms)) return no_begin("the cluster did not become ready: " + waiting());
-  if (auto ok = make_room(); !ok) return no_begin(ok.error());
+  if (auto ok = make_room(); !ok) return no_begin(ok.error().message());
   watch_all();
   if (!go_on([this] { return all_watched(1); }, scenario_.ready_ms)) return no_begin("the watches did not start");
   report_.begin_ms = last_write_ms_ = now_ms();
@@ -243,7 +243,7 @@ tl::expected<report, std::string> live_run::run() {
     come_to_rest();
   }
   verify();
-  if (auto ok = clear_room(); !ok) skip(ok.error());
+  if (auto ok = clear_room(); !ok) skip(ok.error().message());
   report_.virtual_ms = now_ms();
   report_.real_seconds = static_cast<double>(now_ms()) / 1'000;
   return report_;
@@ -271,7 +271,7 @@ void live_run::order(node_order what, const std::string& text, std::uint64_t unt
 
 // The cluster of a run that makes none, and the place for the load in any.
 
-done live_run::find_cluster() {
+error_or<> live_run::find_cluster() {
   auto to = resolve({.kubeconfig = options_.kubeconfig, .context = options_.context});
   if (!to) return failure(to.error());
   auto api = api_client::connect(*to);
@@ -308,7 +308,7 @@ bool live_run::ask_until(const request& what, int code) {
 }
 
 /// Whatever a run before has left goes, and pods may be made.
-done live_run::make_room() {
+error_or<> live_run::make_room() {
   if (auto ok = clear_room(); !ok) return ok;
   // That it is there already is as good as an answer that it was made.
   request create{"POST", "/api/v1/namespaces", json::serialize(manifest("v1", "Namespace", load_namespace))};
@@ -318,13 +318,49 @@ done live_run::make_room() {
   return {};
 }
 
-done live_run::clear_room() {
+error_or<> live_run::clear_room() {
   // A cluster of our own is new, and ends with the run.
   if (hosts_) return {};
   static_cast<void>(ask(any_server(), {"DELETE", load_path, {}}));
   if (!ask_until({.path = load_path}, 404))
     return failure("the namespace " + load_namespace + " was not deleted in time");
   return {};
+}
+
+namespace {
+
+constexpr std::uint64_t ask_every_ms = 500;
+constexpr std::chrono::milliseconds patience{2'000};
+
+} // namespace
+
+std::vector<leader> leaders_in(const api::json::object& status) {
+  std::vector<leader> out;
+  using items = api::list_view<api::view>;
+  for (const auto node : items(api::find(status, {"nodes"})))
+    for (const auto shard : items(api::find(node.document(), {"shards"}))) {
+      const auto number = [&](std::string_view key) {
+        return static_cast<std::uint64_t>(api::int_at(shard.document(), {key}));
+      };
+      if (number("shard") == 0 && api::bool_at(shard.document(), {"leading"}))
+        out.push_back({number("term"), number("self"), std::string(api::string_at(node.document(), {"name"}))});
+    }
+  return out;
+}
+
+/// Terms that are shorter than the time between two questions are not seen.
+void live_run::ask_who_leads() {
+  request what{.path = "/troupe/v1/inspect/store", .limit = patience};
+  servers_->call(any_server(), std::move(what), [this](const reply& r) {
+    for (auto& l : leaders_in(r.body)) {
+      hold("leaders", leaders_.leads(l.term, l.node));
+      if (l.term <= newest_term_) continue;
+      newest_term_ = l.term;
+      report_.leaders.emplace_back(now_ms(), l.name);
+    }
+    report_.terms = leaders_.terms();
+    at(now_ms() + ask_every_ms, [this] { ask_who_leads(); });
+  });
 }
 
 } // namespace troupe::tools::chaos::live

@@ -1,12 +1,15 @@
 #include "policies/diagnostics/chaos/app/order.hpp"
 #include "policies/api/documents/words.hpp"
+#include "policies/api/json_fields.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/view.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
 #include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <set>
 
 namespace troupe::policies::chaos::app {
 
@@ -43,6 +46,20 @@ constexpr auto known_faults = std::to_array<fault_info>({
 bool is_pod_uid(std::string_view text) {
   return text.size() >= 32 && text.find_first_not_of("0123456789abcdef-") == std::string_view::npos;
 }
+
+constexpr auto fault_order_fields = [](auto& fault, auto field) {
+  field.write_only("fault", info_of(fault.type).name);
+  field("id", fault.id);
+  field("target", fault.target);
+  field("forMs", fault.for_ms);
+  field("amount", fault.amount);
+  field.write_only("addresses", api::json::value_from(fault.addresses));
+  field("path", fault.path);
+  field("namespace", fault.ns);
+  field("pod", fault.pod);
+  field("podIP", fault.pod_ip);
+  field("selector", fault.selector);
+};
 
 } // namespace
 
@@ -91,11 +108,10 @@ std::string describe(fault_type type, std::int64_t amount) {
 
 bool is_network_fault(fault_type type) { return type == partition || type == loss || type == delay || type == dns; }
 
-tl::expected<std::string, std::string> evidence_of(fault_type type, std::int64_t hits) {
-  using result = tl::expected<std::string, std::string>;
+error_or<std::string> evidence_of(fault_type type, std::int64_t hits) {
   const auto counted = [&](std::string_view one, std::string_view many, std::string_view verb, const char* otherwise) {
-    if (hits <= 0) return result(tl::unexpect, otherwise);
-    return result(fmt::format("{} {} {}", hits, hits == 1 ? one : many, verb));
+    if (hits <= 0) return error_or<std::string>(tl::unexpect, otherwise);
+    return error_or<std::string>(fmt::format("{} {} {}", hits, hits == 1 ? one : many, verb));
   };
   constexpr const char* no_request = "no matching request arrived during the fault";
   switch (type) {
@@ -121,54 +137,86 @@ tl::expected<std::string, std::string> evidence_of(fault_type type, std::int64_t
   }
 }
 
-tl::expected<order, std::string> read_order(const api::json::value& document) {
-  using rejected = tl::unexpected<std::string>;
+error_or<order> read_order(const api::json::value& document) {
   const auto name = api::string_at(document, {"fault"});
   const auto* info = find_fault(name);
   if (!info || info->runs_in == executor::harness || info->runs_in == executor::supervisor)
-    return rejected(fmt::format("a node cannot inject \"{}\"", name));
-  order out{.type = info->type,
-            .id = std::string(api::string_at(document, {"id"})),
-            .target = std::string(api::string_at(document, {"target"})),
-            .for_ms = static_cast<std::uint64_t>(api::int_at(document, {"forMs"})),
-            .amount = api::int_at(document, {"amount"}),
-            .path = std::string(api::string_at(document, {"path"})),
-            .ns = std::string(api::string_at(document, {"namespace"})),
-            .pod = std::string(api::string_at(document, {"pod"})),
-            .pod_ip = std::string(api::string_at(document, {"podIP"})),
-            .selector = std::string(api::string_at(document, {"selector"}))};
+    return failure(fmt::format("a node cannot inject \"{}\"", name));
+  auto out = api::decode_fields<order>(document, fault_order_fields);
+  out.type = info->type;
   if (info->has_duration && (out.for_ms < 1 || out.for_ms > order_ms_max))
-    return rejected(fmt::format("a fault must last from 1 to {} ms", order_ms_max));
+    return failure(fmt::format("a fault must last from 1 to {} ms", order_ms_max));
   if (info->unit != none && (out.amount < 1 || out.amount > amount_max(info->unit)))
-    return rejected(fmt::format("{} needs an amount from 1 to {}", name, amount_max(info->unit)));
-  if (out.id.size() > id_bytes_max) return rejected(fmt::format("the ID is longer than {} bytes", id_bytes_max));
+    return failure(fmt::format("{} needs an amount from 1 to {}", name, amount_max(info->unit)));
+  if (out.id.size() > id_bytes_max) return failure(fmt::format("the ID is longer than {} bytes", id_bytes_max));
   if (out.selector.empty()) {
-    if (info->runs_in == executor::node && !is_pod_uid(out.target)) return rejected("the target is not a pod's UID");
-    if (out.target.empty() && out.type != slow_webhook) return rejected("the target is missing");
+    if (info->runs_in == executor::node && !is_pod_uid(out.target)) return failure("the target is not a pod's UID");
+    if (out.target.empty() && out.type != slow_webhook) return failure("the target is missing");
   } else if (!is_network_fault(out.type) || !out.target.empty() || !api::label_selector::parse(out.selector)) {
-    return rejected("a selector must be valid, and replaces the target of a network fault");
+    return failure("a selector must be valid, and replaces the target of a network fault");
   }
   for (const auto address : api::string_list(api::find(document, {"addresses"}))) {
-    if (!text::parse_ip(address)) return rejected(fmt::format("\"{}\" is not an IP address", address));
+    if (!text::parse_ip(address)) return failure(fmt::format("\"{}\" is not an IP address", address));
     out.addresses.emplace_back(address);
   }
   if (out.addresses.size() > peer_addresses_max)
-    return rejected(fmt::format("a fault can have at most {} peer addresses", peer_addresses_max));
+    return failure(fmt::format("a fault can have at most {} peer addresses", peer_addresses_max));
   return out;
 }
 
-api::json::object document_of(const order& fault) {
-  return {{"fault", info_of(fault.type).name},
-          {"id", fault.id},
-          {"target", fault.target},
-          {"forMs", fault.for_ms},
-          {"amount", fault.amount},
-          {"addresses", api::json::value_from(fault.addresses)},
-          {"path", fault.path},
-          {"namespace", fault.ns},
-          {"pod", fault.pod},
-          {"podIP", fault.pod_ip},
-          {"selector", fault.selector}};
+api::json::object document_of(const order& fault) { return api::encode_fields(fault, fault_order_fields); }
+
+bool is_in_pod(std::string_view mountinfo, std::string_view pod_uid) {
+  return std::ranges::any_of(troupe::text::split(mountinfo, '\n'), [&](std::string_view line) {
+    constexpr std::size_t source = 3, target = 4;
+    const auto fields = troupe::text::split(line, ' ');
+    return fields.size() > target && (fields[target] == "/etc/hosts" || fields[target] == "/dev/termination-log") &&
+           fields[source].find(pod_uid) != std::string_view::npos;
+  });
+}
+
+std::string network_rules(const order& fault, std::string_view table) {
+  // The kernel's own multicast and neighbor messages must not count as traffic of the application.
+  std::string sets, incoming = "icmpv6 type 130-143 accept; ", outgoing = incoming;
+  for (const bool v6 : {false, true}) {
+    std::set<std::string> peers;
+    if (fault.addresses.empty())
+      peers = v6 ? std::set<std::string>{"::/1", "8000::/1"} : std::set<std::string>{"0.0.0.0/1", "128.0.0.0/1"};
+    for (const auto& address : fault.addresses)
+      if ((address.find(':') != std::string::npos) == v6) peers.insert(address);
+    if (peers.empty()) continue;
+    const auto* ip = v6 ? "ip6" : "ip";
+    sets +=
+        fmt::format("set peers_{} {{ type {}_addr; flags interval, timeout; timeout {}ms; elements = {{ {} }}; }}\n",
+                    ip, v6 ? "ipv6" : "ipv4", fault.for_ms, troupe::text::join(peers, ", "));
+    const auto from = fmt::format("iif != lo {0} saddr @peers_{0}", ip),
+               to = fmt::format("oif != lo {0} daddr @peers_{0}", ip);
+    if (fault.type == fault_type::dns) outgoing += to + " meta l4proto { tcp, udp } th dport 53 counter reject; ";
+    // A sender notices when its own kernel drops a packet, so only incoming packets can be lost silently.
+    if (fault.type == fault_type::loss)
+      incoming += fmt::format("{} numgen random mod 100 <= {} counter drop; ", from, fault.amount - 1);
+    if (fault.type != fault_type::partition) continue;
+    incoming += from + " counter drop; ";
+    outgoing += to + " counter drop; ";
+  }
+  return fmt::format("table inet {} {{\n{}chain incoming {{ type filter hook input priority raw; {}}}\n"
+                     "chain outgoing {{ type filter hook output priority raw; {}}}\n}}\n",
+                     table, sets, incoming, outgoing);
+}
+
+std::string node_partition_rules(const std::vector<std::string>& senders, std::string_view table) {
+  return fmt::format("table inet {} {{\nchain incoming {{ type filter hook prerouting priority raw; "
+                     "ether saddr {{ {} }} counter drop; }}\n}}\n",
+                     table, troupe::text::join(senders, ", "));
+}
+
+std::int64_t counted_packets(std::string_view listing) {
+  const auto words = troupe::text::split(listing, ' ');
+  std::int64_t sum = 0;
+  for (std::size_t i = 1; i + 1 < words.size(); ++i)
+    if (words[i - 1] == "packets" || words[i + 1] == "pkt")
+      sum += troupe::text::parse_integer<std::int64_t>(words[i]).value_or(0);
+  return sum;
 }
 
 } // namespace troupe::policies::chaos::app

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/error.hpp"
 #include <cstdint>
 #include <span>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 /// Chaos tests of a user's application: faults that hit its pods, and checks of its behavior.
@@ -55,7 +55,7 @@ struct fault_info {
 /// Whether the fault acts on a pod's network namespace, and so needs no running container.
 [[nodiscard]] bool is_network_fault(fault_type type);
 /// Returns text such as "214 packets dropped" for the hits that nodes counted. Without hits, the error says so.
-[[nodiscard]] tl::expected<std::string, std::string> evidence_of(fault_type type, std::int64_t hits);
+[[nodiscard]] error_or<std::string> evidence_of(fault_type type, std::int64_t hits);
 
 inline constexpr std::size_t peer_addresses_max = 200;
 
@@ -76,7 +76,21 @@ struct order {
 };
 
 /// Validates all fields, because they come from the network.
-[[nodiscard]] tl::expected<order, std::string> read_order(const api::json::value& document);
+[[nodiscard]] error_or<order> read_order(const api::json::value& document);
 [[nodiscard]] api::json::object document_of(const order& fault);
+
+/// Whether a process belongs to a container of the pod, by its `/proc/PID/mountinfo`. Unlike cgroups, the files that
+/// the kubelet mounts into containers exist with every runtime and without root.
+[[nodiscard]] bool is_in_pod(std::string_view mountinfo, std::string_view pod_uid);
+
+/// Returns the nftables table for a `partition`, `loss` or `dns` fault in a pod's network namespace. Its rules stop
+/// matching after the fault's duration, even if the table is never deleted.
+[[nodiscard]] std::string network_rules(const order& fault, std::string_view table);
+
+/// Returns the nftables table with which a node of a local cluster drops all packets from these MAC addresses.
+[[nodiscard]] std::string node_partition_rules(const std::vector<std::string>& senders, std::string_view table);
+
+/// Adds up the packet counts in the output of `nft list table`, or in that of `tc -s qdisc show`.
+[[nodiscard]] std::int64_t counted_packets(std::string_view listing);
 
 } // namespace troupe::policies::chaos::app

@@ -1,7 +1,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/node/kubelet.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
 
 namespace troupe::actors::node_api {
@@ -171,7 +171,7 @@ TEST_F(node_api_test, a_host_without_a_quorum_withdraws_its_offers_and_the_node_
   pass(9s);
   EXPECT_TRUE(offered->empty());
   EXPECT_EQ(node.names(), list{"a/x"});
-  member.clear_all("QuorumLost");
+  member.clear_all(health::quorum_lost);
   pass(2s);
   EXPECT_TRUE(offered->contains("apiserver"));
   EXPECT_EQ(names(cache_of(*offered, "pods")), list{"a/x"});

@@ -1,7 +1,7 @@
 #include "actors/cluster/join/beacon.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "net/certificates/digest.hpp"
+#include "policies/text/digest.hpp"
 #include "tests/actors/cluster/join/fixture.hpp"
 #include "tests/support/problems.hpp"
 
@@ -23,12 +23,12 @@ struct beacon_test : join_fixture {
     c.node_id = node;
     c.token_id = "0123456789abcdef";
     c.token_secret = "derived";
-    beacon_starter starter = [this]() -> tl::expected<address_publisher, std::string> {
+    beacon_starter starter = [this]() -> error_or<address_publisher> {
       ++started;
       if (broken) return tl::make_unexpected("broken");
       return [this](addresses a) { published.push_back(std::move(a)); };
     };
-    return own(caf::actor(sys.spawn(beacon, env, dir, c, certificates::system_random(), starter)));
+    return own(caf::actor_cast<caf::actor>(sys.spawn(beacon, env, dir, c, certificates::system_random(), starter)));
   }
   void tell(const caf::actor& who, node_list nodes) {
     actors::notify(who, nodes_atom::value, share(std::move(nodes)));
@@ -53,7 +53,7 @@ TEST_F(beacon_test, makes_the_token_before_it_answers_and_that_token_lets_worker
   ASSERT_EQ(all.tokens.size(), 1U);
   auto& token = all.tokens.begin()->second.value;
   EXPECT_EQ(token.id, "0123456789abcdef");
-  EXPECT_EQ(token.hash, certificates::sha256(token.salt + "derived"));
+  EXPECT_EQ(token.hash, text::sha256_hex(token.salt + "derived"));
   EXPECT_EQ(token.created, clock());
   EXPECT_TRUE(token.worker && !token.control_plane && token.expires == 0 && token.uses_left == -1);
   ASSERT_FALSE(published.empty());

@@ -1,5 +1,5 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/removal.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
 
@@ -57,8 +57,8 @@ TEST(check_in, a_removed_node_does_not_run) {
   it.cluster.refuse(401, "this node was removed from the cluster");
   const auto said = run_blocking(check_in({local_host()}, it.config));
   ASSERT_FALSE(said.has_value());
-  EXPECT_NE(said.error().find("removed"), std::string::npos);
-  EXPECT_NE(said.error().find("troupe node --join"), std::string::npos);
+  EXPECT_NE(said.error().message().find("removed"), std::string::npos);
+  EXPECT_NE(said.error().message().find("troupe node --join"), std::string::npos);
 }
 
 TEST(check_in, what_the_cluster_has_said_holds_until_it_says_otherwise) {
@@ -100,7 +100,7 @@ TEST(check_in, only_the_clusters_own_word_tells_that_a_node_was_removed) {
 TEST(check_in, a_program_that_does_not_fit_does_not_run) {
   member it;
   it.cluster.refuse(400, "too old");
-  EXPECT_EQ(run_blocking(check_in({local_host()}, it.config)).error(), "too old");
+  EXPECT_EQ(run_blocking(check_in({local_host()}, it.config)).error().message(), "too old");
 }
 
 TEST(check_in, a_node_runs_when_nobody_can_be_asked) {
@@ -117,12 +117,13 @@ TEST(check_in, a_certificate_is_renewed_with_the_one_that_counts) {
   ASSERT_TRUE(parts.has_value()) << parts.error();
   const auto key = certificates::key::make_ec().value();
   const auto got = parts->ask(certificates::make_signing_request(key, "x").value());
-  ASSERT_TRUE(got.has_value()) << got.error().message;
+  ASSERT_TRUE(got.has_value()) << got.error();
   ASSERT_TRUE(parts->keep({got->certificate_pem, key}).has_value());
   const auto stored = certificates::load_credential(it.config.data_dir + "/pki", "node");
   EXPECT_EQ(stored->key.id(), key.id());
   it.cluster.refuse(401, "this node was removed from the cluster");
-  EXPECT_TRUE(parts->ask(certificates::make_signing_request(key, "x").value()).error().removed);
+  EXPECT_EQ(parts->ask(certificates::make_signing_request(key, "x").value()).error().code(),
+            troupe::error_code::unauthenticated);
 }
 
 } // namespace

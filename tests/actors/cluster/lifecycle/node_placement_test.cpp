@@ -18,7 +18,7 @@ struct node_placement_test : testing::Test {
   [[nodiscard]] bool restarts(bool requested) const {
     auto node = running_as(config);
     node.records = records;
-    node.process->placement_needs_restart = requested;
+    node.placement_needs_restart = requested;
     return requests_restart(placement_step(), node);
   }
   [[nodiscard]] bool has_file(const std::string& name) const {
@@ -46,7 +46,8 @@ TEST_F(node_placement_test, older_releases_reject_only_a_directory_that_roles_ca
 
 TEST_F(node_placement_test, an_older_cluster_does_not_get_a_request_for_components) {
   cluster.downgrade();
-  EXPECT_NE(host.join(cluster.string_for(ca), "scheduler").error().find("upgrade the cluster"), std::string::npos);
+  EXPECT_NE(host.join(cluster.string_for(ca), "scheduler").error().message().find("upgrade the cluster"),
+            std::string::npos);
   EXPECT_TRUE(cluster.seen("/troupe/v1/join").empty());
   join("worker");
   EXPECT_EQ(standing_in_cluster(config), join::standing::unrecorded);

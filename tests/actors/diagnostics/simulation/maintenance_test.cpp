@@ -1,11 +1,11 @@
-#include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
+#include "actors/cloud_controller/load_balancer/speaker.hpp"
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/manifests/applier.hpp"
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "net/certificates/certificate.hpp"
-#include "tests/actors/cluster/backup/memory_archive.hpp"
+#include "tests/actors/backup/memory_archive.hpp"
 #include "tests/support/problems.hpp"
 #include <caf/scoped_actor.hpp>
 #include <gmock/gmock.h>

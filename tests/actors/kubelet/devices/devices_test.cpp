@@ -1,6 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/devices/devices.hpp"
-#include "actors/kubelet/devices/pod_resources_report.hpp"
+#include "actors/kubelet/devices/pod_resources.hpp"
 #include "tests/support/devices/plugin.hpp"
 #include "tests/support/problems.hpp"
 #include <caf/actor_system.hpp>
@@ -51,7 +51,7 @@ struct device_plugins : testing::Test {
   bool offers(std::int64_t allocatable, std::int64_t capacity, const std::string& resource = thing) {
     for (bool done = false, late = false; !late;) {
       self->receive(
-          [&](stats_atom, const policies::node::device_amounts& now) {
+          [&](kubelet::device_capacity_atom, const policies::node::device_amounts& now) {
             auto found = now.find(resource);
             done = found != now.end() && found->second.allocatable == allocatable && found->second.capacity == capacity;
           },

@@ -1,9 +1,9 @@
 #include "actors/framework/base/probe.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/directory.hpp"
-#include "actors/store/interface/channels.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/interface/quorum_problem.hpp"
+#include "actors/store/interface/peer.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "actors/store/member/shard_files.hpp"
@@ -50,7 +50,7 @@ protected:
     std::shared_ptr<shard_files> files;
     transport_actor transport;
     shard_actor shard;
-    caf::actor pilot;
+    placement_listener_actor pilot;
   };
   ~group_test() override {
     for (auto& [id, m] : members) end(m);

@@ -5,7 +5,7 @@
 namespace troupe::policies::services {
 namespace {
 
-tl::expected<custom_dns, std::string> parsed_dns(const api::json::object& data) {
+error_or<custom_dns> parsed_dns(const api::json::object& data) {
   return parse_custom_dns(data, "cluster.local", "10.96.0.10");
 }
 
@@ -40,7 +40,7 @@ TEST(custom_dns, an_error_names_the_key_and_the_cause) {
       {"upstreamNameservers", "[10.96.0.10]", "is cluster DNS itself"}};
   for (const auto& [key, content, cause] : cases) {
     const auto dns = parsed_dns({{key, content}});
-    EXPECT_THAT(dns ? "accepted" : dns.error(), testing::HasSubstr(cause)) << content;
+    EXPECT_THAT(dns ? "accepted" : dns.error().message(), testing::HasSubstr(cause)) << content;
   }
 }
 

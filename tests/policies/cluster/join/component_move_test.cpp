@@ -4,7 +4,7 @@
 namespace troupe::policies::joining {
 namespace {
 
-tl::expected<move_plan, std::string> planned_move(component moved, const std::string& from, const std::string& to) {
+error_or<move_plan> planned_move(component moved, const std::string& from, const std::string& to) {
   const auto listing = api::json::parse(R"({"leaders": {"scheduler": "b"}, "items": [
     {"name": "a", "components": ["scheduler", "dns"]}, {"name": "b", "components": ["scheduler", "dns"]},
     {"name": "c", "components": ["scheduler"]}, {"name": "d", "components": []}]})");
@@ -26,8 +26,8 @@ TEST(component_move, a_target_that_has_the_component_reduces_the_replicas) {
 }
 
 TEST(component_move, the_source_must_be_unambiguous) {
-  EXPECT_EQ(planned_move(component::dns, "", "d").error(), "dns runs on a, b; choose one with --from");
-  EXPECT_EQ(planned_move(component::dns, "c", "d").error(), "c does not have dns");
+  EXPECT_EQ(planned_move(component::dns, "", "d").error().message(), "dns runs on a, b; choose one with --from");
+  EXPECT_EQ(planned_move(component::dns, "c", "d").error().message(), "c does not have dns");
   EXPECT_FALSE(planned_move(component::dns, "a", "a"));
 }
 

@@ -4,7 +4,7 @@
 namespace troupe::policies::chaos {
 namespace {
 
-tl::expected<order, std::string> read(const char* text) { return read_order(api::json::parse(text).as_object()); }
+error_or<order> read(const char* text) { return read_order(api::json::parse(text).as_object()); }
 
 TEST(read_order, takes_what_a_node_can_do_to_itself) {
   struct good {
@@ -57,7 +57,7 @@ TEST(read_order, names_what_is_wrong) {
        }) {
     auto o = read(text);
     ASSERT_FALSE(o) << text;
-    EXPECT_EQ(o.error(), why);
+    EXPECT_EQ(o.error().message(), why);
   }
 }
 

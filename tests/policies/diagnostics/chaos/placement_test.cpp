@@ -10,7 +10,7 @@ using cluster::component_set;
 
 constexpr shape random_shape{.control_plane = 3, .workers = 3, .random_placement = true};
 
-tl::expected<scenario, std::string> parse_scenario(const std::string& fields) {
+error_or<scenario> parse_scenario(const std::string& fields) {
   return read_scenario(api::json::parse(R"({"name": "test", )" + fields + "}").as_object());
 }
 
@@ -89,7 +89,7 @@ TEST(chaos_placement, invalid_scenarios_are_rejected) {
            {schedule(R"("fault": "crash", "component": "dns")"), "does not take one"}}) {
     const auto read = parse_scenario(fields);
     ASSERT_FALSE(read) << fields;
-    EXPECT_NE(read.error().find(error), std::string::npos) << read.error();
+    EXPECT_NE(read.error().message().find(error), std::string::npos) << read.error();
   }
 }
 

@@ -1,4 +1,4 @@
-#include "policies/kubelet/node/pressure.hpp"
+#include "policies/kubelet/node/eviction.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
@@ -45,7 +45,7 @@ TEST(pressure, thresholds_are_written_as_for_a_kubelet) {
     if (*why == 0)
       EXPECT_TRUE(read) << text;
     else
-      EXPECT_THAT(read ? "" : read.error(), HasSubstr(why)) << text;
+      EXPECT_THAT(read ? "" : read.error().message(), HasSubstr(why)) << text;
   }
 }
 

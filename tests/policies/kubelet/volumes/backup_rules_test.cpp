@@ -4,7 +4,7 @@
 namespace troupe::policies::node {
 namespace {
 
-tl::expected<pod_backup_rules, std::string> backup_rules_with(const std::string& name, const char* value) {
+error_or<pod_backup_rules> backup_rules_with(const std::string& name, const char* value) {
   auto pod = api::parse_or_empty(R"({"spec":{"containers":[{"name":"db"},{"name":"proxy"}]}})");
   api::set_at(pod, {"metadata", "annotations", "troupe.dev/backup-" + name}, value);
   return backup_rules_of(pod);
@@ -38,7 +38,7 @@ TEST(backup_rules, only_the_cgroup_of_the_pod_is_frozen) {
 
 std::string eviction_reserve_error(std::string_view thresholds, const metrics::file_system& disk, std::uint64_t bytes) {
   const auto checked = check_eviction_reserve(parse_thresholds(thresholds).value(), disk, bytes);
-  return checked ? "" : checked.error();
+  return checked ? "" : checked.error().message();
 }
 
 TEST(backup_rules, a_copy_stops_above_the_eviction_threshold) {

@@ -4,8 +4,7 @@
 namespace troupe::policies::chaos::app {
 namespace {
 
-tl::expected<scenario, std::string> parse_app(const std::string& faults,
-                                              const std::string& checks = "{command: 'true'}") {
+error_or<scenario> parse_app(const std::string& faults, const std::string& checks = "{command: 'true'}") {
   return read_scenario(*documents::document::read("name: test\napp: {namespace: shop}\nfaults: [" + faults +
                                                   "]\nchecks: [" + checks + "]"));
 }
@@ -38,7 +37,7 @@ TEST(app_scenario, a_recovery_limit_alone_allows_errors) {
 
 TEST(app_scenario, errors_name_the_field) {
   const auto expect_error = [](const auto& result, const std::string& text) {
-    EXPECT_THAT(result ? "" : result.error(), testing::HasSubstr(text));
+    EXPECT_THAT(result ? "" : result.error().message(), testing::HasSubstr(text));
   };
   expect_error(parse_app("{fault: kil}"), "faults[0].fault is not a known fault");
   expect_error(parse_app("7"), "faults[0].fault is missing");
