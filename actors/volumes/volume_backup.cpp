@@ -122,6 +122,7 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
   co_await open();
   if (!is_due(group.front())) co_return;
   if (const auto problem = operation_.env->clock_problem(); !problem.empty()) throw command_error(problem);
+  const auto places = destinations_of(operation_);
   std::vector<volume_to_save> volumes;
   for (const auto& each : group) {
     const auto current = co_await operation_.find(volumes_path, "", std::string(each.volume->name()));
@@ -134,6 +135,9 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
       throw command_error(
           "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
     volumes.push_back({repository_of(each), describe_claim(each)});
+    const api::object_key key = each.claim->key();
+    const bool needed_hook = co_await places.last_backup_needed_hook(key);
+    volumes.back().claim["hook"] = needed_hook;
     for (const auto& other : group)
       api::ensure_array(volumes.back().claim, "group").emplace_back(other.claim->name());
   }
@@ -151,9 +155,11 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
     item["addedBytes"] = api::int_at(each.result, {"addedBytes"});
     if (!backup.is_damaged()) report_.items.push_back(std::move(item));
   }
-  const auto places = destinations_of(operation_);
-  for (const auto& each : volumes)
-    co_await places.remember_last_backup(*destination.store, each.repository.backups().back());
+  for (const auto& each : volumes) {
+    const auto& backup = each.repository.backups().back();
+    const bool needs_hook = api::bool_at(destination.saved_claim(backup), {"hook"});
+    co_await places.remember_last_backup(*destination.store, backup, needs_hook);
+  }
 }
 
 task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {

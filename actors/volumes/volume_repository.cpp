@@ -314,14 +314,19 @@ void volume_repository::commit_backup(api::time_point taken, const api::json::va
   backup_entry backup{owner_.claim, taken, owner_.source,
                       std::string(api::string_at(result, {"snapshot"}).substr(0, 8)), api::int_at(result, {"bytes"})};
   backup.lineage = owner_.lineage;
-  backup.sequence = next_sequence(destination_.index(owner_.claim), taken);
+  const auto index = destination_.index(owner_.claim);
+  backup.sequence = next_sequence(index, taken);
   if (!policies::cluster::parse_index_file(index_file(backup))) throw command_error("restic did not report a snapshot");
   if (!folder_->read("config", 0, 0)) throw command_error(folder_->location() + " disappeared during the backup");
   // A restored cluster or PVC starts a repository, but still needs its hook.
-  const auto last =
-      default_backup(backups_.empty() ? destination_.index(owner_.claim) : backups_, destination_.lineage);
+  const auto last = default_backup(backups_.empty() ? index : backups_, destination_.lineage);
   auto previous = last ? destination_.saved_claim(*last) : api::json::object();
   if (backups_.empty()) previous.erase("origin");
+  // The store or another lineage may know of a hook that this lineage's files do not show.
+  const auto newest = std::ranges::max_element(index, {}, &backup_entry::sequence);
+  if (api::bool_at(claim, {"hook"}) ||
+      (newest != index.end() && api::bool_at(destination_.saved_claim(*newest), {"hook"})))
+    previous["hook"] = true;
   auto saved = claim;
   for (const auto& note : policies::cluster::backup_notes(previous, result))
     saved[note.key()] = note.value();

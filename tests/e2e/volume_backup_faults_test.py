@@ -187,6 +187,9 @@ def test_the_last_backup_with_a_hook_outlives_the_pod(c):
         lab.add_writer("a")
         lab.k.ready("writer")
         expect_in("the pre hook was skipped", lab.volume("backup", "a")[0].get("message", ""))
+        for index_file in pathlib.Path(hosts[0].data).glob("scheduled-backups/*-volumes/index/default/a/*"):
+            index_file.unlink()
+        expect_in("the pre hook was skipped", lab.volume("backup", "a")[0].get("message", ""))
         lab.annotate(pre_hook="")
         expect_equal(lab.volume("backup", "a")[0].get("message"), None)
 

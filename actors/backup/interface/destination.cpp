@@ -157,11 +157,19 @@ task<std::vector<std::string>> destinations::separate_hosts() const {
   co_return names;
 }
 
-task<> destinations::remember_last_backup(const object_store& place,
-                                          const policies::cluster::backup_entry& backup) const {
-  const api::json::object record{
-      {"sequence", backup.sequence}, {"time", api::format_time(backup.taken)}, {"location", place.location()}};
+task<> destinations::remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup,
+                                          bool needs_hook) const {
+  const api::json::object record{{"sequence", backup.sequence},
+                                 {"time", api::format_time(backup.taken)},
+                                 {"location", place.location()},
+                                 {"hook", needs_hook}};
   return write_backup_record(*this, last_backup_key(backup.claim), api::json::serialize(record));
+}
+
+task<bool> destinations::last_backup_needed_hook(api::object_key claim) const {
+  const auto encoded = co_await read_backup_record(*this, last_backup_key(claim));
+  const bool needed = api::bool_at(api::parse_or_empty(encoded), {"hook"});
+  co_return needed;
 }
 
 task<std::string> destinations::check_last_backup(api::object_key claim,

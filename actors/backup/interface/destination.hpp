@@ -41,7 +41,10 @@ struct destinations {
   /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
   task<std::vector<std::string>> separate_hosts() const;
   /// The store remembers the last backup of each PVC name, which shows if a destination was changed or rolled back.
-  task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup) const;
+  task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup,
+                              bool needs_hook) const;
+  /// A new or damaged destination cannot tell this.
+  task<bool> last_backup_needed_hook(api::object_key claim) const;
   /// Returns a warning if `index` has neither that backup nor a later one of the PVC.
   task<std::string> check_last_backup(api::object_key claim, const policies::cluster::backup_list& index) const;
   /// The store also lists the damaged backups that a read-only destination could not record: a cluster backup by its
