@@ -29,6 +29,8 @@ enum class bug : std::uint8_t {
   unreadable_write,    ///< Text that is not valid UTF-8 is stored, and the caches skip the object.
   overcommitted_node,  ///< The scheduler and the kubelet ignore a node's capacity and host ports.
   stale_permissions,   ///< The authorizer ignores the deletion of a binding.
+  impaired_leader,     ///< A store member keeps the leadership while its disk hangs or is full.
+  unreported_disk,     ///< No health problem reports a disk that hangs.
 };
 
 #ifdef TROUPE_MUTATIONS

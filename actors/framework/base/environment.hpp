@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/fitness.hpp"
 #include "actors/framework/base/memory.hpp"
 #include "actors/framework/base/step_board.hpp"
 #include "policies/api/resource.hpp"
@@ -44,6 +45,8 @@ public:
   [[nodiscard]] bool threads() const noexcept { return threads_; }
   /// Never null. A node sets its limit before it opens the store or starts an actor.
   [[nodiscard]] const std::shared_ptr<memory_budget>& memory() const noexcept { return memory_; }
+  /// Never null.
+  [[nodiscard]] const std::shared_ptr<host_fitness>& fitness() const noexcept { return fitness_; }
   /// The resource types that the process serves just now. `actors/apiserver/types` replaces them; who has to do
   /// something about new ones follows it.
   [[nodiscard]] policies::schema::registry_ptr types() const { return types_.load(std::memory_order_acquire); }
@@ -65,6 +68,7 @@ private:
   std::atomic<policies::schema::registry_ptr> types_{policies::schema::registry::shared_builtin()};
   step_board steps_;
   std::shared_ptr<memory_budget> memory_ = std::make_shared<memory_budget>();
+  std::shared_ptr<host_fitness> fitness_ = std::make_shared<host_fitness>();
 };
 
 using environment_ptr = std::shared_ptr<environment>;

@@ -31,6 +31,20 @@ inline constexpr const char* report_crash =
     "Troupe restarts the actor. Unless the cause is a fault of the host, report this bug with the file from 'troupe "
     "doctor --bundle support.tar.gz'.";
 
+// -- Hosts
+
+/// An operation on the node's data directory has not returned. See docs/guide/high-availability.md.
+inline constexpr problem_kind disk_unresponsive{
+    "DiskUnresponsive", "Check the disk of NAME and its kernel log. The node returns by itself when the disk responds."};
+/// Writes to the node's data directory take so long that they delay the cluster.
+inline constexpr problem_kind disk_slow{
+    "DiskSlow", "Reduce the load on the disk of NAME, or move its data directory to a faster disk.", {}, true};
+/// Messages to a node take so long that they delay the cluster.
+inline constexpr problem_kind link_slow{"LinkSlow", "Check the network connection of NAME.", {}, true};
+/// The node's process has ended unexpectedly several times in a row.
+inline constexpr problem_kind node_restarting{
+    "NodeRestarting", "Look for the cause in the log of NAME, and for out-of-memory kills in its kernel log."};
+
 // -- Store
 
 /// The node cannot reach a majority of the store's voters. See docs/guide/high-availability.md.
