@@ -64,6 +64,7 @@ public:
     std::vector<sandbox_record> sandboxes;
     std::vector<container_record> containers;
     std::vector<health::problem> incidents{}; ///< Recovery runs before the actor that reports these.
+    bool needs_network_switch = false;        ///< The records are missing, and `switch_network` returns them.
   };
   /// Everything that an earlier process left. Containers that ended meanwhile are still `running` here: `collect` them.
   virtual recovered recover() = 0;
@@ -74,6 +75,8 @@ public:
 
   /// Runs before `make_sandbox` for a pod with its own network. The caller retries after `error_code::unavailable`.
   virtual error_or<> prepare_network() { return {}; }
+  /// Removes the pods of the previous kind of pod network, and recovers the others. Runs after `prepare_network`.
+  virtual recovered switch_network() { return recover(); }
   /// Fills in what the making found out: addresses, network.
   virtual error_or<sandbox_record> make_sandbox(sandbox_record wanted) = 0;
   virtual error_or<> stop_sandbox(const sandbox_record& s) = 0;

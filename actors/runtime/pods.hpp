@@ -40,7 +40,7 @@ struct pods_state {
   caf::result<void> stop_sandbox(const std::string& id);
   caf::result<void> remove_sandbox(const std::string& id);
   caf::result<void> resize(const shared<pod_limits>& wanted);
-  caf::result<shared<inventory>> list() const;
+  caf::result<shared<inventory>> list();
   caf::result<void> set_pod_cidr(const std::string& cidr);
 
   caf::result<container_id> create(const std::string& sandbox, const shared<container_config>& config);
@@ -80,10 +80,12 @@ struct pods_state {
 
   // Steps of the verbs.
   using retry_clock = std::chrono::steady_clock;
-  /// These two repeat themselves from a timer until the deadline, while a CRI runtime lags behind.
+  /// These three repeat themselves from a timer until the deadline, while a CRI runtime lags behind.
   void make_sandbox(const sandbox_record& wanted, const response_promise<shared<sandbox_status>>& answer,
                     std::optional<retry_clock::time_point> deadline);
   void collect(const std::string& id, retry_clock::time_point deadline);
+  void switch_network(retry_clock::time_point deadline);
+  [[nodiscard]] shared<inventory> current_inventory() const;
   void update_qos();
   void signal(const std::string& id, int number);
   void kill_containers(const std::string& sandbox);
@@ -108,6 +110,8 @@ struct pods_state {
   std::set<caf::actor> subscribers;
   std::map<std::uint64_t, response_promise<exec_result>> execs; ///< by ticket, under way
   std::uint64_t tickets = 0;
+  bool is_recovered = false;
+  std::vector<response_promise<shared<inventory>>> pending_lists; ///< They wait for the recovery.
   /// Runs only while sandboxes have host ports.
   actor_timer port_timer{self->core(), "check_host_ports", [this] { look_at_ports(); }};
 };

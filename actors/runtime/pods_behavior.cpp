@@ -33,6 +33,9 @@ void pods_state::notify(container_event::kind what, const container_status& stat
 }
 
 void pods_state::recover(const backend::recovered& found) {
+  if (found.needs_network_switch) return switch_network(retry_clock::now() + network_load_timeout);
+  for (const auto& each : found.incidents)
+    machine->problems.record(each);
   for (auto& s : found.sandboxes) {
     auto& e = sandboxes[s.status.id];
     e.record = s;
@@ -44,9 +47,30 @@ void pods_state::recover(const backend::recovered& found) {
     if (c.status.state == container_state::running) ended(c.status.id);
   }
   watch_ports();
+  update_qos();
+  is_recovered = true;
+  for (const auto& response : std::exchange(pending_lists, {}))
+    response.deliver(current_inventory());
 }
 
-caf::result<shared<inventory>> pods_state::list() const {
+void pods_state::switch_network(retry_clock::time_point deadline) {
+  pool->submit("network", [=, this, m = machine]() -> job_work {
+    return [=, this]() -> then {
+      const auto network = m->prepare_network();
+      if (network || network.error().code() != error_code::unavailable || retry_clock::now() >= deadline)
+        return [this, found = m->switch_network()] { recover(found); };
+      const auto retry = [this, deadline] { switch_network(deadline); };
+      return [this, retry] { self->after("await_network", network_poll_interval, retry); };
+    };
+  });
+}
+
+caf::result<shared<inventory>> pods_state::list() {
+  if (is_recovered) return current_inventory();
+  return pending_lists.emplace_back(self->make_promise<shared<inventory>>());
+}
+
+shared<inventory> pods_state::current_inventory() const {
   inventory out;
   for (auto& [id, e] : sandboxes) out.sandboxes.push_back(e.record.status);
   for (auto& [id, e] : containers) out.containers.push_back(e.record.status);
@@ -110,8 +134,6 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
   auto& s = self->state;
   s.machine = std::move(machine);
   s.machine->problems = health::reporter(*self);
-  for (const auto& each : found.incidents)
-    s.machine->problems.record(each);
   s.env = env;
   s.random = env->random();
   s.pool.emplace(self, env, workers);
@@ -122,7 +144,6 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
     std::erase_if(all, [&](auto& a) { return a.address() == down.source; });
   });
   s.recover(found);
-  s.update_qos();
   s.machine->watch([owner = weak_handle<pods_actor>(self)](std::string id) {
     owner.notify(exited_atom::value, container_id{std::move(id)});
   });

@@ -28,8 +28,8 @@ LIMITS: list[tuple[str, str, Callable[[str], int], int]] = [
     ("untyped actors", "actors/(?!framework/)|tools/", matches(r"caf::behavior\b|stateful<[\w:]+>"), 0),
     # These cross hosts or have one meaning, such as `changed` for several subscriptions.
     ("reused message names", "actors/", reused_atoms, 6),
-    ("sleeps", "actors/", matches(r"sleep_for|sleep_until"), 1),
-    ("files with a mutex", "actors/", lambda text: bool(re.search(r"std::\w*mutex", text)), 36),
+    ("sleeps", "actors/", matches(r"sleep_for|sleep_until"), 0),
+    ("files with a mutex", "actors/", lambda text: bool(re.search(r"std::\w*mutex", text)), 35),
     ("lines with a string path", "policies/apiserver/registry/", matches(r'_at\(.*\{"'), 111),
     ("strings as the error type", "(?!tests/)", matches(r"\bexpected<[^;(]*,\s*std::string>(?![,>])"), 0),
 ]

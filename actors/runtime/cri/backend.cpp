@@ -13,7 +13,6 @@
 #include <cstdlib>
 #include <future>
 #include <spdlog/spdlog.h>
-#include <thread>
 
 namespace troupe::actors::cri {
 
@@ -162,16 +161,12 @@ void cri_backend::remove_own_network_file() {
 
 /// The runtime cannot remove a pod while it has no network configuration. So our file is written before the pods are
 /// removed, and deleted after that.
-void cri_backend::switch_network() {
-  // The actor and its timers do not exist yet.
-  const auto deadline = std::chrono::steady_clock::now() + runtime::network_load_timeout;
-  while (!config_.node.external_network && std::chrono::steady_clock::now() < deadline) {
-    if (const auto ready = prepare_network(); ready || ready.error().code() != error_code::unavailable) break;
-    std::this_thread::sleep_for(runtime::network_poll_interval);
-  }
-  runtime::remove_networked_pods(*this);
+runtime::backend::recovered cri_backend::switch_network() {
+  // A separate backend keeps this one from watching the removed pods.
+  runtime::remove_networked_pods(*std::make_shared<cri_backend>(config_, env_, io_));
   if (config_.node.external_network) remove_own_network_file();
   runtime::finish_network_switch(config_.node);
+  return recover();
 }
 
 error_or<> cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }

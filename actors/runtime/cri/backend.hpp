@@ -74,8 +74,7 @@ public:
   [[nodiscard]] std::string network_namespace(const std::string& sandbox) const;
   [[nodiscard]] net::cri::client& client() noexcept { return client_; }
 
-  /// Moves the node to the configured kind of pod network. Call it on a backend that is not used afterwards.
-  void switch_network();
+  recovered switch_network() override;
   /// Starts to poll the runtime's network status if the network is external.
   void monitor_network();
 

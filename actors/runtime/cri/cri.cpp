@@ -128,9 +128,10 @@ runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_c
   auto loop = net::http::loop::start("cri_streams");
   auto workers = config.node.workers, pulls = config.node.image_pulls;
   auto endpoint = config.endpoint;
-  if (runtime::network_changed(config.node)) std::make_shared<cri_backend>(config, env, io)->switch_network();
+  runtime::backend::recovered found;
+  found.needs_network_switch = runtime::network_changed(config.node);
   auto back = std::make_shared<cri_backend>(std::move(config), env, io);
-  auto found = back->recover();
+  if (!found.needs_network_switch) found = back->recover();
   back->monitor_network();
   auto command = [=](const runtime::session_request& r, weak_handle<> session) -> std::shared_ptr<runtime::pump> {
     auto url = ask_for_streams(back->client(), r);

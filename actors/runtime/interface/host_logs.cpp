@@ -4,7 +4,6 @@
 #include <climits>
 #include <filesystem>
 #include <fmt/format.h>
-#include <mutex>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
@@ -29,8 +28,6 @@ host_logs::host_logs(const std::string& data_dir, std::string host)
     : own_(data_dir + "/logs/pods"), host_(std::move(host)) {}
 
 void host_logs::move_to_host(const std::string& pod) const {
-  static std::mutex mutex; // The containers of a pod are created in parallel.
-  const std::lock_guard guard(mutex);
   const auto entry = own_ + "/" + pod;
   if (auto known = host_log_directory(entry); !known.empty()) {
     // A reboot empties /var/log on hosts that keep it in memory.

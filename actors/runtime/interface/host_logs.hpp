@@ -19,7 +19,7 @@ class host_logs {
 public:
   explicit host_logs(const std::string& data_dir, std::string host = "/var/log");
 
-  /// Creates the directories for a container's log file.
+  /// Creates the directories for a container's log file. Call it only in the lane of the container's sandbox.
   [[nodiscard]] error_or<> prepare(const std::string& log_path) const;
   /// Adds and removes the link of a container. A container runs without it if it cannot be created.
   void link(const policies::oci::container_config& container, const std::string& id) const;

@@ -56,8 +56,7 @@ TEST_F(discovery_search, a_question_to_the_group_is_answered_to_the_one_who_asks
 }
 
 TEST_F(discovery_search, who_gets_no_answer_asks_again_until_the_end) {
-  int heard = 0; // On the listener's thread; read after its end.
-  listen([&](std::string_view, const std::string&, auto) -> std::optional<std::string> {
+  listen([heard = 0](std::string_view, const std::string&, auto) mutable -> std::optional<std::string> {
     if (++heard < 3) return std::nullopt;
     return "at last";
   });
