@@ -45,7 +45,7 @@ HOLLOW_NODES = 20
 OLDEST_CLIENT = ("apply", "change", "crd", "create", "describe", "discovery", "exec", "node", "ownership", "run")
 # These modules write as fast as they can or check tight time limits, so they never run beside each other.
 ONE_AT_A_TIME = ("api_vip", "etcd", "load_balancer", "multi_host_failure", "placement", "power", "rotation", "shards", "upgrade",
-                 "upgrade_command")
+                 "site_faults", "upgrade_command")
 # Long modules start first, so that none of them runs alone at the end.
 LONG = ("app_chaos", "inspect", "kind", "local_cluster", "long_run", "multi_host", "real_images", "tutorial")
 # All nodes of the tests share the machine with the builds and with whatever else is on its disk. They keep their pods

@@ -33,6 +33,7 @@ MODULES = {
     "crash": {
         "multi_host_failure": 5,
         "power": 5,
+        "site_faults": 15,
         "damage": 15,
         "exactly_once": 15,
         "real_images": 30,

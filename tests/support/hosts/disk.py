@@ -10,6 +10,7 @@ import struct
 import subprocess
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
+FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 NO_LOG_FLUSH = 2
 SIZE = 32 << 30
 # The image needs no flushes, because the machine keeps its power. The other options stop ext4 from writing data that
@@ -44,14 +45,20 @@ class Disk:
             run("umount", "--lazy", self.mount_point)
 
     def cut_power(self) -> None:
+        self.control(EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH)
+
+    def set_frozen(self, frozen: bool) -> None:
+        self.control(FIFREEZE if frozen else FITHAW, 0)
+
+    def control(self, request: int, argument: int) -> None:
         descriptor = os.open(self.mount_point, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
         try:
-            # On a plain directory, the call would shut down the machine's own file system.
+            # On a plain directory, the call would affect the machine's own file system.
             device = os.fstat(descriptor).st_dev
             backing = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/loop/backing_file")
             if not backing.exists() or not self.image.samefile(backing.read_text().rstrip("\n")):
                 raise OSError(f"{self.mount_point} is not a mount of {self.image}")
-            fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+            fcntl.ioctl(descriptor, request, struct.pack("I", argument))
         finally:
             os.close(descriptor)
 

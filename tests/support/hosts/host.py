@@ -151,6 +151,10 @@ class Host:
             process.wait(60)
         self.processes = []
 
+    def set_disk_frozen(self, frozen):
+        """While the disk is frozen, every write to `data` blocks."""
+        self.hosts.ask({"do": "freeze", "name": self.name, "frozen": frozen})
+
     # Programs
 
     def inside(self, *command):

@@ -73,7 +73,7 @@ def first_process(name, folder, answer):
 
 class Keeper:
     def __init__(self, home):
-        self.home, self.hosts = home, {}
+        self.home, self.hosts, self.frozen = home, {}, set()
         self.own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
 
     def start(self, name, folder):
@@ -122,13 +122,20 @@ class Keeper:
         disk.restore_power()
         return {}
 
+    def freeze(self, name, frozen):
+        Disk(os.path.join(self.home, name)).set_frozen(frozen)
+        (self.frozen.add if frozen else self.frozen.remove)(name)
+        return {}
+
     def end(self):
+        for name in list(self.frozen):  # A process that waits for a frozen disk cannot be killed.
+            self.freeze(name, False)
         for name in list(self.hosts):
             self.stop(name)
         clear(self.home)
 
     def serve(self):
-        handlers = {"start": self.start, "create_disk": self.create_disk, "crash": self.crash}
+        handlers = {"start": self.start, "create_disk": self.create_disk, "crash": self.crash, "freeze": self.freeze}
         for line in sys.stdin:
             request = json.loads(line)
             try:
