@@ -146,8 +146,11 @@ std::string restart_blocker(const cluster_health& health, const std::string& nex
   for (const auto& member : health.members) {
     if (member.node == next) continue;
     if (!member.has_leader) return fmt::format("the store on {} has no leader", member.node);
-    if (member.lag > lag_max) return fmt::format("the store on {} is catching up", member.node);
+    if (!health.unready && member.lag > lag_max) return fmt::format("the store on {} is catching up", member.node);
   }
+  if (health.unready)
+    for (const auto& each : *health.unready)
+      if (each.first != next) return fmt::format("the store on {} is {}", each.first, each.second);
   return health.shards_changing ? "a shard is changing its members" : "";
 }
 

@@ -69,6 +69,8 @@ struct cluster_health {
   std::vector<node> nodes;
   std::vector<store_member> members{}; ///< Of all shards.
   bool shards_changing = false;        ///< A shard is moving, or lacks voters.
+  /// By node, the state of a replica that is not ready. An older API server does not report this.
+  std::optional<std::map<std::string, std::string>> unready{};
 };
 
 /// Returns why the node `next` must not restart now, or an empty string. That node itself need not be ready, because a

@@ -3,7 +3,9 @@
 #include "net/certificates/certificate.hpp"
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/key_rotation.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
+#include "policies/diagnostics/doctor/operation_checks.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "tools/bench/progress.hpp"
@@ -79,6 +81,39 @@ rules::findings examine_backups(api_client& cluster) try {
            "Run 'troupe backup status' as an administrator. If it hangs, check the backup destination.", error.what()}};
 }
 
+std::string arguments_finishing_rotation(const api::json::object& keys) {
+  const auto name = api::string_at(keys, {"step"});
+  const auto* step = api::list_at(keys, {"pending"}).empty() ? joining::step_after(name) : joining::find_step(name);
+  if (step == nullptr) return {};
+  return api::bool_at(keys, {"canceled"}) ? "cancel" : fmt::format("{} --yes", joining::key_name(step->key));
+}
+
+rules::findings examine_operations(api_client& cluster) {
+  rules::findings out, operations;
+  const auto read = [&](const std::string& route, rules::findings& errors, const char* check) {
+    // Without a quorum, each further request would wait for its timeout.
+    if (!errors.empty()) return api::json::object();
+    const auto response = cluster.get("/troupe/v1/" + route);
+    // An older release lacks some of the routes.
+    if (!response && response.error().code != 404 && response.error().code != 405)
+      errors.push_back({check, verdict::skipped, "Cannot read /troupe/v1/" + route,
+                        "Use an administrator's kubeconfig, and check the quorum with 'troupe inspect store'.",
+                        response.error().message});
+    return response.value_or(api::json::object());
+  };
+  rules::operation_reports reports;
+  reports.tolerance = read("store/tolerance", out, "tolerance");
+  if (!reports.tolerance.empty()) out.push_back(rules::check_tolerance(reports.tolerance));
+  reports.rotation = arguments_finishing_rotation(read("keys", operations, "operations"));
+  reports.settings = read("settings", operations, "operations");
+  reports.shards = read("store/shards", operations, "operations");
+  reports.components = read("components", operations, "operations");
+  reports.upgrade = read("upgrade/status", operations, "operations");
+  rules::append(operations, rules::unfinished_operations(reports));
+  rules::append(out, rules::or_passed(std::move(operations), "operations", "No operation is in progress"));
+  return out;
+}
+
 rules::finding examine_server(const joining::address& server, const std::string& ca_hash) {
   const auto address = joining::to_text(server);
   const auto response = fetch_cluster_info(server, ca_hash);
@@ -127,6 +162,7 @@ rules::findings examine_cluster(api_client& cluster) {
       rules::append(out, rules::check_components(*placement, api::list_at(*nodes, {"items"})));
     rules::append(out, examine_volumes(cluster, api::list_at(*nodes, {"items"})));
   }
+  rules::append(out, examine_operations(cluster));
   rules::append(out, examine_backups(cluster));
   if (const auto members = read("/troupe/v1/nodes", {"versions", "clocks"})) {
     rules::append(out, rules::check_versions(api::list_at(*members, {"items"})));

@@ -5,6 +5,7 @@
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -133,6 +134,21 @@ void confirm_reduction(const component_settings& s, const joining::move_plan& pl
     throw command_error("canceled; nothing was changed. To skip this question, use --yes");
 }
 
+/// A replicated shard that names its hosts would otherwise lose a replica when the store moves.
+void replace_shard_host(placement_client& cluster, const std::string& from, const std::string& to) {
+  constexpr std::chrono::seconds retry_for{30};
+  const auto map = cluster.request("/troupe/v1/store/shards", {}, "shards", retry_for);
+  for (const auto& shard : api::list_at(map, {"shards"})) {
+    auto hosts = api::strings_at(shard, {"hosts"});
+    if (hosts.size() < 2 || std::ranges::count(hosts, to) > 0 || std::erase(hosts, from) == 0) continue;
+    hosts.push_back(to);
+    const auto id = api::int_at(shard, {"id"});
+    const json::object body{{"shard", id}, {"hosts", json::array(hosts.begin(), hosts.end())}};
+    std::ignore = cluster.request("/troupe/v1/store/shards/hosts", json::serialize(body), "shards", retry_for);
+    fmt::print(stderr, "moving shard {} from {} to {}\n", id, from, to);
+  }
+}
+
 void move_components(placement_client& cluster, const component_settings& s) {
   const auto listing = cluster.list();
   if (!s.from.empty()) host_named(listing, s.from);
@@ -141,6 +157,7 @@ void move_components(placement_client& cluster, const component_settings& s) {
   add_components(cluster, s, s.components());
   for (const auto& [host, removed] : plan.sources) {
     try {
+      if (removed.has(component::store)) replace_shard_host(cluster, host, s.to);
       remove_components(cluster, s, host, removed);
     } catch (const command_error& error) {
       throw command_error(fmt::format("{} now runs on {}, but its removal from {} failed: {}",
@@ -201,7 +218,7 @@ command_runner declare_component(CLI::App& app) {
   return [=]() -> std::optional<int> {
     if (!*command) return std::nullopt;
     const auto named = *listing ? component_set{} : s->components();
-    placement_client cluster(*s);
+    placement_client cluster(*s, s->wait_timeout());
     if (*adding) add_components(cluster, *s, named);
     if (*removing) remove_components(cluster, *s, s->from, named);
     if (*moving) move_components(cluster, *s);

@@ -4,6 +4,7 @@
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "tools/troupe/master.hpp"
+#include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -112,7 +113,12 @@ int remove_nodes(const member_settings& s) {
   for (auto& name : s.names) {
     if (!is_name(name)) return complain(fmt::format("\"{}\" is not a valid node name; see 'troupe node list'", name));
     const auto warning = volume_warning(*cluster, name); // The removal can stop this API server.
-    unwrap(cluster->remove("/troupe/v1/nodes/" + name));
+    const auto path = "/troupe/v1/nodes/" + name;
+    const auto started = std::chrono::steady_clock::now();
+    auto response = cluster->remove(path);
+    while (!response && keeps_waiting_for_store(response.error(), started, default_store_wait))
+      response = cluster->remove(path);
+    unwrap(std::move(response));
     if (!s.json()) fmt::print("node {} removed\n", name);
     fmt::print(stderr, "{}", warning);
     removed.emplace_back(name);

@@ -1,4 +1,5 @@
 #include "tools/troupe/placement_client.hpp"
+#include "policies/cluster/join/tolerance.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <thread>
@@ -13,8 +14,19 @@ constexpr auto placement_request_timeout = std::chrono::seconds(45);
 
 } // namespace
 
-placement_client::placement_client(const cluster_choice& choice)
-    : client_(unwrap(open_cluster(choice, placement_request_timeout))), servers_{client_->to()} {}
+bool keeps_waiting_for_store(const api_error& error, std::chrono::steady_clock::time_point started,
+                             std::chrono::seconds timeout) {
+  if (error.code != 503 || error.message.find(policies::joining::store_wait_prefix) == std::string::npos) return false;
+  const auto waited = std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - started);
+  if (waited >= timeout)
+    throw command_error(fmt::format("timed out {}\nRun this command again to continue.", error.message));
+  fmt::print(stderr, "{} ({} s)\n", error.message, waited.count());
+  return true;
+}
+
+placement_client::placement_client(const cluster_choice& choice, std::chrono::seconds store_wait)
+    : client_(unwrap(open_cluster(choice, placement_request_timeout))), servers_{client_->to()},
+      store_wait_(store_wait) {}
 
 api::json::object placement_client::request(const std::string& body) {
   return request("/troupe/v1/components", body, "component placement", std::chrono::seconds(30));
@@ -22,11 +34,16 @@ api::json::object placement_client::request(const std::string& body) {
 
 api::json::object placement_client::request(const std::string& path, const std::string& body, std::string_view feature,
                                             std::chrono::seconds retry_for) {
-  const auto deadline = std::chrono::steady_clock::now() + retry_for;
+  const auto started = std::chrono::steady_clock::now();
+  auto deadline = started + retry_for;
   for (;;) {
     auto response = body.empty() ? client_->get(path) : client_->post(path, body);
     if (response) return std::move(*response);
     const auto& error = response.error();
+    if (keeps_waiting_for_store(error, started, store_wait_)) {
+      deadline = std::chrono::steady_clock::now() + retry_for;
+      continue;
+    }
     if (error.code == 404 && body.empty())
       throw command_error(fmt::format("the API server runs a release without {}; upgrade troupe there first", feature));
     if ((error.code != 0 && error.code != 503) || std::chrono::steady_clock::now() > deadline)

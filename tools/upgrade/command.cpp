@@ -105,6 +105,11 @@ policies::upgrade::cluster_health rollout::health() {
   for (const auto& m : policies::inspection::members_of(unwrap(queries_->get("/troupe/v1/inspect/store"))))
     if (m.error.empty() || node_named(out, m.node).control_plane)
       out.members.push_back({m.node, !m.leader.empty() && !m.failed, m.lag});
+  const auto tolerance = queries_->get("/troupe/v1/store/tolerance");
+  if (!tolerance && tolerance.error().code == 405) return out; // An older release lacks this route.
+  auto& unready = out.unready.emplace();
+  for (const auto& replica : objects_at(unwrap(tolerance), "unready"))
+    unready[cell(replica, "name")] = cell(replica, "state");
   return out;
 }
 

@@ -119,6 +119,12 @@ task<answer> component_service::change(const question& request) const {
       const bool ready = co_await handover.await_former_member(current->value);
       if (!ready) continue;
     }
+    const bool restarts = current->value.has(component::apiserver) != planned.has(component::apiserver) ||
+                          current->value.has(component::kubelet) != planned.has(component::kubelet);
+    if (restarts && current->value.has(component::store) && !releases_store) {
+      const bool is_covered = co_await handover.await_replicas(planned.id, all, store_handover::absence::restart);
+      if (!is_covered) continue;
+    }
     store::mvcc::txn_request txn;
     require_unchanged_nodes(txn, all); // Two concurrent changes could each remove what the other relies on.
     replace_node(txn, planned, current->revision);

@@ -1,4 +1,5 @@
 #include "actors/cluster/join/handover.hpp"
+#include "actors/cluster/join/replica_survey.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/group.hpp"
@@ -16,6 +17,7 @@ using policies::cluster::node_of;
 
 /// An older `leaving` mark may belong to an abandoned removal.
 constexpr std::int64_t renew_after_seconds = 30;
+constexpr std::chrono::seconds replica_wait_per_request{5};
 
 joining::shard_votes votes_of(std::uint32_t shard, const store::store_status& s) {
   joining::shard_votes out{shard, node_of(s.leader), s.changing, {}};
@@ -110,6 +112,12 @@ task<bool> store_handover::release(const registry::entry<policies::cluster::node
   // Without the mark, a learner could get a vote just before its record changes.
   if (is_free && (!stays || record.leaving != 0)) co_return true;
 
+  // This precedes the mark, because the autopilot of an older release takes a marked node's vote at once.
+  if (verdict.what == joining::departure::verdict::wait && record.leaving == 0) {
+    const bool is_covered = co_await await_replicas(record.id, all, absence::permanent);
+    if (!is_covered) co_return false;
+  }
+
   if (!is_free && (time_left().count() <= 0 || verdict.what == joining::departure::verdict::refused)) {
     // The node remains a member, so it must be able to vote again.
     if (record.leaving != 0) {
@@ -151,6 +159,24 @@ task<bool> store_handover::await_former_member(const policies::cluster::node_rec
     reject(api::service_unavailable(fmt::format("the store was not added to {}, because its members are still "
                                                 "changing; check 'troupe store members' and try again",
                                                 node.name)));
+  co_await wait_for_next_poll();
+  co_return false;
+}
+
+task<bool> store_handover::await_replicas(std::uint64_t node, const registry& all, absence kind) {
+  if (!context_.shard_manager) co_return true;
+  const auto deadline = replicas_deadline_.value_or(context_.steady_now() + replica_wait_per_request);
+  replicas_deadline_ = deadline;
+  const auto surveyed = co_await survey_replicas(context_, all);
+  std::string blocker;
+  for (const auto& shard : surveyed) {
+    blocker = kind == absence::restart ? joining::voter_restart_blocker(shard, node)
+                                       : joining::vote_release_blocker(shard, node, all.wanted_voters.value);
+    if (!blocker.empty()) break;
+  }
+  if (blocker.empty()) co_return true;
+  if (context_.steady_now() >= deadline)
+    reject(api::service_unavailable(std::string(joining::store_wait_prefix) + blocker));
   co_await wait_for_next_poll();
   co_return false;
 }

@@ -16,6 +16,10 @@ public:
   /// Waits until no shard has the node as a member. A node that gets the store back starts empty, but a leader that
   /// still has it as a member would expect its old log.
   task<bool> await_former_member(const policies::cluster::node_record& node);
+  enum class absence : std::uint8_t { restart, permanent };
+  /// Waits until the other replicas can cover the node's absence. It rejects the operation after a few seconds, so that
+  /// the client can show the reason and repeat the request.
+  task<bool> await_replicas(std::uint64_t node, const registry& all, absence kind);
 
 private:
   /// The first call starts the timeout.
@@ -24,7 +28,7 @@ private:
 
   const registrar_context& context_;
   registry_session& session_;
-  std::optional<caf::actor_clock::time_point> deadline_;
+  std::optional<caf::actor_clock::time_point> deadline_, replicas_deadline_;
   bool requested_leadership_ = false;
 };
 

@@ -48,6 +48,7 @@ const route routes[] = {
     {"DELETE", "settings", pass_to_settings},
     {"POST", "settings/sync", pass_to_settings},
     {"GET", "store", [](auto& s, auto&) { return s.store_members.show(); }},
+    {"GET", "store/tolerance", [](auto& s, auto&) { return s.store_members.tolerance(); }},
     {"POST", "store/leader", [](auto& s, auto& request) { return s.store_members.transfer_leadership(request); }},
     {"POST", "store/voters", [](auto& s, auto& request) { return s.store_members.set_voters(request); }},
     {"POST", "store/check", [](auto& s, auto& request) { return s.store_members.check(request); }},

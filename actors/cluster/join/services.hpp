@@ -61,6 +61,7 @@ private:
 struct store_service : registrar_service {
   using registrar_service::registrar_service;
   task<answer> show() const;
+  task<answer> tolerance() const;
   task<answer> transfer_leadership(const question& request) const;
   task<answer> set_voters(const question& request) const;
   task<answer> check(const question& request) const;

@@ -1,3 +1,4 @@
+#include "actors/cluster/join/replica_survey.hpp"
 #include "actors/cluster/join/services.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/store/interface/group.hpp"
@@ -133,6 +134,20 @@ task<answer> store_service::show() const {
   auto report = describe(context_.reachability, status, all);
   report["degraded"] = std::move(degraded);
   co_return json_response(report);
+}
+
+task<answer> store_service::tolerance() const {
+  registry_session session(context_);
+  const auto all = co_await session.read(/*linearizable=*/false);
+  const auto lookup = context_.directory_client();
+  std::size_t api_servers = 0;
+  for (const auto& node : all.nodes) {
+    if (!node.value.has(cluster::component::apiserver) || is_host_impaired(context_, node.value.id)) continue;
+    const auto presence = co_await lookup.current(roles::presence(node.value.id));
+    if (presence || node.value.id == context_.config.node_id) ++api_servers;
+  }
+  const auto surveyed = co_await survey_replicas(context_, all);
+  co_return json_response(policies::joining::describe_tolerance(surveyed, api_servers));
 }
 
 /// The body may name the new leader as `{"name": …}`. Without a body, the most up-to-date member takes over.

@@ -1,4 +1,5 @@
 #include "actors/cluster/settings/records.hpp"
+#include "actors/cluster/join/replica_survey.hpp"
 #include "actors/cluster/settings/catalog.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
@@ -49,6 +50,15 @@ settings_records decode_settings_records(const join::registrar_context& context,
       out.current.hosts.back().report = report->second;
   }
   return out;
+}
+
+/// Whether a host with the store could get its turn to restart now.
+bool is_store_restart_due(const stored_settings::rollout& current) {
+  if (current.state.holder != 0 || std::ranges::any_of(current.hosts, &stored_settings::member_host::store_is_away))
+    return false;
+  return std::ranges::any_of(current.hosts, [&](const stored_settings::member_host& host) {
+    return host.components.has(stored_settings::component::store) && host.report && !current.is_current(host);
+  });
 }
 
 store::mvcc::txn_request settings_transaction(const join::registrar_config& config, const settings_records& before,
@@ -112,7 +122,16 @@ task<settings_records> read_settings_records(const join::registrar_context& cont
   auto range = join::registry_range();
   range.linearizable = true;
   const auto found = co_await context.store_client().range(std::move(range));
-  co_return decode_settings_records(context, *found);
+  auto records = decode_settings_records(context, *found);
+  if (!is_store_restart_due(records.current)) co_return records;
+  const auto surveyed = co_await join::survey_replicas(context, records.registry);
+  std::set<std::uint64_t> unready;
+  for (const auto& shard : surveyed)
+    for (const auto& each : shard.replicas)
+      if (each.is_member && each.condition != policies::joining::replica_condition::ready) unready.insert(each.node);
+  for (auto& host : records.current.hosts)
+    host.store_is_away = unready.contains(host.id);
+  co_return records;
 }
 
 task<bool> save_settings_records(const join::registrar_context& context, const settings_records& before,

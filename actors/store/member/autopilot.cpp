@@ -194,7 +194,7 @@ policies::cluster::group_view autopilot_state::on_hosts(policies::cluster::group
   }
   const auto hosts = cluster::hosts_of(*placed, *nodes);
   const auto now = self->clock().now();
-  if (!cluster::hosts_are_ready(view, hosts, config.rules)) {
+  if (!cluster::hosts_are_ready(view, hosts)) {
     ready_hosts.clear();
     return cluster::restricted_to(std::move(view), hosts, cluster::former_hosts::keep);
   }
@@ -207,7 +207,8 @@ policies::cluster::group_view autopilot_state::on_hosts(policies::cluster::group
 autopilot_state::steps autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed,
                                                std::uint64_t preferred_voter) {
   auto now = self->clock().now();
-  policies::cluster::group_view view{s.self, s.last_index, {}, std::move(allowed), {}, preferred_voter};
+  const auto required_index = lag.advance(now.time_since_epoch(), s.commit_index);
+  policies::cluster::group_view view{s.self, required_index, {}, std::move(allowed), {}, preferred_voter};
   const auto going = leaving();
   for (auto member : view.control_plane)
     if (going.contains(policies::cluster::node_of(member))) view.leaving.insert(member);
@@ -221,7 +222,10 @@ autopilot_state::steps autopilot_state::decide(const store_status& s, std::vecto
     auto& last = heard.try_emplace(m.id, now).first->second;
     if (m.alive) last = now;
     auto dead = std::chrono::duration_cast<std::chrono::seconds>(now - last).count();
-    view.members.push_back({m.id, m.voter, m.match, m.alive, dead});
+    const auto& hosts = config.fitness;
+    const bool impaired =
+        hosts && (m.id == s.self ? hosts->is_impaired() : hosts->is_peer_impaired(policies::cluster::node_of(m.id)));
+    view.members.push_back({m.id, m.voter, m.match, m.alive, dead, impaired});
   }
   if (config.ballots) return policies::cluster::next_change(on_hosts(std::move(view)), config.rules);
   return policies::cluster::next_durable_change(on_hosts(std::move(view)), config.rules);

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/fitness.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
@@ -79,6 +80,7 @@ struct autopilot_settings {
   caf::timespan drain_time{std::chrono::seconds(2)};
   /// Of a volatile shard: says who may be a member, and is told of the voters before they change. Else null.
   ballots_actor ballots{};
+  std::shared_ptr<const host_fitness> fitness{}; ///< If null, no host counts as impaired.
 };
 
 /// An actor that follows the nodes and the placement of shards.
@@ -114,6 +116,7 @@ struct autopilot_state {
   own_member_actor store; ///< the member of this process; null while there is none
   store_actor shard_0;    ///< any member of shard 0
   std::optional<store_meter> meter;
+  policies::cluster::lag_window lag;
   shared<node_list> nodes;
   shared<shards::shard_map> map;           ///< Shard 0 does not need it.
   policies::cluster::node_ids ready_hosts; ///< The shard's hosts if they have all caught up, else empty

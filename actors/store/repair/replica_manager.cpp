@@ -177,6 +177,7 @@ void replica_manager_state::start_member() {
   auto pilot = settings.pilot;
   pilot.shard = config.shard;
   pilot.member = config.self;
+  pilot.fitness = env->fitness();
   const auto offer = [to = directory, config, alias = node(), serves = complete](const replica_actor& member) {
     if (alias != config.self) directory::offer(to, roles::store_member(config.shard, alias), member);
     if (config.shard == 0 && *serves) directory::offer(to, roles::store_shard(0), member);

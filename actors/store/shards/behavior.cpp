@@ -1,6 +1,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/store/interface/group.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -59,15 +60,19 @@ task<> shards_state::check_leaders() {
 
 /// Spreads the leaders of the shards over the voters.
 void shards_state::spread(const shards_status& all) {
-  constexpr std::uint64_t behind_max = 64; // Entries; that far a follower may be under load.
+  const auto now = host.self->clock().now().time_since_epoch();
   std::vector<policies::cluster::shard_leadership> led;
   for (auto& [id, status] : all.members) {
     auto& one = led.emplace_back();
     one.shard = id;
     one.leader = policies::cluster::node_of(status.leader);
-    for (auto& m : status.members)
-      if (m.voter && m.alive && m.match + behind_max >= status.last_index && !status.changing)
-        one.ready.push_back(policies::cluster::node_of(m.id));
+    const auto required_index = lag[id].advance(now, status.commit_index);
+    for (auto& m : store::group_members_of(status)) {
+      const auto node = policies::cluster::node_of(m.id);
+      m.impaired = host.env->fitness()->is_peer_impaired(node);
+      if (m.voter && !status.changing && policies::cluster::is_ready_to_vote(m, required_index))
+        one.ready.push_back(node);
+    }
   }
   auto wanted = policies::cluster::spread(led, host.config.store.self);
   if (!wanted) return;

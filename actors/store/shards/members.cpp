@@ -61,11 +61,12 @@ store::store_config config_of(const shards_config& all, const shard_map& map, co
 }
 
 child_spec pilot(directory::directory_actor directory, std::uint32_t shard, std::uint64_t id,
-                 const weak_handle<store::ballots_actor>& ballots) {
+                 const weak_handle<store::ballots_actor>& ballots, const environment_ptr& env) {
   return {.name = fmt::format("autopilot/{}", shard), .make = [=](caf::event_based_actor* parent) {
             store::autopilot_settings settings;
             settings.shard = shard;
             settings.member = id;
+            settings.fitness = env->fitness();
             settings.ballots = ballots.lock();
             return parent->spawn(store::autopilot, directory, settings);
           }};
@@ -160,7 +161,7 @@ void local_members::opened(std::uint32_t shard, const opened_files& found) {
   const auto settings = config_of(host_.config, *map_.current(), *known, lives_[shard].member);
   track(shard, settings.self);
   c.children.push_back(store::member_child(host_.env, host_.directory, found.files, settings));
-  c.children.push_back(pilot(host_.directory, shard, settings.self, store::ballots_actor(host_.self)));
+  c.children.push_back(pilot(host_.directory, shard, settings.self, store::ballots_actor(host_.self), host_.env));
   auto& slot = running_[shard];
   slot = host_.self->spawn(supervisor::supervisor, std::move(c));
   host_.self->monitor(slot);

@@ -209,6 +209,7 @@ struct shards_state {
   local_members local{host, map, [this] { router.route(); }};
   member_router router;
   actor_timer leader_timer;
+  std::map<std::uint32_t, policies::cluster::lag_window> lag; ///< By shard
 };
 
 /// `shards(self, env, directory, config)`: follows the map, runs this process's members of all shards but shard 0, and

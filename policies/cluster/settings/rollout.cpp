@@ -258,7 +258,7 @@ host_status status_of(const rollout& current, const member_host& host) {
   if (current.is_current(host)) return {"Current"};
   if (!host.report->failure.digest.empty()) return {"Failed", host.report->failure.cause};
   if (const auto away = current.blockers(host); !away.empty() && current.state.holder == 0)
-    return {"Blocked", "it does not restart while these members of the store are unreachable: " + away};
+    return {"Blocked", "it does not restart while these store members are unreachable, impaired or lagging: " + away};
   if (current.state.active) return {"Waiting"};
   return {"Pending", "it applies the settings when it reconnects"};
 }

@@ -55,6 +55,7 @@ api::json::object report_document(const findings& all) {
     api::json::object item{{"check", each.check}, {"status", name_of(each.status)}, {"message", each.message}};
     if (!each.detail.empty()) item["detail"] = each.detail;
     if (!each.fix.empty()) item["fix"] = each.fix;
+    if (each.tolerated_failures) item["toleratedFailures"] = *each.tolerated_failures;
     items.push_back(std::move(item));
   }
   return {{"summary", std::move(summary)}, {"findings", std::move(items)}};

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ struct finding {
   std::string message; ///< The result or its cause. It goes into support bundles, so it must not quote free text.
   std::string fix{};
   std::string detail{}; ///< An error or a message of another component. Support bundles omit it.
+  std::optional<std::int64_t> tolerated_failures{};
 };
 using findings = std::vector<finding>;
 

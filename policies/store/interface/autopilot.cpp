@@ -23,9 +23,20 @@ bool majority_lives(const group_members& voters) {
 /// Who is missed least comes last: the dead, and before them those that are behind.
 void sort_by_merit(const group_view& view, group_members& list) {
   std::sort(list.begin(), list.end(), [&](auto& a, auto& b) {
-    return std::tuple(a.id != view.leader, !a.alive, b.match, a.id) <
-           std::tuple(b.id != view.leader, !b.alive, a.match, b.id);
+    return std::tuple(a.id != view.leader, !a.alive, a.impaired, b.match, a.id) <
+           std::tuple(b.id != view.leader, !b.alive, b.impaired, a.match, b.id);
   });
+}
+
+std::size_t voters_in_result(const group_view& view, const autopilot_config& config) {
+  const auto nodes = std::ranges::count_if(view.control_plane, [&](auto id) { return stays(view, id); });
+  return voters_at_rest(static_cast<std::size_t>(nodes), config.voters);
+}
+
+std::size_t spare_among(const group_view& view, const group_members& voters) {
+  const auto working =
+      std::ranges::count_if(voters, [&](const auto& m) { return m.alive && !m.impaired && belongs(view, m.id); });
+  return spare_voters(voters.size(), static_cast<std::size_t>(working));
 }
 
 /// Who is to vote. `voters` are those of now that stay, `ready` who could take a place.
@@ -36,9 +47,7 @@ group_members electorate(const group_view& view, const autopilot_config& config,
   for (auto m = voters.rbegin(); m != voters.rend() && free != ready.end(); ++m)
     if (!m->alive && m->dead_seconds >= config.replace_after_seconds) *m = *free++;
   std::stable_partition(voters.begin(), voters.end(), [](auto& m) { return m.alive; });
-  const auto nodes =
-      std::count_if(view.control_plane.begin(), view.control_plane.end(), [&](auto id) { return stays(view, id); });
-  const auto wanted = voters_at_rest(static_cast<std::size_t>(nodes), config.voters);
+  const auto wanted = voters_in_result(view, config);
   while (free != ready.end() && voters.size() < wanted)
     voters.push_back(*free++);
   // Whoever would make the number even waits for one more; whoever is dead is not worth the majority.
@@ -71,13 +80,13 @@ std::vector<member_step> next_voters(const group_view& view, const autopilot_con
     if (!stays(view, m.id)) continue;
     if (m.voter)
       staying.push_back(m);
-    else if (m.alive && m.match + config.lag_max >= view.last_index)
+    else if (is_ready_to_vote(m, view.required_index))
       ready.push_back(m);
   }
   if (!majority_lives(voters)) return {}; // Nothing can be committed.
   if (!stays(view, view.leader)) {
     auto heirs = staying;
-    std::erase_if(heirs, [](auto& m) { return !m.alive; });
+    std::erase_if(heirs, [](auto& m) { return !m.alive || m.impaired; });
     sort_by_merit(view, heirs);
     if (!heirs.empty()) return {{member_step_kind::hand_over, heirs.front().id}};
   }
@@ -85,10 +94,29 @@ std::vector<member_step> next_voters(const group_view& view, const autopilot_con
   auto next = electorate(view, config, std::move(staying), ready);
   if (voters.size() == 1 && next.size() == 1 && preferred != ready.end()) next = {*preferred};
   if (next.empty() || !majority_lives(next)) return {};
+  // A leaving voter keeps its vote until its successor is ready.
+  if (spare_among(view, next) < std::min(spare_among(view, voters), voters_in_result(view, config) / 2)) return {};
   return revote(view, voters, next);
 }
 
 } // namespace
+
+std::uint64_t lag_window::advance(std::chrono::nanoseconds now, std::uint64_t commit_index) {
+  // A sample from before a pause of this process would hide the lag that has built up since.
+  if (!samples_.empty() && now - samples_.back().first > 3 * member_lag_max) samples_.clear();
+  samples_.emplace_back(now, commit_index);
+  while (samples_.size() > 1 && now - samples_[1].first >= member_lag_max)
+    samples_.pop_front();
+  return samples_.front().second;
+}
+
+bool is_ready_to_vote(const group_member& member, std::uint64_t required_index) noexcept {
+  return member.alive && !member.impaired && member.match > 0 && member.match >= required_index;
+}
+
+std::size_t spare_voters(std::size_t voters, std::size_t working) noexcept {
+  return working - std::min(working, voters / 2 + 1);
+}
 
 std::size_t voters_at_rest(std::size_t nodes, std::uint32_t wanted) noexcept {
   const auto most = std::min<std::size_t>(nodes, wanted);

@@ -1,5 +1,7 @@
 #pragma once
+#include <chrono>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,20 +23,38 @@ struct group_member {
   std::uint64_t match = 0;       ///< its log agrees with the leader's up to here
   bool alive = false;            ///< heard just now
   std::int64_t dead_seconds = 0; ///< since it was last heard
+  bool impaired = false;
 };
 
 struct group_view {
   std::uint64_t leader = 0;                   ///< who asks
-  std::uint64_t last_index = 0;               ///< of the leader's log
+  std::uint64_t required_index = 0;           ///< A member with a shorter log is lagging; see `lag_window`.
   std::vector<group_member> members;
   std::vector<std::uint64_t> control_plane;   ///< nodes that belong to the cluster and may be members
   std::set<std::uint64_t> leaving;            ///< of these: who is being taken out, and must not vote any more
   std::uint64_t preferred_voter = 0;          ///< If the group has one voter, it should be this one. 0 means any.
 };
 
+/// How long after its commit a member may lack an entry. Unlike a number of entries, time accounts for their size and
+/// for the speed of the member's link and disk.
+inline constexpr std::chrono::seconds member_lag_max{1};
+
+class lag_window {
+public:
+  /// Records the commit index. Returns the index of `member_lag_max` ago, or a later one if that is unknown.
+  [[nodiscard]] std::uint64_t advance(std::chrono::nanoseconds now, std::uint64_t commit_index);
+
+private:
+  std::deque<std::pair<std::chrono::nanoseconds, std::uint64_t>> samples_;
+};
+
+/// Whether the member is alive, is not impaired and has caught up.
+[[nodiscard]] bool is_ready_to_vote(const group_member& member, std::uint64_t required_index) noexcept;
+/// Returns how many of the `working` voters can fail without the loss of the quorum.
+[[nodiscard]] std::size_t spare_voters(std::size_t voters, std::size_t working) noexcept;
+
 struct autopilot_config {
   std::uint32_t voters = 3;                   ///< wanted; odd
-  std::uint64_t lag_max = 1'000;              ///< entries that a learner may be behind when it is promoted
   std::int64_t replace_after_seconds = 300;   ///< a voter silent for so long gives its place to a learner
 };
 

@@ -50,7 +50,7 @@ std::vector<member_step> next_durable_change(group_view view, const autopilot_co
     if (!former.voter || allowed == view.control_plane.end() || *allowed == former.id) continue;
     const auto* successor = member_with_id(view.members, *allowed);
     if (view.leaving.contains(*allowed) || (successor && successor->voter)) continue;
-    if (successor && successor->alive && successor->match > 0 && successor->match + config.lag_max >= view.last_index)
+    if (successor && is_ready_to_vote(*successor, view.required_index))
       return {{member_step_kind::add_voter, successor->id}, {member_step_kind::remove, former.id}};
     view.control_plane.push_back(former.id);
   }

@@ -58,14 +58,14 @@ error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts) 
   return map;
 }
 
-bool hosts_are_ready(const group_view& view, const node_ids& hosts, const autopilot_config& config) {
+bool hosts_are_ready(const group_view& view, const node_ids& hosts) {
   node_ids missing = hosts;
   bool any_ready = false;
   for (const auto id : view.leaving)
     missing.erase(node_of(id));
   for (const auto& member : view.members) {
     const bool is_allowed = std::ranges::find(view.control_plane, member.id) != view.control_plane.end();
-    if (is_allowed && member.alive && member.match > 0 && member.match + config.lag_max >= view.last_index)
+    if (is_allowed && is_ready_to_vote(member, view.required_index))
       any_ready = missing.erase(node_of(member.id)) > 0 || any_ready;
   }
   return any_ready && missing.empty();

@@ -21,7 +21,7 @@ using node_ids = std::set<std::uint64_t>;
 [[nodiscard]] error_or<shard_map> with_hosts(shard_map map, std::uint32_t id, node_ids hosts);
 
 /// Whether every host that stays is a live member that has caught up. Until then, the former hosts keep their votes.
-[[nodiscard]] bool hosts_are_ready(const group_view& view, const node_ids& hosts, const autopilot_config& config);
+[[nodiscard]] bool hosts_are_ready(const group_view& view, const node_ids& hosts);
 
 /// What happens to the members on nodes that are no longer hosts.
 enum class former_hosts : std::uint8_t { keep, demote, remove };

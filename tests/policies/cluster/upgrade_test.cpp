@@ -88,6 +88,10 @@ TEST_F(upgrade_policy, waits_for_every_other_store_member) {
   EXPECT_THAT(restart_blocker({nodes, {{"b", true, 5000}}}, "c"), HasSubstr("catching up"));
   EXPECT_THAT(restart_blocker({nodes, {{"b", false, 0}}}, "c"), HasSubstr("no leader"));
   EXPECT_THAT(restart_blocker({nodes, {}, true}, "c"), HasSubstr("changing"));
+  cluster_health surveyed{nodes};
+  surveyed.unready.emplace()["b"] = "impaired";
+  EXPECT_EQ(restart_blocker(surveyed, "c"), "the store on b is impaired");
+  EXPECT_EQ(restart_blocker(surveyed, "b"), "");
   nodes[0].reachable = false;
   nodes[1].ready = false;
   EXPECT_EQ(restart_blocker({nodes}, "b"), "");

@@ -62,7 +62,7 @@ TEST(autopilot, takes_one_safe_step_at_a_time) {
     {"four never vote", {voter(1), voter(2), voter(3), voter(4)}, {1, 2, 3, 4}, {{add_learner, 4}}},
     {"who has no majority can change nothing", {voter(1), voter(2, false), voter(3, false)}, {1}, {}},
   };
-  for (auto& c : cases) EXPECT_EQ(next_change({1, 5'100, c.members, c.nodes}), c.step) << c.name;
+  for (auto& c : cases) EXPECT_EQ(next_change({1, 5'000, c.members, c.nodes}), c.step) << c.name;
 }
 
 TEST(autopilot, takes_the_vote_of_who_is_leaving_and_no_more) {
@@ -84,12 +84,12 @@ TEST(autopilot, takes_the_vote_of_who_is_leaving_and_no_more) {
   for (auto& c : cases) {
     ids nodes;
     for (auto& m : c.members) nodes.push_back(m.id);
-    EXPECT_EQ(next_change({1, 5'100, c.members, nodes, c.leaving}, {.voters = 5}), c.step) << c.name;
+    EXPECT_EQ(next_change({1, 5'000, c.members, nodes, c.leaving}, {.voters = 5}), c.step) << c.name;
   }
 }
 
 TEST(autopilot, replaces_a_lost_voter_also_in_a_group_that_is_not_full) {
-  group_view view{1, 5'100, {voter(1), voter(2, false, 400), voter(3), learner(4)}, {1, 2, 3, 4}};
+  group_view view{1, 5'000, {voter(1), voter(2, false, 400), voter(3), learner(4)}, {1, 2, 3, 4}};
   EXPECT_EQ(next_change(view, {.voters = 5}), (std::vector<member_step>{{add_voter, 4}, {add_learner, 2}}));
 }
 
@@ -107,13 +107,13 @@ TEST(autopilot, shrinks_to_the_wanted_number_without_risk) {
   for (auto& c : cases) {
     ids nodes;
     for (auto& m : c.members) nodes.push_back(m.id);
-    EXPECT_EQ(next_change({1, 5'100, c.members, nodes}, {.voters = c.wanted}), c.step) << c.name;
+    EXPECT_EQ(next_change({1, 5'000, c.members, nodes}, {.voters = c.wanted}), c.step) << c.name;
   }
 }
 
 TEST(autopilot, moves_a_single_vote_to_the_preferred_member) {
   using steps = std::vector<member_step>;
-  group_view view{.leader = 1, .last_index = 5'100, .control_plane = {1, 2}, .preferred_voter = 2};
+  group_view view{.leader = 1, .required_index = 5'000, .control_plane = {1, 2}, .preferred_voter = 2};
   const auto change_for = [&](std::vector<group_member> members) {
     view.members = std::move(members);
     return next_change(view);
@@ -125,6 +125,26 @@ TEST(autopilot, moves_a_single_vote_to_the_preferred_member) {
   EXPECT_EQ(change_for({voter(1), learner(2), learner(3)}), (steps{{add_voter, 2}, {add_voter, 3}}));
   view.leaving = {2};
   EXPECT_EQ(change_for({voter(1), learner(2), learner(3)}), steps{});
+}
+
+TEST(autopilot, a_leaving_voter_waits_for_its_successor_unless_it_is_dead) {
+  auto impaired = learner(4);
+  impaired.impaired = true;
+  for (const auto& successor : {learner(4, 4'999), learner(4, 5'000, false), impaired}) {
+    group_view view{1, 5'000, {voter(1), voter(2), voter(3), successor}, {1, 2, 3, 4}, {3}};
+    EXPECT_TRUE(next_change(view).empty());
+    view.members[2].alive = false;
+    EXPECT_EQ(voters_after({1, 2, 3}, next_change(view)), ids{1});
+  }
+}
+
+TEST(autopilot, lag_is_measured_in_time) {
+  using std::chrono::milliseconds;
+  lag_window window;
+  EXPECT_EQ(window.advance(milliseconds(0), 10), 10U);
+  EXPECT_EQ(window.advance(milliseconds(500), 9'000), 10U);
+  EXPECT_EQ(window.advance(milliseconds(1'500), 9'001), 9'000U);
+  EXPECT_EQ(window.advance(milliseconds(60'000), 9'002), 9'002U);
 }
 
 TEST(autopilot, knows_which_numbers_can_be_wanted) {

@@ -61,7 +61,7 @@ TEST(repair, a_member_compares_its_id_with_the_group) {
 
 TEST(repair, the_vote_passes_to_the_successor_when_it_has_caught_up) {
   group_view view{
-      .leader = 1, .last_index = 9, .members = without_third().members, .control_plane = {1, 2, successor_id}};
+      .leader = 1, .required_index = 9, .members = without_third().members, .control_plane = {1, 2, successor_id}};
   view.members.push_back({successor_id, false, 0, true});
   EXPECT_TRUE(next_durable_change(view).empty());
   EXPECT_EQ(hosts_without_replica(view.members, {1, 2, 3, 4}), (node_ids{3, 4}));

@@ -51,7 +51,7 @@ TEST(shard_hosts, cannot_be_set_for_shard_0_or_without_the_founder) {
 
 TEST(shard_hosts, get_the_votes_only_when_all_of_them_have_caught_up) {
   const node_ids hosts{4, 5, 6};
-  group_view view{.leader = 1, .last_index = 5000, .control_plane = {1, 2, 3, 4, 5, 6, 7}};
+  group_view view{.leader = 1, .required_index = 5000, .control_plane = {1, 2, 3, 4, 5, 6, 7}};
   for (const std::uint64_t id : {1U, 2U, 3U})
     view.members.push_back({id, true, 5000, true});
   for (const auto id : hosts) {
@@ -60,9 +60,9 @@ TEST(shard_hosts, get_the_votes_only_when_all_of_them_have_caught_up) {
     view.members.push_back({id, false, id == 6 ? 10U : 5000U, true});
   }
   EXPECT_TRUE(next_change(restricted_to(view, hosts, former_hosts::keep)).empty());
-  EXPECT_FALSE(hosts_are_ready(view, hosts, {}));
+  EXPECT_FALSE(hosts_are_ready(view, hosts));
   view.members.back().match = 5000;
-  EXPECT_TRUE(hosts_are_ready(view, hosts, {}));
+  EXPECT_TRUE(hosts_are_ready(view, hosts));
   const auto revote = next_change(restricted_to(view, hosts, former_hosts::demote));
   EXPECT_EQ(voters_after({1, 2, 3}, revote), (std::vector<std::uint64_t>{4, 5, 6}));
   EXPECT_EQ(std::ranges::count(revote, member_step_kind::remove, &member_step::what), 0);
