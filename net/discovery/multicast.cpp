@@ -50,6 +50,13 @@ template <class Value> bool set(udp::socket& socket, int level, int name, const 
   return setsockopt(socket.native_handle(), level, name, &value, sizeof value) == 0;
 }
 
+bool select_interface(udp::socket& socket, const text::ip_address& address, unsigned index) {
+  if (address.v6) return set(socket, IPPROTO_IPV6, IPV6_MULTICAST_IF, index);
+  ip_mreqn request{};
+  request.imr_ifindex = static_cast<int>(index);
+  return set(socket, IPPROTO_IP, IP_MULTICAST_IF, request);
+}
+
 bool join_group(udp::socket& socket, const text::ip_address& address, unsigned interface) {
   if (address.v6) {
     ipv6_mreq request{};
@@ -149,6 +156,14 @@ listener::~listener() {
 }
 std::uint16_t listener::port() const { return core_->socket.local_endpoint().port(); }
 
+void listener::send(std::string_view datagram) {
+  const udp::endpoint to{to_asio(core_->where.address), port()};
+  error_code ignored;
+  for (const auto index : core_->joined)
+    if (select_interface(core_->socket, core_->where.address, index))
+      core_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), to, 0, ignored);
+}
+
 error_or<listener> listener::open(asio::io_context& context, const group& where, handler handle) {
   auto c = std::make_shared<core>(context, where, std::move(handle));
   if (auto e = c->open(); e)
@@ -189,19 +204,11 @@ struct asking {
     return e;
   }
 
-  bool select_interface(unsigned index) {
-    if (where.address.v6)
-      return setsockopt(socket.native_handle(), IPPROTO_IPV6, IPV6_MULTICAST_IF, &index, sizeof index) == 0;
-    ip_mreqn out{};
-    out.imr_ifindex = static_cast<int>(index);
-    return setsockopt(socket.native_handle(), IPPROTO_IP, IP_MULTICAST_IF, &out, sizeof out) == 0;
-  }
-
   /// The time to live of multicasts is 1 unless told otherwise.
   void send() {
     const udp::endpoint to{to_asio(where.address), where.port};
     for (auto index : where.interfaces.empty() ? multicast_interfaces(where.address.family()) : where.interfaces) {
-      if (!select_interface(index)) continue;
+      if (!select_interface(socket, where.address, index)) continue;
       error_code e;
       socket.send_to(asio::buffer(make_query()), to, 0, e);
       if (!e) ++sent;

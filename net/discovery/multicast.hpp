@@ -44,6 +44,8 @@ public:
   listener& operator=(listener&&) noexcept;
   ~listener();
   [[nodiscard]] std::uint16_t port() const;
+  /// Sends a datagram to the group on each interface. It may be lost, so the caller repeats it.
+  void send(std::string_view datagram);
 
 private:
   struct core;

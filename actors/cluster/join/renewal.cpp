@@ -89,7 +89,10 @@ void renewal_state::failed(const error& reason) {
   spdlog::warn("renewal: not_renewed error=\"{}\"", reason.message());
   if (reason.code() == error_code::unauthenticated) return config.removed();
   health::reporter(*self).raise(health::certificate_not_renewed, config.common_name, reason.message());
-  wait(config.retry);
+  // After a change of address, the first attempt often precedes the links and the quorum.
+  const auto facts = certificates::inspect(config.current.certificate_pem);
+  const bool has_moved = facts && !config.addresses.empty() && facts->ip_addresses != config.addresses;
+  wait(has_moved ? std::min(config.retry, std::chrono::seconds(20)) : config.retry);
 }
 
 namespace {

@@ -11,6 +11,8 @@ void standing_state::linked(bool to_control_plane) {
   told = false;
   retries = 0;
   if (doubtful && !timer.is_pending()) start_task(ask());
+  // Routes to this node's pods depend on its recorded address, so the report must not wait for a long backoff.
+  if (!doubtful && config.unrecorded) timer.restart(config.pause_min);
 }
 
 task<> standing_state::ask() {

@@ -25,6 +25,11 @@ using policies::cluster::node_identity;
 using policies::cluster::node_record;
 
 constexpr auto handshake_limit = std::chrono::seconds(3);
+constexpr std::chrono::seconds lan_search_delay{1}, lan_search_interval{2};
+/// A linked peer also connects when both sides dial at once, or when this node has another member's former address.
+/// Unlike a copy of the peer, it does not keep trying.
+constexpr std::uint64_t harmless_duplicates = 3;
+constexpr std::size_t peer_endpoints_max = 16;
 
 /// Does nothing but live: its end tells others that this process has ended.
 struct presence_state {
@@ -60,6 +65,10 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   if (!received) return;
   auto fresh = nodes ? policies::cluster::with_newest_placements(*received, *nodes) : *received;
   if (nodes) fresh = policies::cluster::with_address_hints(std::move(fresh), *nodes);
+  set_nodes(std::move(fresh));
+}
+
+void links_state::set_nodes(node_list fresh) {
   if (nodes && *nodes == fresh) return;
   const auto urgent = policies::cluster::urgent_recipients(nodes ? *nodes : node_list{}, fresh);
   nodes = share(std::move(fresh));
@@ -67,8 +76,15 @@ void links_state::nodes_changed(const shared<node_list>& received) {
   if (!config.nodes_file.empty() && !save_timer.is_pending()) save_roster();
   if (std::any_of(links.begin(), links.end(), [this](auto& l) { return is_removed(l.second.peer.id); }))
     self->after("drop_removed", config.farewell, [this] { drop_removed(); });
-  for (auto& r : *nodes)
-    if (!r.removed && policies::cluster::dials(config.self, identity_of(r))) dial(r.id);
+  const auto linked = linked_nodes();
+  for (auto& r : *nodes) {
+    if (!needs_link(r) || linked.contains(r.id)) continue;
+    search_timer.start(lan_search_delay);
+    if (policies::cluster::dials(config.self, identity_of(r)))
+      dial(r.id);
+    else if (dials[r.id].retry == 0)
+      again(r.id);
+  }
   for (auto& subscriber : subscribers)
     actors::notify(subscriber, nodes_atom::value, nodes);
   for (auto& [number, l] : links) {
@@ -111,69 +127,144 @@ void links_state::drop_removed() {
     drop(number, "the node was removed");
 }
 
+bool links_state::needs_link(const node_record& record) const {
+  return !record.removed && record.id != config.self.id && (config.self.control_plane || record.control_plane);
+}
+
 void links_state::dial(std::uint64_t node) {
   auto* r = record_of(node);
-  if (!r || r->removed || r->link_port == 0 || link_to(node)) return;
+  if (!r || !needs_link(*r) || r->link_port == 0 || link_to(node)) return;
   auto& d = dials[node];
   if (std::exchange(d.under_way, true)) return;
-  const auto addresses = r->candidate_addresses();
-  outside->dial(addresses[d.failures % addresses.size()], r->link_port, node);
+  std::set<std::string> taken{text::join_host_port(config.address, config.port)};
+  for (const auto& [number, l] : links)
+    taken.insert(l.endpoints.begin(), l.endpoints.end());
+  const auto address = d.order.next(*r, taken);
+  if (address.empty()) return dial_failed("a different node has that address", node);
+  outside->dial(address, r->link_port, node);
 }
 
 void links_state::again(std::uint64_t node) {
   auto& d = dials[node];
-  d.under_way = false; // Also if the node has left the control plane, because it may return.
   auto* r = record_of(node);
-  if (!r || r->removed || !policies::cluster::dials(config.self, identity_of(*r))) return;
+  if (!r || !needs_link(*r)) return;
+  search_timer.start(lan_search_delay);
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
   const auto doublings = std::min(d.failures, tunable("link.backoff_doublings", 10U));
   const auto wait = policies::queueing::backoff_delay(config.retry_min, limit, doublings);
   ++d.failures;
   auto jitter = caf::timespan(std::uniform_int_distribution<std::int64_t>(0, wait.count() / 2)(random.value()));
-  self->after("dial", wait / 2 + jitter, [this, node] { dial(node); });
+  caf::timespan delay = wait / 2 + jitter;
+  if (!policies::cluster::dials(config.self, identity_of(*r))) delay += config.reverse_dial_delay;
+  d.retry = ++last_retry;
+  self->after("dial", delay, [this, node, retry = d.retry] {
+    if (dials[node].retry != retry) return;
+    dials[node].retry = 0;
+    dial(node);
+  });
 }
 
 void links_state::dial_failed(const std::string& why, std::uint64_t node) {
+  constexpr std::uint32_t logged_failures = 16; // With several addresses, the error differs at each attempt.
   auto& d = dials[node];
-  if (d.error != why) spdlog::info("link: not_reached node={} why=\"{}\"", node, why);
+  d.under_way = false;
+  if (link_to(node)) return;
+  if (d.error != why && (d.failures < logged_failures || d.failures % logged_failures == 0))
+    spdlog::info("link: not_reached node={} why=\"{}\"", node, why);
   d.error = why;
   if (std::exchange(d.rejected, false)) tell_linked();
   again(node);
 }
 
+/// Repeats only while a link is missing. Each link has a control-plane node at one end, so workers only listen.
+void links_state::search_lan() {
+  if (!nodes || !policies::cluster::is_lan_address(config.address)) return;
+  const health::reporter problems(*self);
+  const auto linked = linked_nodes();
+  if (std::ranges::none_of(*nodes, [&](const node_record& r) { return needs_link(r) && !linked.contains(r.id); })) {
+    lan = nullptr;
+    return problems.clear_all(health::member_search_unavailable);
+  }
+  search_timer.start(lan_search_interval);
+  if (!lan) {
+    auto joined = outside->join_lan(text::family_of(config.address) == text::ip_family::ipv6, config.lan_prefix);
+    if (!joined)
+      return problems.raise(health::member_search_unavailable, "nodes/" + config.self.name,
+                            "cannot " + joined.error().message());
+    problems.clear_all(health::member_search_unavailable);
+    lan = std::move(*joined);
+  }
+  if (config.self.control_plane)
+    lan(policies::cluster::encode_announcement(config.lan_prefix, {config.self.id, config.address}));
+}
+
+/// The hint waits for the next regular attempt, so that datagrams cannot cause additional traffic.
+void links_state::hint_received(const std::string& datagram) {
+  const auto hint = policies::cluster::read_announcement(config.lan_prefix, datagram, config.address);
+  if (!hint) return;
+  const auto* r = record_of(hint->node);
+  if (r && needs_link(*r) && !link_to(r->id)) dials[r->id].order.suggest(*r, hint->address);
+}
+
+/// Saves where a control-plane peer was authenticated, for check-ins and the next start. This needs no quorum.
+void links_state::remember_address(const peer_link& l) {
+  const auto* r = record_of(l.peer.id);
+  const auto address = policies::cluster::host_of_endpoint(l.connection->address());
+  if (!r || !r->control_plane || !policies::cluster::is_lan_address(address)) return;
+  if (address == r->candidate_addresses().front()) return;
+  // The source of a connection may be a NAT gateway, so it is saved only if this node's own attempts came first.
+  if (!l.dialed && !policies::cluster::dials(config.self, l.peer) && address != r->address)
+    return dials[r->id].order.suggest(*r, address);
+  node_list fresh = *nodes;
+  std::ranges::find(fresh, r->id, &node_record::id)->address_hint = address == r->address ? std::string() : address;
+  set_nodes(std::move(fresh));
+}
+
+std::string_view links_state::rejection_of(const node_identity& peer, std::uint64_t dialed) const {
+  const auto* record = record_of(peer.id);
+  if (peer.id == config.self.id) return "the peer has the same ID as this node";
+  if (record && record->removed) return "the peer was removed from the cluster";
+  if (record && record->name != peer.name) return "the peer's ID belongs to another node";
+  if (dialed != 0 && peer.id != dialed) return "a different node responded at that address";
+  if (policies::cluster::dials(peer, config.self)) return {};
+  // A node that has left the control plane may still have its former certificate.
+  if (!peer.control_plane || !record || !record->control_plane) return "the peer is not a control-plane node";
+  return {};
+}
+
 void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) {
   auto& subject = c->peer();
   auto peer = policies::cluster::identity_of({subject.common_name, subject.organizations, subject.dns_names});
-  auto* record = peer ? record_of(peer->id) : nullptr;
-  std::string_view wrong;
-  if (!peer)
-    wrong = "the peer's certificate is not a node certificate";
-  else if (peer->id == config.self.id)
-    wrong = "the peer has the same ID as this node";
-  else if (record && record->removed)
-    wrong = "the peer was removed from the cluster";
-  else if (record && record->name != peer->name)
-    wrong = "the peer's ID belongs to another node";
-  else if (dialed != 0 && peer->id != dialed)
-    wrong = "a different node responded at that address";
-  else if (dialed == 0 && !policies::cluster::dials(*peer, config.self))
-    wrong = "the peer is not the side that opens this link";
+  auto* existing = peer ? link_to(peer->id) : nullptr;
+  if (dialed != 0) dials[dialed].under_way = false;
+  if (dialed != 0 && existing && existing->endpoints.size() < peer_endpoints_max)
+    existing->endpoints.insert(c->address());
+  std::string_view wrong = "the peer's certificate is not a node certificate";
+  if (peer) wrong = rejection_of(*peer, dialed);
   if (!wrong.empty()) {
-    spdlog::warn("link: refused peer={} address={} why=\"{}\"", subject.common_name, c->address(), wrong);
     c->close();
-    if (dialed != 0) dial_failed(std::string(wrong), dialed);
+    if (dialed != 0) return dial_failed(std::string(wrong), dialed);
+    // Other workers keep dialing a worker that has the former address of a stopped control-plane node.
+    if (!peer || peer->control_plane || config.self.control_plane)
+      spdlog::warn("link: refused peer={} address={} why=\"{}\"", subject.common_name, c->address(), wrong);
     return;
   }
-  if (dialed == 0 && link_to(peer.value().id))
-    start_task(resolve_duplicate(c, peer.value()));
-  else
+  // If the two sides keep different connections, neither comes up, and the side that dials first retries sooner.
+  if (!existing)
     add_link(c, peer.value(), dialed != 0);
+  else if (dialed != 0 || ++existing->duplicates <= harmless_duplicates)
+    c->close();
+  else
+    start_task(resolve_duplicate(c, peer.value()));
 }
 
-/// A second connection comes from a copy of the node, or from a node whose first link is dead but still open.
+/// Repeated connections come from a copy of the node, or from a node whose first link is dead but still open.
 task<> links_state::resolve_duplicate(net::link::channel_ptr c, node_identity peer) {
   const std::string any_process;
+  const auto newest = last;
   const bool is_clone = co_await has_other_process(self->core(), directory, peer.id, any_process);
+  const auto* current = link_to(peer.id);
+  if (current && current->number > newest) co_return c->close();
   if (is_clone) health::reporter(*self).record(policies::cluster::clone_incident(peer.name, c->address()));
   if (is_clone || is_removed(peer.id))
     c->close();
@@ -188,6 +279,8 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   l.number = number;
   l.peer = peer;
   l.connection = c;
+  l.dialed = dialed;
+  if (dialed) l.endpoints.insert(c->address());
   l.ids = std::make_shared<reachable>();
   l.gateway = any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), directory)).handle();
   l.ids->allow(l.gateway.id());
@@ -196,7 +289,8 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   auto fd = c->attach(judge_for(peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
   if (!fd) return drop(number, fd.error().message());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
-  if (dialed)
+  // The roles in CAF's handshake do not depend on which side dialed, so a worker is always the client.
+  if (policies::cluster::dials(config.self, peer))
     connect(l, std::move(scribe));
   else
     publish(l, std::move(scribe));
@@ -236,13 +330,14 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   l.connection->settled();
   self->monitor(other);
   auto& d = dials[l.peer.id];
-  d = {};
+  d.under_way = std::exchange(d, dialing{}).under_way;
   spdlog::info("link: up node={} name={} role={} address={}", l.peer.id, l.peer.name,
                l.peer.control_plane ? "control-plane" : "worker", l.connection->address());
   if (has_channel(l.peer)) config.channels->joined(other.node(), l.connection);
   offer_all(l);
   apply_record(l);
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
+  remember_address(l);
   if (l.peer.control_plane) tell_linked();
   if (missing.erase({health::node_unreachable.reason, "nodes/" + l.peer.name}) == 0) return;
   // The next check raises the components that are still unavailable.
@@ -388,6 +483,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
           [=](status_atom) { return self->state.views(); },
           [=](open_atom, const net::link::channel_ptr& c, std::uint64_t dialed) { self->state.opened(c, dialed); },
           [=](dial_error_atom, const std::string& why, std::uint64_t node) { self->state.dial_failed(why, node); },
+          [=](lan_hint_atom, const std::string& datagram) { self->state.hint_received(datagram); },
           [=](met_atom, std::uint64_t link, const caf::actor& gateway) { self->state.met(link, gateway); },
           [=](close_atom, std::uint64_t link) { self->state.closed(link); },
           [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {

@@ -8,6 +8,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
+#include "policies/cluster/member_search.hpp"
 #include <caf/io/scribe.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
@@ -34,6 +35,11 @@ struct links_config {
   /// A removed node keeps its link so long: one that took itself out gets the answer that says so.
   caf::timespan farewell{std::chrono::seconds(2)};
   net::certificates::disk* disk = &net::certificates::local_disk(); ///< Has `nodes_file`
+  /// The side that does not dial first waits at least this long before each attempt.
+  caf::timespan reverse_dial_delay{std::chrono::seconds(1)};
+  std::string address{};    ///< Of this node. With a loopback address or none, the node does not search the LAN.
+  std::uint16_t port = 0;   ///< This node's link port
+  std::string lan_prefix{}; ///< From `announcement_prefix`
 };
 
 struct links_state {
@@ -55,6 +61,7 @@ struct links_state {
   void down(const caf::actor_addr& source);
   void own_role(const std::string& role, const caf::strong_actor_ptr& player);
   void dial(std::uint64_t node);
+  void hint_received(const std::string& datagram);
   [[nodiscard]] std::vector<link_view> views() const;
 
   struct peer_link {
@@ -69,12 +76,17 @@ struct links_state {
     bool knows_placement = false;
     bool needs_nodes = false; ///< The peer has not been sent the current node records.
     std::map<std::string, caf::strong_actor_ptr> conditional; ///< Its offers that depend on its components
+    bool dialed = false;             ///< This node opened the connection.
+    std::uint64_t duplicates = 0;    ///< Further connections from the peer
+    std::set<std::string> endpoints; ///< Where this node has reached the peer, as "host:port"
   };
   struct dialing {
     bool under_way = false;
     std::uint32_t failures = 0;
     std::string error;
     bool rejected = false; ///< The peer closed the last connection before its hello, as it does for a copy of a node.
+    std::uint64_t retry = 0; ///< Identifies the pending timer, if there is one.
+    policies::cluster::dial_order order;
   };
 
   [[nodiscard]] const policies::cluster::node_record* record_of(std::uint64_t node) const;
@@ -102,6 +114,11 @@ struct links_state {
   void drop_removed();
   void save_roster();
   void again(std::uint64_t node);
+  void set_nodes(node_list fresh);
+  [[nodiscard]] bool needs_link(const policies::cluster::node_record& record) const;
+  [[nodiscard]] std::string_view rejection_of(const policies::cluster::node_identity& peer, std::uint64_t dialed) const;
+  void remember_address(const peer_link& l);
+  void search_lan();
 
   self_pointer self;
   links_config config;
@@ -122,6 +139,9 @@ struct links_state {
   std::map<std::pair<std::string, std::string>, health::problem_kind> missing;
   actor_timer member_timer{self->core(), "check_members", [this] { check_members(); }};
   std::uint64_t last = 0;
+  std::uint64_t last_retry = 0;
+  lan_sender lan; ///< Null unless a link is missing
+  actor_timer search_timer{self->core(), "search_lan", [this] { search_lan(); }};
   bool paces_nodes = false; ///< `pace_nodes` is running.
   actor_timer save_timer{self->core(), "save_roster", [this] { save_roster(); }};
 };

@@ -18,6 +18,7 @@ using met_atom = caf::atom_constant<caf::atom("met")>;
 using peer_nodes_atom = caf::atom_constant<caf::atom("peer_nodes")>;
 using peer_offer_atom = caf::atom_constant<caf::atom("peer_offer")>;
 using api_offer_atom = caf::atom_constant<caf::atom("api_offer")>;
+using lan_hint_atom = caf::atom_constant<caf::atom("lan_hint")>;
 using dial_error_atom = caf::atom_constant<caf::atom("dial_error")>;
 
 /// Holds the links of a process to other nodes: who is there, whom to dial, and what each may see. Directory: it offers
@@ -40,6 +41,8 @@ using links_actor = caf::typed_actor<
     caf::reacts_to<open_atom, net::link::channel_ptr, std::uint64_t>,
     /// From the endpoint: dialing that node failed.
     caf::reacts_to<dial_error_atom, std::string, std::uint64_t>,
+    /// From the LAN: an unauthenticated datagram that may announce the address of a member.
+    caf::reacts_to<lan_hint_atom, std::string>,
     /// From a gateway: the peer's gateway has said hello on this link.
     caf::reacts_to<met_atom, std::uint64_t, caf::actor>,
     /// From the endpoint: this link is closed.

@@ -1,9 +1,39 @@
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/send.hpp"
+#include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
+#include "net/discovery/multicast.hpp"
 #include "policies/cluster/file_repair.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::link {
+
+namespace {
+
+/// It has its own thread, so that a flood of datagrams does not delay the links.
+struct lan_socket {
+  ~lan_socket() {
+    context.stop();
+    if (thread.joinable()) thread.join();
+  }
+
+  bool is_within_rate(std::chrono::steady_clock::time_point now) {
+    constexpr std::size_t per_second_max = 64;
+    if (now >= period_end) {
+      period_end = now + std::chrono::seconds(1);
+      received = 0;
+    }
+    return ++received <= per_second_max;
+  }
+
+  boost::asio::io_context context;
+  std::optional<net::discovery::listener> listener;
+  std::thread thread;
+  std::chrono::steady_clock::time_point period_end;
+  std::size_t received = 0;
+};
+
+} // namespace
 
 error_or<std::shared_ptr<transport>> transport::open(net::link::endpoint_config config,
                                                      std::function<void(net::link::connection_ptr)> visited) {
@@ -33,6 +63,25 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
       actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(*c)), node);
     else
       actors::notify(m, dial_error_atom::value, c.error().message(), node);
+  });
+}
+
+error_or<lan_sender> transport::join_lan(bool ipv6, const std::string& prefix) {
+  const auto lan = std::make_shared<lan_socket>();
+  auto* raw = lan.get();
+  const auto on_datagram = [this, raw, prefix](std::string_view datagram, const std::string&,
+                                               std::chrono::steady_clock::time_point now) {
+    if (datagram.starts_with(prefix) && raw->is_within_rate(now))
+      if (auto m = minder()) actors::notify(m, lan_hint_atom::value, std::string(datagram));
+    return std::optional<std::string>();
+  };
+  const auto where = ipv6 ? net::discovery::ipv6_group() : net::discovery::group{};
+  auto opened = net::discovery::listener::open(lan->context, where, on_datagram);
+  if (!opened) return tl::make_unexpected(opened.error());
+  lan->listener.emplace(std::move(*opened));
+  lan->thread = std::thread([raw] { net::run_guarded("discovery", raw->context); });
+  return lan_sender([lan, raw](const std::string& datagram) {
+    net::post_task(lan->context, [raw, datagram] { raw->listener.value().send(datagram); });
   });
 }
 

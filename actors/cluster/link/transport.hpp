@@ -9,6 +9,9 @@
 
 namespace troupe::actors::link {
 
+/// Sends a datagram to all nodes on the LAN.
+using lan_sender = std::function<void(const std::string&)>;
+
 /// The endpoint of a process and the actor that minds it, which is made later. What arrives before is turned away.
 /// Simulation derives from it and has no endpoint.
 class transport {
@@ -22,6 +25,9 @@ public:
   void set(links_actor minder) { minder_.set(std::move(minder)); }
   /// Sends the links actor `open_atom` or `dial_error_atom`.
   virtual void dial(const std::string& address, std::uint16_t port, std::uint64_t node);
+  /// While the result exists, the links actor gets `lan_hint_atom` for datagrams that start with `prefix`, at a limited
+  /// rate. The result must not outlive the transport.
+  [[nodiscard]] virtual error_or<lan_sender> join_lan(bool ipv6, const std::string& prefix);
   [[nodiscard]] error_or<> renew(const net::link::credential& own) {
     return endpoint_->renew(own);
   }

@@ -84,12 +84,56 @@ network::moment network::delay() {
 
 void network::after(moment d, std::function<void()> what) { later_.emplace(now_ + d, std::move(what)); }
 
-void network::dial(std::uint64_t from, std::uint64_t to) {
+void network::up(const process_ptr& p) {
+  p->address = address_of(p->node);
+  addresses_[p->node] = p->address;
+  processes_[p->node] = p;
+}
+
+std::string network::address_of(std::uint64_t node) const {
+  const auto found = addresses_.find(node);
+  return found == addresses_.end() ? "192.0.2." + std::to_string(node) : found->second;
+}
+
+std::uint64_t network::host_at(const std::string& address) const {
+  const auto found = std::ranges::find_if(addresses_, [&](const auto& each) { return each.second == address; });
+  return found == addresses_.end() ? 0 : found->first;
+}
+
+void network::set_address(std::uint64_t node, std::string address) {
+  const auto holder = host_at(address);
+  if (holder == node) return;
+  if (holder != 0) move_host(holder, address_of(node));
+  move_host(node, std::move(address));
+}
+
+void network::move_host(std::uint64_t node, std::string address) {
+  if (const auto found = processes_.find(node); found != processes_.end()) found->second->address = address;
+  addresses_[node] = std::move(address);
+  for (const auto& other : addresses_)
+    reset(node, other.first);
+}
+
+void network::multicast(std::uint64_t from, const std::string& datagram) {
+  if (!processes_.contains(from)) return;
+  for (const auto& each : processes_) {
+    if (each.first == from || is_cut(from, each.first) || sent_again(from, each.first, resend_min).count() > 0)
+      continue;
+    after(delay(), [this, to = each.second, datagram] {
+      if (!alive(to) || to->paused) return;
+      if (auto m = to->minder()) actors::notify(m, link::lan_hint_atom::value, std::string(datagram));
+    });
+  }
+}
+
+void network::dial(std::uint64_t from, const std::string& address, std::uint64_t wanted) {
+  if (!processes_.contains(from)) return; // The actors of a killed process still handle their queued messages.
   auto who = processes_.at(from);
+  const auto to = host_at(address);
   // There and back for TCP, there and back for TLS.
-  auto late = sent_again(from, to, redial) + sent_again(to, from, redial);
+  const moment late = to == 0 ? connect_limit : sent_again(from, to, redial) + sent_again(to, from, redial);
   after(delay() * 4 + std::min(late, connect_limit),
-        [this, who, to, lost = late >= connect_limit] { answer_dial(who, to, lost); });
+        [this, who, to, wanted, lost = late >= connect_limit] { answer_dial(who, to, wanted, lost); });
 }
 
 void network::lose(std::uint64_t from, std::uint64_t to, int percent) {
@@ -108,11 +152,11 @@ network::moment network::sent_again(std::uint64_t from, std::uint64_t to, moment
   return sum;
 }
 
-void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) {
+void network::answer_dial(const process_ptr& from, std::uint64_t to, std::uint64_t wanted, bool lost) {
   if (!alive(from)) return;
-  auto refuse = [this, from, to](const char* why) {
+  auto refuse = [this, from, wanted](const char* why) {
     if (!alive(from)) return;
-    if (auto m = from->minder()) actors::notify(m, link::dial_error_atom::value, std::string(why), to);
+    if (auto m = from->minder()) actors::notify(m, link::dial_error_atom::value, std::string(why), wanted);
   };
   if (lost) return refuse("timed out");
   auto target = processes_.find(to);
@@ -133,7 +177,7 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   wires_.push_back(w);
   note(from->node * 1'000 + to);
   if (auto m = from->minder())
-    actors::notify(m, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 0)), to);
+    actors::notify(m, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 0)), wanted);
   actors::notify(minder, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 1)),
                  std::uint64_t{0});
 }

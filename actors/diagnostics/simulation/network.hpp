@@ -71,7 +71,14 @@ public:
   explicit network(std::uint64_t seed) : chance_(seed) {}
   ~network();
 
-  void up(process_ptr p) { processes_[p->node] = std::move(p); }
+  /// Gives the process the address of its host.
+  void up(const process_ptr& p);
+  [[nodiscard]] std::string address_of(std::uint64_t node) const;
+  /// Changes the address of a running or stopped host, and breaks its connections. If another host has that address,
+  /// the two swap.
+  void set_address(std::uint64_t node, std::string address);
+  /// Sends a datagram to all other processes. It is lost if the way is cut or the receiver is paused.
+  void multicast(std::uint64_t from, const std::string& datagram);
   /// The process has ended. Its peers see closed connections; with `silent` (power failure) they see nothing.
   void down(std::uint64_t node, bool silent);
 
@@ -95,7 +102,7 @@ public:
   void spoil(std::uint64_t lost, std::uint64_t swapped) noexcept { lost_ = lost, swapped_ = swapped; }
 
   /// Opens a connection as `link::transport::dial` does; answers to the minder of `from`.
-  void dial(std::uint64_t from, std::uint64_t to);
+  void dial(std::uint64_t from, const std::string& address, std::uint64_t wanted);
   /// Closes the links of a process whose peers presented a certificate that its keys do not accept.
   void close_untrusted(const process_ptr& process);
   /// Sends a request to an API server. `done` is not called if the request or its response is lost.
@@ -137,7 +144,10 @@ private:
   class wire_channel;
 
   void after(moment delay, std::function<void()> what);
-  void answer_dial(const process_ptr& from, std::uint64_t to, bool lost);
+  void answer_dial(const process_ptr& from, std::uint64_t to, std::uint64_t wanted, bool lost);
+  /// Returns 0 if no host has the address.
+  [[nodiscard]] std::uint64_t host_at(const std::string& address) const;
+  void move_host(std::uint64_t node, std::string address);
   void send(wire& w, int to, std::vector<char> bytes);
   void shut(wire& w, int side);
   void arrive(wire& w, int side, packet p);
@@ -157,6 +167,7 @@ private:
   std::uint64_t lost_ = 0, swapped_ = 0, connections_ = 0;
   int handles_ = 0;
   std::map<std::uint64_t, process_ptr> processes_; ///< by node
+  std::map<std::uint64_t, std::string> addresses_; ///< By node, also while it is stopped
   std::vector<std::shared_ptr<wire>> wires_;
   std::multimap<moment, std::function<void()>> later_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, int> cut_; ///< from, to: how often
@@ -168,7 +179,12 @@ private:
 class simulated_transport final : public link::transport {
 public:
   simulated_transport(network& n, std::uint64_t node) : network_(n), node_(node) {}
-  void dial(const std::string&, std::uint16_t, std::uint64_t node) override { network_.dial(node_, node); }
+  void dial(const std::string& address, std::uint16_t, std::uint64_t node) override {
+    network_.dial(node_, address, node);
+  }
+  error_or<link::lan_sender> join_lan(bool, const std::string&) override {
+    return link::lan_sender([this](const std::string& datagram) { network_.multicast(node_, datagram); });
+  }
 
 private:
   network& network_;

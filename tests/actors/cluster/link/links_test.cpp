@@ -167,6 +167,41 @@ TEST(links, a_copy_of_a_node_gets_no_link_while_the_original_responds) {
   EXPECT_TRUE(copy.finds("node/1"));
 }
 
+TEST(links, a_server_dials_the_peers_that_cannot_reach_it) {
+  host a(first), b(second), w(worker);
+  auto outdated = a.record();
+  outdated.link_port = 0;
+  b.knows({outdated, b.record()});
+  w.knows({outdated, w.record()});
+  a.knows({a.record(), b.record(), w.record()});
+  EXPECT_TRUE(b.finds("node/1"));
+  EXPECT_TRUE(w.finds("node/1"));
+  EXPECT_TRUE(a.finds("node/3"));
+}
+
+TEST(links, crossed_and_misdirected_connections_are_not_taken_for_a_copy) {
+  host a(first), b(second);
+  auto stopped = b.record(); // Its former address now belongs to b.
+  stopped.id = 4;
+  stopped.name = "d";
+  a.knows({a.record(), b.record(), stopped});
+  b.knows({a.record(), b.record()});
+  a.outside->dial("127.0.0.1", b.outside->port(), second.id);
+  ASSERT_TRUE(a.finds("node/2"));
+  const auto before = a.find("node/2", 10s);
+  ASSERT_TRUE(eventually([&] {
+    std::string reason;
+    const caf::scoped_actor me(a.sys);
+    me->request(a.minder, 20s, status_atom::value)
+        .receive([&](const std::vector<link_view>& all) { reason = all.back().error; }, [](caf::error&) {});
+    return reason == "a different node has that address";
+  }));
+  EXPECT_TRUE(a.find("node/2", 10s) == before);
+  for (auto* each : {&a, &b})
+    for (const auto& listed_one : health::problems_of(each->sys))
+      EXPECT_FALSE(listed_one.reason == "NodeCloned");
+}
+
 TEST(links, a_removed_node_is_put_out) {
   host a(first), b(second);
   a.knows({a.record(), b.record()});

@@ -1,0 +1,66 @@
+#include "policies/cluster/member_search.hpp"
+#include "policies/text/digest.hpp"
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <charconv>
+#include <fmt/format.h>
+#include <utility>
+
+namespace troupe::policies::cluster {
+
+std::string announcement_prefix(const std::string& cluster_id) {
+  return fmt::format("{}{} ", announcement_marker, text::sha256_hex(cluster_id).substr(0, 16));
+}
+
+std::string encode_announcement(std::string_view prefix, const member_announcement& announced) {
+  return fmt::format("{}{} {}", prefix, announced.node, announced.address);
+}
+
+std::optional<member_announcement> read_announcement(std::string_view prefix, std::string_view datagram,
+                                                     std::string_view own_address) {
+  if (!datagram.starts_with(prefix)) return std::nullopt;
+  const auto words = text::split(datagram.substr(prefix.size()), ' '); // A later release may append fields.
+  if (words.size() < 2 || !is_lan_address(words[1])) return std::nullopt;
+  std::uint64_t node = 0;
+  const auto* last = words[0].data() + words[0].size();
+  if (std::from_chars(words[0].data(), last, node).ptr != last || node == 0) return std::nullopt;
+  const auto address = text::parse_strict_ip(words[1]), own = text::parse_strict_ip(own_address);
+  if (!address || !own || address->v6 != own->v6 || address->link_local() != own->link_local()) return std::nullopt;
+  return member_announcement{node, address->to_string()};
+}
+
+bool is_lan_address(std::string_view address) {
+  const auto ip = text::parse_strict_ip(address);
+  return ip && !ip->loopback() && !ip->unspecified() && !ip->multicast() && !ip->maps_ipv4();
+}
+
+std::string host_of_endpoint(std::string_view endpoint) {
+  const auto host = endpoint.substr(0, endpoint.rfind(':'));
+  return std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+}
+
+void dial_order::suggest(const node_record& node, const std::string& address) {
+  constexpr std::size_t suggestions_max = 4;
+  if (address == node.address || address == node.address_hint || std::ranges::count(suggested_, address) > 0) return;
+  if (suggested_.size() == suggestions_max) suggested_.erase(suggested_.begin());
+  suggested_.push_back(address);
+}
+
+std::string dial_order::next(const node_record& node, const std::set<std::string>& taken) {
+  const auto is_taken = [&](const std::string& address) {
+    return taken.contains(text::join_host_port(address, node.link_port));
+  };
+  auto known = node.candidate_addresses();
+  std::erase_if(known, is_taken);
+  std::erase_if(suggested_, is_taken);
+  if (!suggested_.empty() && (std::exchange(may_try_suggestion_, false) || known.empty())) {
+    auto address = std::move(suggested_.front());
+    suggested_.erase(suggested_.begin());
+    return address;
+  }
+  may_try_suggestion_ = true;
+  return known.empty() ? std::string() : known[attempts_++ % known.size()];
+}
+
+} // namespace troupe::policies::cluster
