@@ -150,12 +150,12 @@ void world::pilot(process& p) {
   auto& log = p.raft->entries_log();
   auto commit = p.raft->commit_index();
   if (p.raft->members().joint() || log.members_index() > commit || log.term(commit) != p.raft->term()) return;
-  cluster::group_view view{p.member, log.last_index().value, {}, {}};
+  cluster::group_view view{p.member, std::max<std::uint64_t>(log.last_index().value, 5) - 5, {}, {}};
   for (auto& m : p.raft->progress_of_members())
     view.members.push_back({m.id.value, !m.learner, m.match.value, m.alive, 0});
   for (auto& each : processes_)
     if (auto member = cluster::member_of(p.known, each.node)) view.control_plane.push_back(*member);
-  auto wanted = cluster::next_change(view, {.lag_max = 5});
+  auto wanted = cluster::next_change(view);
   std::vector<std::uint64_t> voters;
   for (auto id : p.raft->members().voters) voters.push_back(id.value);
   cluster::ballot told;
