@@ -122,6 +122,12 @@ void record_denial(caf::local_actor& self, const user& caller, const authorizati
   pod_failures::recorder(self).with_log([&](auto& log, auto now) { log.add_denial(uid->second[0], attributes, now); });
 }
 
+policies::routing::server_health health_of_server(worker_env& env, bool has_store, bool has_roles, bool has_objects) {
+  const auto& fitness = *env.config().env->fitness();
+  return {has_store && !store::has_lost_quorum(env.self()->system()), has_roles,
+          has_objects && !env.config().lacks_settings, fitness.steps_aside() ? fitness.cause() : std::string_view()};
+}
+
 } // namespace
 
 filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_client& providers,
@@ -177,9 +183,7 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     // After a 404, clients would assume that the type was deleted.
     if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
     if (!c.path.is_resource) {
-      const bool has_store = registry_.has_store() && !store::has_lost_quorum(env_.self()->system());
-      const policies::routing::server_health health{has_store, authorizer_.ready(),
-                                                    registry_.ready() && !lacks_settings};
+      const auto health = health_of_server(env_, registry_.has_store(), authorizer_.ready(), registry_.ready());
       if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
       return;
     }

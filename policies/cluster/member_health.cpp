@@ -14,11 +14,31 @@ health::problem unreachable_node(const node_record& node) {
           fmt::format("there is no link to this member at {}", node.address)};
 }
 
+/// Returns the control-plane nodes without a link, or an empty string if `self` reaches most of the control plane.
+std::string unreachable_majority(const node_identity& self, const std::vector<node_record>& nodes,
+                                 const std::set<std::uint64_t>& linked) {
+  std::string names;
+  std::size_t servers = 0, reached = 0;
+  for (const auto& node : nodes) {
+    if (node.removed || !node.control_plane) continue;
+    ++servers;
+    if (node.id == self.id || linked.contains(node.id))
+      ++reached;
+    else
+      names += fmt::format("{}{} at {}", names.empty() ? "" : ", ", node.name, node.address);
+  }
+  return 2 * reached > servers ? std::string() : names;
+}
+
 } // namespace
 
 std::vector<health::problem> missing_members(const node_identity& self, const std::vector<node_record>& nodes,
-                                             const std::set<std::uint64_t>& linked) {
+                                             const std::set<std::uint64_t>& linked, bool has_quorum) {
   std::vector<health::problem> out;
+  const auto majority = has_quorum ? std::string() : unreachable_majority(self, nodes, linked);
+  if (!majority.empty())
+    out.emplace_back(health::node_isolated, "nodes/" + self.name,
+                     "this node is cut off, or these control-plane nodes are down: " + majority);
   const auto disabled_everywhere = disabled_in(nodes);
   component_set expected, available;
   for (const auto& node : nodes) {
@@ -30,7 +50,7 @@ std::vector<health::problem> missing_members(const node_identity& self, const st
       if (enabled.has(row.id)) expected = expected | (row.needs - disabled);
     if (node.id == self.id || linked.contains(node.id))
       available = available | enabled;
-    else if (self.control_plane || node.control_plane)
+    else if (majority.empty() && (self.control_plane || node.control_plane))
       out.push_back(unreachable_node(node));
   }
   if (!self.control_plane) return out;

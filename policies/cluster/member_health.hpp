@@ -9,9 +9,11 @@ namespace troupe::policies::cluster {
 
 /// Returns a problem for each member that `self` should have a link to, but does not. A control-plane node also gets
 /// one for each cluster-wide component that is needed or assigned, but that no linked member has.
+/// A node that reaches no quorum and no majority of the control plane reports itself instead of the members.
 [[nodiscard]] std::vector<health::problem> missing_members(const node_identity& self,
                                                            const std::vector<node_record>& nodes,
-                                                           const std::set<std::uint64_t>& linked);
+                                                           const std::set<std::uint64_t>& linked,
+                                                           bool has_quorum = true);
 
 /// Returns whether the links show that `self` is a member. If they do not, it must ask an API server.
 [[nodiscard]] bool links_prove_membership(const node_identity& self, const std::vector<node_record>& nodes,

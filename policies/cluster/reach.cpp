@@ -1,4 +1,5 @@
 #include "policies/cluster/reach.hpp"
+#include "policies/cluster/peer_fitness.hpp"
 
 namespace troupe::policies::cluster {
 
@@ -7,7 +8,8 @@ namespace {
 /// Roles that speak of the node itself.
 bool own_role(const node_identity& node, std::string_view role) {
   auto id = std::to_string(node.id);
-  return role == "kubelet/" + node.name || role == "node/" + id || role == "inspector/" + id;
+  return role == "kubelet/" + node.name || role == "node/" + id || role == "inspector/" + id ||
+         is_worker_notice(node.id, role);
 }
 
 /// What control-plane nodes need of each other. Everything else each has of its own, fed from the same store.
@@ -19,6 +21,7 @@ bool shared_role(std::string_view role) {
 } // namespace
 
 bool may_reach(const node_identity& self, const node_identity& peer, std::string_view role) {
+  if (self.control_plane && role.starts_with(notice_role_prefix)) return true;
   if (!peer.control_plane) return role == "node/" + std::to_string(self.id);
   if (!self.control_plane) return own_role(self, role);
   return shared_role(role);

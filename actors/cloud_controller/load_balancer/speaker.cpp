@@ -197,7 +197,7 @@ struct vip_state {
     carry_out(election.turn({}));
   }
 
-  [[nodiscard]] bool healthy() const { return healthy_until > self->clock().now(); }
+  [[nodiscard]] bool healthy() const { return healthy_until > self->clock().now() && !fitness->steps_aside(); }
   void open_network();
   void probe();
   void turn();
@@ -205,6 +205,7 @@ struct vip_state {
 
   self_pointer self;
   vip_config config;
+  std::shared_ptr<host_fitness> fitness;
   events::host_reporter reporter;
   apiserver::apiserver_actor api;
   node_list members;
@@ -272,6 +273,7 @@ vip_speaker_actor::behavior_type vip_speaker(vip_state::self_pointer self, const
   auto& s = self->state;
   s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
   s.config = std::move(config);
+  s.fitness = env->fitness();
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, s.api);
   needs.subscribe(roles::membership);

@@ -135,7 +135,11 @@ task<bool> api_endpoints_state::sync() {
 void api_endpoints_state::plan(const apiserver::reply& endpoints, const apiserver::reply& slices) {
   auto now = self->clock().now();
   std::vector<policies::cluster::api_server> servers;
+  auto best = host_rank::unavailable;
+  for (const auto& each : nodes)
+    if (!missing.contains(each.first)) best = std::min(best, config.fitness->rank_of(each.first));
   for (auto& [id, n] : nodes) {
+    if (config.fitness->rank_of(id) > best) continue;
     auto gone = missing.find(id);
     if (gone == missing.end() || now < gone->second) servers.push_back({n.address, n.api_port});
   }
@@ -201,6 +205,7 @@ api_endpoints_actor::behavior_type api_endpoints(api_endpoints_state::self_point
                                                  directory::directory_actor directory, api_endpoints_config config) {
   self->state.directory = directory;
   self->state.config = std::move(config);
+  self->state.fitness_subscription = self->state.config.fitness->subscribe(self->core().subscriber());
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, self->state.api, [self] { self->state.reconcile(); });
   needs.subscribe(roles::membership);
@@ -208,6 +213,7 @@ api_endpoints_actor::behavior_type api_endpoints(api_endpoints_state::self_point
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.services_changed(*u); },
+      [=](fitness_changed_atom) { self->state.reconcile(); },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.members_changed(*nodes); },
   };
 }

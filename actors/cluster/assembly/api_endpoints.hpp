@@ -19,11 +19,14 @@ struct api_endpoints_config {
   caf::timespan missing_limit{std::chrono::seconds(1)}, unseen_limit{std::chrono::seconds(10)};
   caf::timespan call_timeout{std::chrono::seconds(5)}, retry_delay{std::chrono::seconds(1)},
     retry_delay_max{std::chrono::seconds(30)}, restore_delay{std::chrono::seconds(2)};
+  std::shared_ptr<host_fitness> fitness = std::make_shared<host_fitness>();
 };
 
 using api_endpoints_actor = caf::typed_actor<
     /// Services have changed.
     caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// The ranks of the hosts may have changed.
+    caf::reacts_to<fitness_changed_atom>,
     /// The node records have changed.
     caf::reacts_to<nodes_atom, shared<node_list>>>;
 
@@ -52,6 +55,7 @@ struct api_endpoints_state {
   api_endpoints_config config;
   apiserver::apiserver_actor api;
   std::map<std::uint64_t, policies::cluster::node_record> nodes; ///< those that serve the API
+  std::shared_ptr<void> fitness_subscription;
   std::set<std::uint64_t> watched;
   std::map<std::uint64_t, std::chrono::steady_clock::time_point> missing; ///< node and when it is left out
   std::deque<shared<apiserver::call>> calls;
@@ -64,7 +68,7 @@ struct api_endpoints_state {
 };
 
 /// `api_endpoints(self, directory, config)`: keeps the endpoints of the service `kubernetes` like the API servers whose
-/// processes live, and the service itself. Runs once in a cluster.
+/// processes live and have the best rank, and the service itself. Runs once in a cluster.
 api_endpoints_actor::behavior_type api_endpoints(api_endpoints_state::self_pointer self,
                                                  directory::directory_actor directory, api_endpoints_config config);
 

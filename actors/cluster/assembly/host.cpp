@@ -5,6 +5,7 @@
 #include "actors/cluster/assembly/api_endpoints.hpp"
 #include "actors/cluster/assembly/bootstrap.hpp"
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/assembly/fitness_monitor.hpp"
 #include "actors/cluster/assembly/placement.hpp"
 #include "actors/cluster/capacity/monitor.hpp"
 #include "actors/controller_manager/component.hpp"
@@ -39,7 +40,8 @@ using supervisor::child_spec;
 child_list controllers(const cluster_config& config, const environment_ptr& env,
                        const directory::directory_actor& directory, const reloadable<std::string>& authority_pem) {
   auto out = controller::make_children(config, env, directory, authority_pem);
-  const api_endpoints_config endpoints{.node_id = config.node_id, .service = kubernetes_service(config)};
+  const api_endpoints_config endpoints{
+      .node_id = config.node_id, .service = kubernetes_service(config), .fitness = env->fitness()};
   out.push_back(child_of("api_endpoints", api_endpoints, directory, endpoints));
   if (config.minimal_controllers) return out;
   add_children(out, proxy::make_controllers(config, env, directory));
@@ -269,6 +271,13 @@ child_spec components_supervisor(const directory::directory_actor& directory) {
           }};
 }
 
+child_spec fitness_child(const cluster_config& config, const node_parts& node) {
+  const policies::cluster::node_identity own{config.node_id, config.node_name, config.control_plane};
+  return {.name = "fitness_monitor", .make = [node, own](caf::event_based_actor* parent) {
+            return spawn_fitness_monitor(*parent, node.env, node.directory, own);
+          }};
+}
+
 child_spec capacity_child(const cluster_config& config, const host_parts& parts) {
   const capacity_config settings{.node_id = config.node_id,
                                  .node_name = config.node_name,
@@ -291,6 +300,7 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   parts.node.env->serve(policies::schema::registry::extended({.complete = false}));
   auto out = config.control_plane ? control_plane(config, parts) : std::vector<child_spec>{};
   if (parts.machine_capacity) out.push_back(capacity_child(config, parts));
+  out.push_back(fitness_child(config, parts.node));
   out.push_back(event_recorder(parts.node));
   if (!config.runs(component::apiserver)) {
     // An API server may be waiting for this host's store.

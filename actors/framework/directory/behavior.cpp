@@ -53,12 +53,25 @@ void directory_state::node_gone(std::uint64_t node) {
   std::erase_if(roles, [](const auto& each) { return is_unused(each.second); });
 }
 
-/// A player that is there stays, unless this process has one: every change makes its users start anew.
+void directory_state::set_rank(std::uint64_t node, std::uint32_t rank) {
+  ranks.erase(node);
+  if (rank > 0) ranks.emplace(node, rank);
+  for (auto& [role, e] : roles)
+    if (e.others.contains(node)) choose(role, e);
+}
+
+/// Among remote providers of the same rank, the current one stays, because each change restarts watches.
 void directory_state::choose(const std::string& role, entry& e) {
-  auto best = e.own;
-  if (!best)
-    for (auto& [node, player] : e.others)
-      if (!best || player == e.player) best = player;
+  caf::strong_actor_ptr best;
+  std::uint32_t best_rank = 0;
+  for (const auto& [node, player] : e.others) {
+    const auto rank = ranks.contains(node) ? ranks.at(node) : 0U;
+    if (!best || rank < best_rank || (rank == best_rank && player == e.player)) {
+      best = player;
+      best_rank = rank;
+    }
+  }
+  if (e.own) best = e.own;
   if (best == e.player) return;
   e.player = best;
   for (auto& [address, subscriber] : e.subscribers)
@@ -205,6 +218,7 @@ directory_shell::behavior_type directory(directory_state::self_pointer self) {
       self->state.offer_of(node, role, player);
     },
     [=](make_atom, const std::string& prefix, const caf::actor& maker) { self->state.make(prefix, maker); },
+    [=](rank_atom, std::uint64_t node, std::uint32_t rank) { self->state.set_rank(node, rank); },
     [=](remove_atom, std::uint64_t node) { self->state.node_gone(node); },
     [=](watch_own_atom, const caf::actor& subscriber) { self->state.watch_own(subscriber); },
     [=](list_atom, const std::string& prefix) { return self->state.list(prefix); },

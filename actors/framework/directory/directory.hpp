@@ -31,6 +31,7 @@ struct directory_state {
 
   void offer(const std::string& role, const caf::strong_actor_ptr& player);
   void offer_of(std::uint64_t node, const std::string& role, const caf::strong_actor_ptr& player);
+  void set_rank(std::uint64_t node, std::uint32_t rank);
   void node_gone(std::uint64_t node);
   caf::result<caf::strong_actor_ptr> lookup(const std::string& role);
   [[nodiscard]] provider_list list(const std::string& prefix) const;
@@ -68,6 +69,7 @@ struct directory_state {
 
   self_pointer self;
   std::map<std::string, entry> roles;
+  std::map<std::uint64_t, std::uint32_t> ranks; ///< By node, unless the rank is 0
   std::vector<maker> makers;
   std::vector<caf::actor> exporters; ///< subscribers of all own roles
   /// The roles that each monitored actor has offered or watches, so that handling its exit does not scan all roles.

@@ -118,6 +118,13 @@ void election_state::stop() {
   turn();
 }
 
+void election_state::rank_candidates() {
+  std::map<std::string, host_rank> others;
+  for (const auto& [id, identity] : peers)
+    if (present.contains(id)) others[identity] = env->fitness()->rank_of(id);
+  elector->set_ranks(env->fitness()->rank_of(config.node_id), std::move(others));
+}
+
 void election_state::turn() {
   if (stopping && !group && elector->resigned()) return self->quit();
   auto now = self->clock().now();
@@ -129,6 +136,7 @@ void election_state::turn() {
     return;
   }
   if (!elector->informed()) report_stuck("the informer has not delivered the Lease");
+  rank_candidates();
   auto step = elector->next(now, env->now());
   if (step.what != election_step::kind::wait) start_task(write(std::move(step)));
   else arm(step.next);
@@ -186,6 +194,7 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
   s.config = std::move(config);
   s.problems = health::reporter(*self);
   s.elector.emplace(s.config.rules);
+  s.fitness_subscription = s.env->fitness()->subscribe(self->core().subscriber());
   self->set_down_handler([=](caf::down_msg& msg) { self->state.group_down(msg); });
   self->set_exit_handler([=](caf::exit_msg& msg) {
     if (msg.reason == caf::exit_reason::kill) return self->quit(msg.reason);
@@ -198,6 +207,7 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
   needs.subscribe(roles::membership, turn);
   tell_state(self, [self] { return describe(self->state); });
   return {
+      [=](fitness_changed_atom) { self->state.turn(); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
         self->state.members_changed(*nodes);

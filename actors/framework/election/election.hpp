@@ -46,6 +46,7 @@ struct election_state {
   void turn();
   task<> write(policies::election::election_step step);
   void arm(policies::election::instant at);
+  void rank_candidates();
   void follow_elector();
   void report_stuck(const std::string& cause) const;
 
@@ -61,6 +62,7 @@ struct election_state {
   caf::actor group;                           ///< supervisor of the children; null while they do not run
   caf::actor gate;                            ///< The directory of `group`.
   std::string group_term;                     ///< The term in which `group` was started.
+  std::shared_ptr<void> fitness_subscription;
   health::reporter problems;
   bool group_ends = false;                    ///< it has been told to stop
   bool stopping = false;                      ///< this actor has been told to stop

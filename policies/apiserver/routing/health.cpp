@@ -10,7 +10,8 @@ health_response check_one(std::string_view name, const server_health& state) {
   const auto all = health_checks("readyz", state);
   const auto found = std::ranges::find(all, name, &health_check::name);
   if (found == all.end()) return {404, "404 page not found\n"};
-  return found->passed ? health_response{200, "ok"} : health_response{500, "internal server error: not ready\n"};
+  if (found->passed) return {200, "ok"};
+  return {500, fmt::format("internal server error: {}\n", found->cause.empty() ? "not ready" : found->cause)};
 }
 
 } // namespace
@@ -23,11 +24,14 @@ std::string_view health_endpoint_of(std::string_view path) {
 
 std::vector<health_check> health_checks(std::string_view endpoint, const server_health& state) {
   if (endpoint == "livez") return {{"ping"}, {"log"}};
-  return {{"ping"},
-          {"log"},
-          {"etcd", state.store_connected},
-          {"informer-sync", state.roles_loaded},
-          {"store", state.objects_loaded}};
+  std::vector<health_check> out{{"ping"},
+                                {"log"},
+                                {"etcd", state.store_connected},
+                                {"informer-sync", state.roles_loaded},
+                                {"store", state.objects_loaded}};
+  // Some clients use /healthz as a liveness probe.
+  if (endpoint == "readyz") out.push_back({"host", state.impairment.empty(), state.impairment});
+  return out;
 }
 
 health_response check_health(std::string_view path, const server_health& state, bool verbose,
@@ -42,8 +46,9 @@ health_response check_health(std::string_view path, const server_health& state, 
       continue;
     }
     out.ran.push_back(check);
-    out.text += fmt::format("[{}]{} {}\n", check.passed ? '+' : '-', check.name,
-                            check.passed ? "ok" : "failed: reason withheld");
+    const std::string_view cause = check.cause.empty() ? "reason withheld" : check.cause;
+    out.text +=
+        check.passed ? fmt::format("[+]{} ok\n", check.name) : fmt::format("[-]{} failed: {}\n", check.name, cause);
     if (!check.passed) out.code = 500;
   }
   for (const auto& name : excluded)

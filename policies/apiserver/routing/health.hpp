@@ -10,11 +10,13 @@ struct server_health {
   bool store_connected = false;
   bool roles_loaded = false;
   bool objects_loaded = false; ///< The resource types, webhooks, caches and initial namespaces.
+  std::string_view impairment{}; ///< Why clients should use another API server, if they should
 };
 
 struct health_check {
   std::string_view name;
   bool passed = true;
+  std::string_view cause{}; ///< Unauthenticated clients can read it.
 };
 
 inline constexpr std::string_view health_endpoints[] = {"healthz", "livez", "readyz"};

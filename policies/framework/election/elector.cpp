@@ -72,11 +72,16 @@ instant elector::renewal_due() const {
 }
 
 instant elector::free_at(instant now) const {
-  if (!lease_ || record_.holder.empty() || own()) return now;
+  const bool defers = std::ranges::any_of(other_ranks_, [this](const auto& other) { return other.second < rank_; });
+  if (!lease_ || record_.holder.empty() || own()) return defers ? changed_at_ + config_.unfit_delay : now;
   auto at = changed_at_ + std::chrono::seconds(record_.duration_seconds);
   auto gone = gone_.find(record_.holder);
   if (gone != gone_.end()) at = std::min(at, gone->second.at + config_.hand_over);
-  return at;
+  if (const auto other = other_ranks_.find(record_.holder); other != other_ranks_.end() && rank_ < other->second) {
+    const bool is_impaired = other->second == health::host_rank::impaired;
+    at = std::min(at, changed_at_ + (is_impaired ? config_.impaired_timeout : config_.unavailable_timeout));
+  }
+  return defers ? at + config_.unfit_delay : at;
 }
 
 election_step elector::write(lease_record record, instant now) {

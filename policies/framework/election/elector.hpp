@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/framework/health/host_rank.hpp"
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -55,6 +56,11 @@ struct elector_config {
   duration settle = std::chrono::milliseconds(150);     ///< renewals seen so soon after the end were made before it
   duration suspicion = std::chrono::seconds(5);         ///< how long a holder that lost a link renews often
   duration suspect_period = std::chrono::milliseconds(250);
+  /// A candidate with a better rank takes a Lease that has not changed for this long. An impaired holder loses it
+  /// between two renewals, and one that seems unavailable only if it misses a renewal.
+  duration impaired_timeout = std::chrono::seconds(1), unavailable_timeout = std::chrono::seconds(8);
+  /// How long a candidate leaves a free Lease to those with a better rank, which may not run the component.
+  duration unfit_delay = std::chrono::seconds(5);
 };
 
 /// What to do now, and when to ask again at the latest if nothing happens before.
@@ -80,6 +86,11 @@ public:
   /// The process of that identity ended, or the link to it did; it came back.
   void process_gone(const std::string& identity, instant now);
   void process_back(const std::string& identity) { gone_.erase(identity); }
+  /// Sets the ranks of this candidate and, by identity, of the others that are linked.
+  void set_ranks(health::host_rank rank, std::map<std::string, health::host_rank> others) {
+    rank_ = rank;
+    other_ranks_ = std::move(others);
+  }
   /// Decides; a write is under way until `written` or `failed`. `wall` goes into the Lease for people to read.
   [[nodiscard]] election_step next(instant now, api::time_point wall);
   /// Ends the leading of one that could not renew in time; `next` does so, too.
@@ -120,6 +131,8 @@ private:
     bool doubted = false; ///< there was one
   };
   std::map<std::string, ended> gone_; ///< processes, by identity
+  health::host_rank rank_ = health::host_rank::fit;
+  std::map<std::string, health::host_rank> other_ranks_;
   bool leading_ = false, resigned_ = false;
   bool writing_ = false;
   bool renewing_ = false;               ///< The write in progress continues `term_`.

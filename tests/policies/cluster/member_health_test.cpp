@@ -43,5 +43,15 @@ TEST_F(member_health_test, membership_needs_a_record_and_links) {
   EXPECT_FALSE(links_prove_membership({6, "newer", false}, nodes, {1, 2, 3}));
 }
 
+TEST_F(member_health_test, a_node_that_is_cut_off_reports_itself) {
+  for (const auto& node : {server, agent}) {
+    const auto found = missing_members(node, nodes, {}, false);
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_EQ(found[0].reason, "NodeIsolated");
+    EXPECT_EQ(found[0].subject, "nodes/" + node.name);
+  }
+  EXPECT_EQ(missing_members(server, nodes, {2, 4, 5}, false).at(0).subject, "nodes/c");
+}
+
 } // namespace
 } // namespace troupe::policies::cluster

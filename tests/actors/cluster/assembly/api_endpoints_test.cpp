@@ -20,7 +20,7 @@ class api_endpoints_test : public api_fixture {
 public:
   void start(std::vector<std::uint64_t> ids) {
     start_api();
-    api_endpoints_config config{.node_id = 1, .service = kubernetes_service({})};
+    api_endpoints_config config{.node_id = 1, .service = kubernetes_service({}), .fitness = env->fitness()};
     endpoints = own(caf::actor_cast<caf::actor>(sys.spawn(api_endpoints, dir, std::move(config))));
     tell(ids);
   }
@@ -61,6 +61,20 @@ public:
   }
   caf::actor endpoints;
 };
+
+TEST_F(api_endpoints_test, omit_an_impaired_server_unless_all_are_impaired) {
+  start({1, 2});
+  process(2);
+  host_ranking ranking;
+  ranking.unfit[1] = host_rank::impaired;
+  env->fitness()->set_ranking(ranking);
+  pass(100ms);
+  EXPECT_EQ(endpoint_list(), (strings{"10.0.0.2:6443"}));
+  ranking.unfit[2] = host_rank::impaired;
+  env->fitness()->set_ranking(ranking);
+  pass(100ms);
+  EXPECT_EQ(endpoint_list().size(), 2U);
+}
 
 TEST_F(api_endpoints_test, follow_the_living_control_plane_nodes) {
   start({1});

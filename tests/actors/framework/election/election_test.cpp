@@ -323,5 +323,40 @@ TEST_F(election_test, renews_once_in_five_seconds) {
   EXPECT_EQ(after - before, 10) << "nobody else writes";
 }
 
+TEST_F(election_test, an_impaired_holder_is_replaced_only_by_a_fit_candidate) {
+  start();
+  auto& a = add(1);
+  pass(100ms);
+  auto& b = add(2);
+  meet();
+  host_ranking ranking;
+  ranking.unfit[1] = ranking.unfit[2] = host_rank::impaired;
+  env->fitness()->set_ranking(ranking);
+  pass(20s);
+  EXPECT_EQ(b.starts, 0);
+  a.cut = true;
+  ranking.unfit.erase(2);
+  env->fitness()->set_ranking(ranking);
+  pass(2s);
+  EXPECT_EQ(a.running, 0);
+  EXPECT_EQ(b.running, 1);
+}
+
+TEST_F(election_test, a_holder_that_seems_unavailable_stays_while_it_renews) {
+  start();
+  auto& a = add(1);
+  pass(100ms);
+  auto& b = add(2);
+  meet();
+  host_ranking ranking;
+  ranking.unfit[1] = host_rank::unavailable;
+  env->fitness()->set_ranking(ranking);
+  pass(21s);
+  EXPECT_EQ(b.starts, 0);
+  a.cut = true;
+  pass(9s);
+  EXPECT_EQ(b.running, 1);
+}
+
 } // namespace
 } // namespace troupe::actors::election

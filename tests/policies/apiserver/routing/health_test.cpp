@@ -26,7 +26,7 @@ TEST(health, skips_excluded_checks) {
   const std::vector<std::string> excluded{"etcd", "other"};
   const auto response = check_health("/readyz", without_store, true, excluded);
   EXPECT_EQ(response.code, 200);
-  EXPECT_EQ(response.ran.size(), 4U);
+  EXPECT_EQ(response.ran.size(), 5U);
   EXPECT_THAT(response.text, HasSubstr("[+]etcd excluded: ok\n"));
   EXPECT_THAT(response.text, HasSubstr("no matches for \"other\""));
 }
@@ -35,6 +35,14 @@ TEST(health, runs_a_single_check) {
   EXPECT_EQ(check_health("/readyz/ping", without_store, false, {}).code, 200);
   EXPECT_EQ(check_health("/livez/etcd", without_store, false, {}).code, 500);
   EXPECT_EQ(check_health("/readyz/other", ready, false, {}).code, 404);
+}
+
+TEST(health, an_impairment_fails_only_readiness) {
+  const server_health full{true, true, true, "the disk is full"};
+  EXPECT_THAT(check_health("/readyz", full, false, {}).text, HasSubstr("[-]host failed: the disk is full\n"));
+  EXPECT_EQ(check_health("/readyz/host", full, false, {}).code, 500);
+  EXPECT_EQ(check_health("/livez", full, false, {}).code, 200);
+  EXPECT_EQ(check_health("/healthz", full, false, {}).code, 200);
 }
 
 } // namespace

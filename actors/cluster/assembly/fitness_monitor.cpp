@@ -1,0 +1,284 @@
+#include "actors/cluster/assembly/fitness_monitor.hpp"
+#include "actors/cluster/link/messages.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/client.hpp"
+#include "actors/store/interface/quorum_probe.hpp"
+#include "policies/cluster/peer_fitness.hpp"
+#include <algorithm>
+#include <caf/actor_clock.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+using policies::cluster::fitness_notice;
+using policies::cluster::notice_role;
+
+using fitness_monitor_actor = caf::typed_actor<
+    /// The node records have changed.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// The impairments of this host may have changed.
+    caf::reacts_to<fitness_changed_atom>>;
+
+/// It sends messages only to control-plane nodes, so a worker cannot address it.
+struct fitness_monitor_state {
+  static inline const char* name = "fitness_monitor";
+  using self_pointer = stateful<fitness_monitor_state, fitness_monitor_actor::base>*;
+  using marker_role = typed_role<caf::actor>;
+  explicit fitness_monitor_state(self_pointer s) : self(s) {}
+  /// A restarted monitor does not know what this one has published.
+  ~fitness_monitor_state() {
+    if (!fitness || fitness->is_stopping()) return;
+    publish({});
+    rank_providers({});
+  }
+
+  struct watched_peer : policies::cluster::peer_fitness {
+    std::string subject;
+    bool control_plane = false, serves_api = false, is_candidate = false;
+    caf::actor presence; ///< Null without a link
+  };
+
+  void members_changed(const node_list& nodes);
+  void watch_peer(std::uint64_t id);
+  void forget_peer(std::uint64_t id);
+  void notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider);
+  void probe_servers();
+  void ping(std::uint64_t id, const caf::actor& target);
+  void schedule_update();
+  void update();
+  void update_ranks();
+  void publish(std::set<std::string> wanted);
+  void rank_providers(std::map<std::uint64_t, host_rank> wanted);
+  void stop(const caf::error& reason);
+
+  self_pointer self;
+  directory::directory_actor directory;
+  policies::cluster::node_identity own;
+  std::shared_ptr<host_fitness> fitness;
+  std::shared_ptr<void> subscription;
+  std::unique_ptr<impairment_flag> restart_loop;
+  health::reporter problems;
+  std::map<std::uint64_t, watched_peer> peers;
+  caf::actor presence; ///< Provides the roles of the notices, because every peer may address it already.
+  std::set<std::string> published;
+  std::map<std::uint64_t, host_rank> ranks; ///< As the directory knows them
+  store::store_actor member;
+  store::quorum_probe quorum;
+  bool has_several_servers = false; ///< Otherwise no host could take over, so nothing is probed.
+  bool is_update_due = false;
+  actor_timer probe_timer{self->core(), "probe_servers", [this] { probe_servers(); }};
+  actor_timer restart_timer{self->core(), "check_restarts", [this] { update(); }};
+};
+
+void fitness_monitor_state::members_changed(const node_list& nodes) {
+  using kind = policies::cluster::component;
+  std::set<std::uint64_t> obsolete;
+  for (const auto& each : peers)
+    obsolete.insert(each.first);
+  for (const auto& node : nodes) {
+    const bool is_candidate =
+        node.has(kind::scheduler) || node.has(kind::controller_manager) || node.has(kind::cloud_controller);
+    if (node.removed || node.id == own.id || !(own.control_plane || node.control_plane || is_candidate)) continue;
+    if (obsolete.erase(node.id) == 0) watch_peer(node.id);
+    auto& peer = peers[node.id];
+    peer.subject = "nodes/" + node.name;
+    peer.control_plane = node.control_plane;
+    peer.serves_api = node.has(kind::apiserver);
+    peer.is_candidate = is_candidate;
+  }
+  for (const auto id : obsolete)
+    forget_peer(id);
+  has_several_servers = std::ranges::count_if(nodes, [](const auto& n) { return n.control_plane && !n.removed; }) > 1;
+  if (has_several_servers) probe_timer.start(store::quorum_probe::interval);
+  schedule_update();
+}
+
+void fitness_monitor_state::watch_peer(std::uint64_t id) {
+  const dependencies needs(self, directory);
+  needs.watch(roles::presence(id), [this, id](const caf::actor& provider) {
+    peers.at(id).presence = provider;
+    peers.at(id).unanswered_pings = 0;
+    schedule_update();
+  });
+  for (const auto notice : policies::cluster::fitness_notices)
+    needs.watch(marker_role(notice_role(id, notice)),
+                [this, id, notice](const caf::actor& provider) { notice_changed(id, notice, provider); });
+}
+
+void fitness_monitor_state::forget_peer(std::uint64_t id) {
+  const dependencies needs(self, directory);
+  needs.forget(roles::presence(id));
+  for (const auto notice : policies::cluster::fitness_notices)
+    needs.forget(marker_role(notice_role(id, notice)));
+  problems.clear(health::node_restarting, peers.at(id).subject);
+  problems.clear(health::node_unreachable, peers.at(id).subject);
+  peers.erase(id);
+}
+
+void fitness_monitor_state::notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider) {
+  auto& peer = peers.at(id);
+  const auto now = self->clock().now();
+  if (provider) {
+    peer.notices.insert(notice);
+    if (notice == fitness_notice::reporting) peer.restarts.linked(caf::to_string(provider.node()), now);
+    if (notice == fitness_notice::stopping) peer.restarts.stop_announced();
+  } else {
+    peer.notices.erase(notice);
+    if (notice == fitness_notice::reporting) peer.restarts.unlinked(now);
+  }
+  schedule_update();
+}
+
+/// An I/O thread sends the heartbeats of a link, so they continue while all actors of a process are blocked.
+void fitness_monitor_state::probe_servers() {
+  if (has_several_servers) probe_timer.start(store::quorum_probe::interval);
+  if (has_several_servers && own.control_plane)
+    quorum.tick(self->core(), member);
+  else
+    quorum.confirm();
+  for (auto& [id, peer] : peers) {
+    const bool is_probed = has_several_servers && peer.control_plane && peer.presence;
+    peer.unanswered_pings = is_probed ? peer.unanswered_pings + 1 : 0;
+    if (is_probed) ping(id, peer.presence);
+  }
+  update();
+}
+
+void fitness_monitor_state::ping(std::uint64_t id, const caf::actor& target) {
+  const caf::timespan timeout = 3 * store::quorum_probe::interval;
+  self->request(target, timeout, status_atom::value)
+      .then(
+          [this, id](bool) {
+            if (const auto found = peers.find(id); found != peers.end()) found->second.unanswered_pings = 0;
+          },
+          [id](caf::error& error) {
+            spdlog::debug("fitness_monitor: ping_failed node={} error=\"{}\"", id, text_of(error));
+          });
+}
+
+/// A link that opens or closes changes several roles at once.
+void fitness_monitor_state::schedule_update() {
+  if (!std::exchange(is_update_due, true)) self->defer("update", [this] { update(); });
+}
+
+void fitness_monitor_state::update() {
+  is_update_due = false;
+  std::set<std::string> wanted{notice_role(own.id, fitness_notice::reporting)};
+  if (fitness->is_stopping()) wanted.insert(notice_role(own.id, fitness_notice::stopping));
+  if (fitness->is_impaired()) wanted.insert(notice_role(own.id, fitness_notice::impaired));
+  if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
+  const auto now = self->clock().now();
+  for (const auto& [id, peer] : peers) {
+    const bool is_looping = peer.restarts.is_looping(now);
+    if (is_looping) {
+      wanted.insert(notice_role(id, fitness_notice::restarting));
+      restart_timer.start(std::chrono::seconds(1));
+    }
+    if (!peer.control_plane && peer.is_candidate && peer.notices.contains(fitness_notice::impaired))
+      wanted.insert(notice_role(id, fitness_notice::impaired_worker));
+    problems.set(health::node_restarting, peer.subject,
+                 is_looping ? "the node's process has exited unexpectedly at least three times in a row" : "");
+    // Only the quorum shows that the fault is not on this side of the link.
+    if (peer.is_stuck() && own.control_plane && !quorum.lost())
+      problems.raise(health::node_unreachable, peer.subject, "this member is linked, but its process does not respond",
+                     std::chrono::seconds(4));
+    else
+      problems.clear(health::node_unreachable, peer.subject);
+  }
+  publish(std::move(wanted));
+  update_ranks();
+}
+
+void fitness_monitor_state::update_ranks() {
+  host_ranking ranking;
+  std::set<std::uint64_t> impaired;
+  auto best_server = host_rank::unavailable;
+  for (const auto& [id, peer] : peers) {
+    if (peer.rank() != host_rank::fit) ranking.unfit[id] = peer.rank();
+    if (peer.presence && peer.is_impaired()) impaired.insert(id);
+    if (peer.presence && peer.serves_api) best_server = std::min(best_server, peer.rank());
+  }
+  rank_providers(ranking.unfit);
+  if (own.control_plane ? quorum.lost() : best_server == host_rank::unavailable)
+    ranking.unfit[own.id] = host_rank::unavailable;
+  else if (fitness->is_impaired())
+    ranking.unfit[own.id] = host_rank::impaired;
+  ranking.has_fit_server = best_server == host_rank::fit;
+  fitness->set_impaired_peers(std::move(impaired));
+  fitness->set_ranking(std::move(ranking));
+}
+
+void fitness_monitor_state::publish(std::set<std::string> wanted) {
+  if (!presence) return;
+  for (const auto& role : wanted)
+    if (published.erase(role) == 0) directory::offer(directory, marker_role(role), presence);
+  for (const auto& role : published)
+    directory::offer(directory, marker_role(role), caf::actor());
+  published = std::move(wanted);
+}
+
+void fitness_monitor_state::rank_providers(std::map<std::uint64_t, host_rank> wanted) {
+  if (wanted == ranks) return;
+  const auto send_rank = [this](std::uint64_t id, host_rank rank) {
+    actors::notify(directory, directory::rank_atom::value, id, static_cast<std::uint32_t>(rank));
+  };
+  for (const auto& each : ranks)
+    if (!wanted.contains(each.first)) send_rank(each.first, host_rank::fit);
+  for (const auto& [id, rank] : wanted)
+    send_rank(id, rank);
+  ranks = std::move(wanted);
+}
+
+/// Delays the shutdown briefly, so that the notice of a planned stop is sent before the links close.
+void fitness_monitor_state::stop(const caf::error& reason) {
+  if (!fitness->is_stopping() || peers.empty()) return self->quit(reason);
+  self->after("stop", std::chrono::milliseconds(50), [this, reason] { self->quit(reason); });
+}
+
+fitness_monitor_actor::behavior_type fitness_monitor(fitness_monitor_state::self_pointer self,
+                                                     const environment_ptr& env,
+                                                     const directory::directory_actor& directory,
+                                                     const policies::cluster::node_identity& own) {
+  auto& s = self->state;
+  s.directory = directory;
+  s.own = own;
+  s.fitness = env->fitness();
+  s.subscription = s.fitness->subscribe(self->core().subscriber());
+  s.restart_loop = std::make_unique<impairment_flag>(s.fitness, impairment::restart_loop);
+  s.problems = health::reporter(*self);
+  self->set_exit_handler([&s](caf::exit_msg& message) { s.stop(message.reason); });
+  const dependencies needs(self, directory);
+  needs.subscribe(roles::saved_roster);
+  if (own.control_plane) needs.bind(roles::store_shard(0), s.member);
+  needs.bind(roles::presence(own.id), s.presence, [&s] {
+    s.published.clear(); // The directory removes the roles of a provider that exits.
+    s.schedule_update();
+  });
+  needs.watch(typed_role<caf::actor>(notice_role(own.id, fitness_notice::restarting)),
+              [&s](const caf::actor& observer) { s.restart_loop->set(static_cast<bool>(observer)); });
+  tell_state(self, [&s] {
+    return api::json::object{{"stepsAside", s.fitness->steps_aside()},
+                             {"unfitPeers", s.ranks.size()},
+                             {"notices", listed(s.published, [](const auto& r) { return api::json::string(r); })}};
+  });
+  return {
+      [&s](nodes_atom, const shared<node_list>& nodes) { s.members_changed(*nodes); },
+      [&s](fitness_changed_atom) { s.schedule_update(); },
+  };
+}
+
+} // namespace
+
+caf::actor spawn_fitness_monitor(caf::local_actor& parent, const environment_ptr& env,
+                                 const directory::directory_actor& directory,
+                                 const policies::cluster::node_identity& own) {
+  return any_actor(parent.spawn(fitness_monitor, env, directory, own)).handle();
+}
+
+} // namespace troupe::actors::cluster

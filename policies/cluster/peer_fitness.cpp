@@ -1,0 +1,57 @@
+#include "policies/cluster/peer_fitness.hpp"
+#include <array>
+#include <fmt/format.h>
+#include <utility>
+
+namespace troupe::policies::cluster {
+
+std::string notice_role(std::uint64_t node, fitness_notice notice) {
+  constexpr std::array names{"reporting", "stopping", "impaired", "no-quorum", "restarting", "impaired-worker"};
+  return fmt::format("{}{}/{}", notice_role_prefix, node, names.at(static_cast<std::size_t>(notice)));
+}
+
+bool is_worker_notice(std::uint64_t worker, std::string_view role) {
+  if (!role.starts_with(notice_role_prefix)) return false;
+  return role == notice_role(worker, fitness_notice::reporting) ||
+         role == notice_role(worker, fitness_notice::stopping) || role == notice_role(worker, fitness_notice::impaired);
+}
+
+void restart_history::note_change(instant now) {
+  if (now >= changed_at_ + stable_time) restarts_ = 0;
+  changed_at_ = now;
+}
+
+void restart_history::linked(const std::string& process, instant now) {
+  is_linked_ = true;
+  if (process == process_) return;
+  if (!process_.empty() && !is_planned_) {
+    note_change(now);
+    ++restarts_;
+  }
+  process_ = process;
+  is_planned_ = was_unlinked_ = false;
+}
+
+void restart_history::unlinked(instant now) {
+  is_linked_ = false;
+  // A link that keeps failing must not prolong the loop.
+  if (!std::exchange(was_unlinked_, true) && !is_planned_) note_change(now);
+}
+
+bool restart_history::is_looping(instant now) const {
+  // The third exit is counted before the next process confirms it, so that this process gets no duties.
+  const auto exits = restarts_ + (is_linked_ || is_planned_ ? 0U : 1U);
+  return exits >= 3 && now < changed_at_ + stable_time;
+}
+
+bool peer_fitness::is_impaired() const {
+  return notices.contains(fitness_notice::impaired) || notices.contains(fitness_notice::impaired_worker) ||
+         notices.contains(fitness_notice::restarting);
+}
+
+health::host_rank peer_fitness::rank() const {
+  if (is_stuck() || notices.contains(fitness_notice::no_quorum)) return health::host_rank::unavailable;
+  return is_impaired() ? health::host_rank::impaired : health::host_rank::fit;
+}
+
+} // namespace troupe::policies::cluster

@@ -1,0 +1,61 @@
+#pragma once
+#include "policies/framework/health/host_rank.hpp"
+#include <chrono>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace troupe::policies::cluster {
+
+/// A fact about a node. Hosts publish it by offering a role, which an older release ignores.
+enum class fitness_notice : std::uint8_t {
+  reporting,       ///< The node's process publishes notices.
+  stopping,        ///< The process stops on purpose.
+  impaired,        ///< The node has an impairment.
+  no_quorum,       ///< The control-plane node cannot read the store.
+  restarting,      ///< From a peer: the node is in a restart loop.
+  impaired_worker, ///< From a control-plane node: repeats `impaired`, because workers have no links to each other.
+};
+inline constexpr fitness_notice fitness_notices[] = {fitness_notice::reporting,  fitness_notice::stopping,
+                                                     fitness_notice::impaired,   fitness_notice::no_quorum,
+                                                     fitness_notice::restarting, fitness_notice::impaired_worker};
+inline constexpr std::string_view notice_role_prefix = "fitness/";
+
+[[nodiscard]] std::string notice_role(std::uint64_t node, fitness_notice notice);
+/// Returns whether the role is a notice that this worker may publish.
+[[nodiscard]] bool is_worker_notice(std::uint64_t worker, std::string_view role);
+
+/// Detects a restart loop from the links to one peer. A new link to the same process is not a restart.
+class restart_history {
+public:
+  using instant = std::chrono::steady_clock::time_point;
+  /// A process that stays up or down for this long ends the loop.
+  static constexpr std::chrono::seconds stable_time{20};
+
+  void linked(const std::string& process, instant now);
+  void unlinked(instant now);
+  void stop_announced() { is_planned_ = true; }
+  [[nodiscard]] bool is_looping(instant now) const;
+
+private:
+  void note_change(instant now);
+
+  std::string process_;
+  instant changed_at_{};
+  std::uint64_t restarts_ = 0;
+  bool is_planned_ = false, is_linked_ = false, was_unlinked_ = false;
+};
+
+/// What a host knows about one peer.
+struct peer_fitness {
+  std::set<fitness_notice> notices;
+  restart_history restarts;
+  /// Counts pings and not time, so that a process that was paused does not blame its peers.
+  std::uint64_t unanswered_pings = 0;
+
+  [[nodiscard]] bool is_stuck() const { return unanswered_pings > 3; }
+  [[nodiscard]] bool is_impaired() const;
+  [[nodiscard]] health::host_rank rank() const;
+};
+
+} // namespace troupe::policies::cluster

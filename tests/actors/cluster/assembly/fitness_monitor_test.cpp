@@ -1,0 +1,72 @@
+#include "actors/cluster/assembly/fitness_monitor.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "tests/support/actor_fixture.hpp"
+
+namespace troupe::actors::cluster {
+namespace {
+
+struct pinged_host_state {
+  static inline const char* name = "pinged_host";
+};
+
+/// The monitor runs on the worker 3, which is linked to the servers 1 and 2.
+struct fitness_monitor_test : actor_fixture {
+  void SetUp() override {
+    for (const std::uint64_t id : {1U, 2U, 3U}) {
+      hosts[id] = own(sys.spawn([this, id](stateful<pinged_host_state>*) -> caf::behavior {
+        return {[this, id](status_atom) -> caf::result<bool> {
+          if (stuck == id) return caf::delegated<bool>();
+          return true;
+        }};
+      }));
+      offer_from(id, "node/" + std::to_string(id));
+      if (id != 3) offer_from(id, "apiserver");
+    }
+    const auto monitor = own(spawn_fitness_monitor(*self.ptr(), env, dir, {3, "w", false}));
+    actors::notify(monitor, nodes_atom::value, share(node_list{{1, "a", true}, {2, "b", true}, {3, "w", false}}));
+    run();
+  }
+  void offer_from(std::uint64_t id, const std::string& role) {
+    actors::notify(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(hosts[id]), id);
+    run();
+  }
+  bool is_provider(std::uint64_t id, const std::string& role) {
+    const auto found = ask<caf::strong_actor_ptr>(dir, status_atom::value, role).value_or(nullptr);
+    return found && found->id() == hosts[id].id();
+  }
+
+  std::map<std::uint64_t, caf::actor> hosts;
+  std::uint64_t stuck = 0;
+};
+
+TEST_F(fitness_monitor_test, a_worker_uses_the_server_with_the_best_rank) {
+  offer_from(1, "fitness/1/impaired");
+  EXPECT_TRUE(env->fitness()->is_peer_impaired(1));
+  EXPECT_TRUE(is_provider(2, "apiserver"));
+  offer_from(2, "fitness/2/no-quorum");
+  EXPECT_TRUE(is_provider(1, "apiserver"));
+}
+
+TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_back) {
+  stuck = 1;
+  pass(std::chrono::seconds(5));
+  EXPECT_TRUE(is_provider(1, "apiserver"));
+  pass(std::chrono::seconds(4));
+  EXPECT_TRUE(is_provider(2, "apiserver"));
+  stuck = 0;
+  pass(std::chrono::seconds(5));
+  EXPECT_EQ(env->fitness()->rank_of(1), host_rank::fit);
+  EXPECT_TRUE(is_provider(2, "apiserver"));
+}
+
+TEST_F(fitness_monitor_test, a_host_in_a_restart_loop_steps_aside_while_a_server_is_fit) {
+  offer_from(1, "fitness/3/restarting");
+  EXPECT_TRUE(is_provider(3, "fitness/3/impaired"));
+  EXPECT_TRUE(env->fitness()->steps_aside());
+  offer_from(1, "fitness/1/impaired");
+  offer_from(2, "fitness/2/impaired");
+  EXPECT_FALSE(env->fitness()->steps_aside());
+}
+
+} // namespace
+} // namespace troupe::actors::cluster
