@@ -46,6 +46,8 @@ void kubelet_state::start(directory::directory_actor dir, node_context_ptr ctx) 
     if (const auto uid = pods_.on_actor_down(down); !uid.empty()) statics_.on_pod_ended(uid);
   });
   for (const auto& problem : config.host_problems) context_.problems.raise(problem);
+  fitness_subscription_ = context_.ctx->env->fitness()->subscribe(self->core().subscriber());
+  node_.on_fitness_changed();
   const dependencies needs(self, context_.host_directory);
   needs.bind(roles::api_server, context_.api_server, [this] {
     node_.sync_status(); // The cluster may have been restored from a backup that lacks the Node.
@@ -90,6 +92,7 @@ void kubelet_state::on_retry_timer() {
   start_task(reconciler_.take_inventory());
   start_task(node_.register_node());
   pods_.admit_pods();
+  if (node_.host().disk_hung || node_.host().disk_full) node_.sync_status();
 }
 
 caf::result<shared<apiserver::reply>> kubelet_state::call_api(const apiserver::call_ptr& call) {
@@ -132,6 +135,7 @@ kubelet_inside::behavior_type kubelet_state::handlers() {
         });
       },
       [this](pressure_atom, const node_rules::node_pressure& pressure) { node_.set_pressure(pressure); },
+      [this](fitness_changed_atom) { node_.on_fitness_changed(); },
       [this](host_shutdown_atom, bool down) {
         node_.change_host([&](host_status& host) { host.shutting_down = down; });
       },

@@ -34,6 +34,7 @@ private:
   log_rotator logs_{context_};
   pod_reconciler reconciler_{context_, pods_, statics_, logs_};
   volume_agents volume_agents_{context_};
+  std::shared_ptr<void> fitness_subscription_;
 };
 
 /// `system.spawn(kubelet, environment, directory, config)`; offer it as "kubelet/<node>".

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/fitness.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/volume_agent.hpp"
 #include "actors/kubelet/device_plugins.hpp"
@@ -50,6 +51,8 @@ using kubelet_inside = kubelet_actor::extend_with<pod_parent_actor, pod_control_
     caf::reacts_to<load_atom, shared<pod_list>, bool>,
     /// From the pod resources API.
     reads_active_pods,
+    /// The host's impairments have changed.
+    caf::reacts_to<fitness_changed_atom>,
     /// From the device manager.
     caf::reacts_to<device_capacity_atom, policies::node::device_amounts>>;
 

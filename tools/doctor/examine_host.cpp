@@ -25,9 +25,11 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
+#include <sys/wait.h>
 
 namespace troupe::tools::doctor {
 
@@ -160,27 +162,67 @@ rules::network_facts read_network(const cluster_config& node, bool is_member) {
           actors::network::pod_mtu(node.instance, address, node.network), cidr_overlaps(node), is_member};
 }
 
-/// Measures in the nearest directory that exists. The test file has no name, so it cannot be left behind.
-rules::disk_facts measure_disk(const std::string& data_dir) {
+struct timed_sync {
+  api::duration took{};
+  std::int64_t error_number = 0;
+};
+
+/// Runs in a forked child, so it must not allocate. The test file has no name, so it cannot be left behind.
+[[noreturn]] void send_timed_syncs(const char* directory, int results) {
   using clock = std::chrono::steady_clock;
-  constexpr std::size_t writes_max = 100;
+  constexpr int writes_max = 100;
+  // A child that hangs must not keep the command's output open.
+  ::dup2(results, 0);
+  ::closefrom(1);
+  const int file = ::open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  std::array<char, 4096> block{};
+  block.fill('x');
+  const auto end = clock::now() + std::chrono::seconds(2);
+  for (int i = 0; i < writes_max && clock::now() < end; ++i) {
+    const auto start = clock::now();
+    timed_sync result;
+    if (file < 0 || ::write(file, block.data(), block.size()) < 0 || ::fdatasync(file) != 0)
+      result.error_number = errno;
+    result.took = std::chrono::duration_cast<api::duration>(clock::now() - start);
+    if (::write(0, &result, sizeof result) < 0 || result.error_number != 0) break;
+  }
+  ::_exit(0);
+}
+
+/// A child process does the writes, because a process cannot exit while one of its threads waits for a hung disk.
+void measure_syncs(rules::disk_facts& out) {
+  constexpr int timeout_ms = 5'000;
+  std::array<int, 2> ends{-1, -1};
+  const pid_t child = ::pipe2(ends.data(), O_CLOEXEC) == 0 ? ::fork() : -1;
+  if (child == 0) send_timed_syncs(out.directory.c_str(), ends[1]);
+  if (child < 0) out.error = files::errno_failure("fork").value().message();
+  net::process::fd reading(ends[0]), writing(ends[1]);
+  writing.reset();
+  if (child < 0) return;
+  for (timed_sync result;;) {
+    pollfd event{reading.number(), POLLIN, 0};
+    const int ready = ::poll(&event, 1, timeout_ms);
+    if (ready < 0 && errno == EINTR) continue;
+    out.is_hung = ready == 0;
+    if (out.is_hung) return;
+    if (::read(reading.number(), &result, sizeof result) <= 0) break;
+    out.syncs.push_back(result.took);
+    if (result.error_number == 0) continue;
+    out.error = "write: " + std::generic_category().message(static_cast<int>(result.error_number));
+    out.syncs.clear();
+  }
+  ::waitpid(child, nullptr, 0);
+}
+
+/// Measures in the nearest directory that exists.
+rules::disk_facts measure_disk(const std::string& data_dir) {
   auto directory = std::filesystem::absolute(data_dir);
   while (!files::exists(directory))
     directory = directory.parent_path();
   struct statvfs space{};
   ::statvfs(directory.c_str(), &space);
   rules::disk_facts out{directory, space.f_bavail * space.f_frsize, space.f_blocks * space.f_frsize, {}, {}};
-  const net::process::fd file(::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
-  const std::string block(4096, 'x');
-  for (const auto end = clock::now() + std::chrono::seconds(2); out.syncs.size() < writes_max && clock::now() < end;) {
-    const auto start = clock::now();
-    if (!file || !kubectl::write_all(file.number(), block) || ::fdatasync(file.number()) != 0) {
-      out.error = files::errno_failure("write").value().message();
-      out.syncs.clear();
-      break;
-    }
-    out.syncs.push_back(std::chrono::duration_cast<api::duration>(clock::now() - start));
-  }
+  measure_syncs(out);
   return out;
 }
 

@@ -74,6 +74,7 @@ std::shared_ptr<void> guarded_disk::guard(const path& data_dir) {
     add(name, false);
   for (const auto* name : recovery_file::all)
     add(name, true);
+  const std::scoped_lock content_lock(content_mutex_);
   data_dir_ = data_dir;
   entries_ = all;
   ++revision_;
@@ -81,7 +82,7 @@ std::shared_ptr<void> guarded_disk::guard(const path& data_dir) {
 }
 
 void guarded_disk::release() {
-  const std::scoped_lock lock(mutex_);
+  const std::scoped_lock lock(mutex_), content_lock(content_mutex_);
   entries_.reset();
 }
 
@@ -114,17 +115,18 @@ void guarded_disk::repair(bool scrub, const std::function<void(const file_damage
 }
 
 std::uint64_t guarded_disk::revision() {
-  const std::scoped_lock lock(mutex_);
+  const std::scoped_lock lock(content_mutex_);
   return revision_;
 }
 
 std::optional<std::string> guarded_disk::remembered(const path& file) {
-  const std::scoped_lock lock(mutex_);
+  const std::scoped_lock lock(content_mutex_);
   const auto all = entries_.lock();
   return all && all->contains(file) ? all->at(file).content : std::nullopt;
 }
 
 error_or<> guarded_disk::remember(const path& file, std::optional<std::string_view> content, error_or<> written) {
+  const std::scoped_lock lock(content_mutex_);
   if (const auto all = entries_.lock(); written && all && all->contains(file)) {
     all->at(file).content = content;
     all->at(file).verified_at.reset();

@@ -83,11 +83,13 @@ private:
   using entries = std::map<path, entry>;
 
   [[nodiscard]] std::optional<std::string> remembered(const path& file);
-  /// The caller holds the mutex.
+  /// The caller holds `mutex_`.
   error_or<> remember(const path& file, std::optional<std::string_view> content, error_or<> written);
 
   net::certificates::disk* disk_;
-  std::mutex mutex_;
+  std::mutex mutex_; ///< Orders the writers, and is held while they wait for the disk.
+  /// Readers take only this one, so that a hung write does not block them. Changing what they read needs both.
+  std::mutex content_mutex_;
   path data_dir_;
   std::weak_ptr<entries> entries_;
   std::uint64_t revision_ = 0;

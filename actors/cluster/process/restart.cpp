@@ -1,4 +1,5 @@
 #include "actors/cluster/process/restart.hpp"
+#include "net/process/queued_log.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
@@ -39,6 +40,7 @@ int restarter::restart(int ready_fd, const char* binary) const {
   for (auto& word : words)
     argv.push_back(word.data());
   argv.push_back(nullptr);
+  net::process::flush_process_log();
   std::fflush(nullptr);
   ::execv(binary, argv.data());
   fmt::print(stderr, "troupe: cannot restart the node: {}\n", std::strerror(errno));

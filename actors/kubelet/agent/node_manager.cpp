@@ -139,6 +139,16 @@ void node_manager::set_pressure(const rules::node_pressure& now) {
   sync_status();
 }
 
+void node_manager::on_fitness_changed() {
+  const auto& fitness = *context_.ctx->env->fitness();
+  const bool hung = fitness.has(impairment::disk_hung), full = fitness.has(impairment::disk_full);
+  if (hung == host_.disk_hung && full == host_.disk_full) return;
+  host_.disk_hung = hung;
+  host_.disk_full = full;
+  // An update that has already started may be waiting for the disk.
+  if (node_ && context_.api_server) start_task(update_node_status());
+}
+
 void node_manager::sync_status() {
   if (node_ && context_.api_server && !status_busy_) start_task(update_node_status());
 }
@@ -155,7 +165,34 @@ void node_manager::merge_conditions(const api::json::object& status) {
   corev1::node_status_editor(reported_).set_conditions(conditions);
 }
 
+task<> node_manager::read_runtime() {
+  const auto round = status_round_;
+  auto health = co_await check_runtime();
+  std::vector<rules::node_image> images;
+  try {
+    const auto present = co_await context_.cri().list_images();
+    images = node_images_of(*present);
+  } catch (const request_error& error) {
+    health = runtime_down(error.cause());
+  }
+  if (round != status_round_ || host_.disk_hung) co_return;
+  runtime_problem_ = std::move(health.problem);
+  images_ = std::move(images);
+}
+
+rules::node_health node_manager::current_health() const {
+  rules::node_health health;
+  health.problem = host_.shutting_down ? "node is shutting down" : runtime_problem_;
+  health.memory_pressure = host_.pressure.memory();
+  health.disk_pressure = host_.pressure.disk() || host_.disk_hung || host_.disk_full;
+  health.pid_pressure = host_.pressure.processes();
+  health.network_reason = host_.network_reason;
+  health.network_message = host_.network_message;
+  return health;
+}
+
 task<> node_manager::update_node_status() {
+  const auto round = ++status_round_;
   status_busy_ = true;
   if (!labels_written_) co_await write_node_labels();
   const auto& config = context_.config();
@@ -165,29 +202,19 @@ task<> node_manager::update_node_status() {
   cached_read.query["resourceVersion"] = "0";
   const auto get_node = share(std::move(cached_read));
   const auto found = co_await try_call(get_node, health::node_unreadable);
+  if (round != status_round_) co_return;
   const auto stored = found && found->ok() ? found->object : object_handle();
   if (stored) merge_conditions(stored->status());
   if (stored && stored->revision() > node_->revision()) node_ = stored;
   on_changed_();
 
-  auto health = co_await check_runtime();
-  std::vector<rules::node_image> images;
-  try {
-    const auto present = co_await context_.cri().list_images();
-    images = node_images_of(*present);
-  } catch (const request_error& error) {
-    health = runtime_down(error.cause());
-  }
-  if (host_.shutting_down) health.problem = "node is shutting down";
-  health.memory_pressure = host_.pressure.memory();
-  health.disk_pressure = host_.pressure.disk();
-  health.pid_pressure = host_.pressure.processes();
-  health.network_reason = host_.network_reason;
-  health.network_message = host_.network_message;
+  // The runtime may wait for a hung disk. That must not make the node unready, because its pods still serve traffic.
+  if (!host_.disk_hung) co_await read_runtime();
+  if (round != status_round_) co_return;
   const auto now = context_.now();
   auto facts = config.facts;
   facts.devices = host_.devices;
-  const auto status = rules::node_status(facts, health, std::move(images), reported_, now);
+  const auto status = rules::node_status(facts, current_health(), images_, reported_, now);
   const auto every = std::chrono::duration_cast<api::duration>(config.status_report);
   auto written = status;
   if (stored)
@@ -200,6 +227,7 @@ task<> node_manager::update_node_status() {
     // The write confirms that the Node is gone, as after a restore. A node that was removed loses its links first.
     status_busy_ = true;
     co_await wait_for(context_.self->core(), removal_time);
+    if (round != status_round_) co_return;
   }
   if (!status_busy_) co_return report_node_call(health::node_status_not_written, "");
 
@@ -212,7 +240,10 @@ task<> node_manager::update_node_status() {
     written.erase("addresses");
   const auto patch = apiserver::strategic_patch(context_.node_user(), nodes, key, {{"status", written}}, "status");
   const auto reply = co_await try_call(patch, health::node_status_not_written);
+  if (round != status_round_) co_return;
   status_busy_ = false;
+  // The write fails if the disk also hosts the store's leader, and pods keep arriving until it succeeds.
+  if ((host_.disk_hung || host_.disk_full) && (!reply || reply->code >= 500)) context_.retry_later();
   if (reply && reply->ok()) {
     reported_ = status;
     reported_at_ = context_.now();

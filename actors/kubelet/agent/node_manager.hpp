@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/agent/kubelet_context.hpp"
+#include "policies/kubelet/node/node_object.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -10,6 +11,7 @@ struct host_status {
   policies::node::device_amounts devices;
   std::string network_reason, network_message; ///< Empty if the network works
   bool shutting_down = false;
+  bool disk_hung = false, disk_full = false; ///< Of the data directory
 };
 
 /// Registers the Node, writes its status and renews its Lease.
@@ -33,6 +35,8 @@ public:
   void sync_status();
   void on_update(const informer::update& update);
   void set_pressure(const policies::node::node_pressure& now);
+  /// Reports a hung or full data directory as DiskPressure, which keeps new pods away but evicts none.
+  void on_fitness_changed();
   template <class Change> void change_host(const Change& change) {
     change(host_);
     sync_status();
@@ -43,6 +47,8 @@ private:
   task<shared<apiserver::reply>> try_call(apiserver::call_ptr call, const health::problem_kind& kind);
   void report_node_call(const health::problem_kind& kind, const std::string& cause);
   task<policies::node::node_health> check_runtime();
+  task<> read_runtime();
+  [[nodiscard]] policies::node::node_health current_health() const;
   void registered(const object_handle& stored);
   task<> write_node_labels();
   task<> update_node_status();
@@ -53,6 +59,9 @@ private:
   std::function<void()> on_registered_, on_changed_;
   object_handle node_;
   host_status host_;
+  std::string runtime_problem_;
+  std::vector<policies::node::node_image> images_;
+  std::uint64_t status_round_ = 0; ///< A status update ends early when a newer one has started.
   api::json::object reported_; ///< The status that was written last, with the conditions that others have changed
   api::time_point reported_at_{};
   bool registering_ = false, labels_written_ = false, has_lease_ = false, lease_busy_ = false, status_busy_ = false;

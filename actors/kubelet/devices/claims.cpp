@@ -391,8 +391,10 @@ task<> claims_state::wipe(std::string driver_name) {
   // It may listen again without making its socket in the registry anew.
   if (!found->second.registration.empty()) silent.insert(found->second.registration);
   drivers.erase(found);
-  (void)net::owned::directory(config.home + "/drivers").remove(driver_name);
   arm();
+  const auto known = config.home + "/drivers";
+  const auto forget_driver = [&] { (void)net::owned::directory(known).remove(driver_name); };
+  co_await workers->run(driver_name, forget_driver);
 }
 
 claims_actor::behavior_type resource_claims(claims_state::self_pointer self, environment_ptr env,

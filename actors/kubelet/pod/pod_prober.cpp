@@ -96,7 +96,9 @@ task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {
   if (!skipped) result = co_await run_check(job->spec.what, current, job->spec.timeout);
   job = find(run_id, kind);
   if (!job) co_return;
-  if (skipped || (!result.success && was_frozen())) {
+  // A container that is killed while the disk hangs cannot start again.
+  const bool is_spared = kind != probe_kind::readiness && context_.ctx->env->fitness()->has(impairment::disk_hung);
+  if (skipped || (!result.success && (is_spared || was_frozen()))) {
     job->early_retry.reset();
     schedule(*job);
   } else {

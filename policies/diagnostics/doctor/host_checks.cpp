@@ -127,6 +127,10 @@ finding check_sync_latency(const std::string& where, api::duration p99) {
 }
 
 findings check_disk(disk_facts disk) {
+  if (disk.is_hung)
+    return {check_disk_space(disk),
+            {"disk-latency", verdict::failed, "A test write in " + disk.directory + " has not returned",
+             "Check the disk and the kernel log."}};
   if (disk.syncs.empty())
     return {check_disk_space(disk),
             {"disk-latency", verdict::skipped, "Cannot write a test file in " + disk.directory,

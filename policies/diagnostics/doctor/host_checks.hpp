@@ -37,6 +37,7 @@ struct disk_facts {
   std::uint64_t free_bytes = 0, total_bytes = 0;
   std::vector<api::duration> syncs; ///< How long each test write took to become durable
   std::string error;                ///< Why `syncs` is empty
+  bool is_hung = false;             ///< A test write has not returned.
 };
 [[nodiscard]] findings check_disk(disk_facts disk);
 /// `where` names a directory or a store member.

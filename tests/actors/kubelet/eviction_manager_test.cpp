@@ -65,6 +65,23 @@ TEST_F(eviction_manager_test, a_disk_that_fills_at_once_loses_old_images_but_not
   EXPECT_EQ(rt.images, (std::set<std::string>{"imported", "new"}));
 }
 
+TEST_F(eviction_manager_test, an_impaired_disk_causes_disk_pressure_at_once_but_no_eviction) {
+  start();
+  create_pod("{}", "kept");
+  for (const auto fault : {impairment::disk_hung, impairment::disk_full}) {
+    impairment_flag flag(env->fitness(), fault);
+    flag.set(true);
+    advance(1s);
+    EXPECT_EQ(node_condition("DiskPressure"), "True");
+    advance(3min);
+    EXPECT_EQ(node_condition("Ready"), "True");
+    EXPECT_EQ(phase("kept"), "Running");
+    flag.set(false);
+    advance(1s);
+    EXPECT_EQ(node_condition("DiskPressure"), "False");
+  }
+}
+
 TEST_F(eviction_manager_test, pods_near_their_common_limit_cause_memory_pressure) {
   machine.pods_memory_limit = 500 * mebi;
   start();

@@ -52,6 +52,8 @@ TEST(doctor_host, a_disk_needs_space_and_tolerates_one_slow_sync_in_a_hundred) {
   disk.syncs.clear();
   disk.free_bytes = 1 << 20;
   EXPECT_EQ(verdicts(check_disk(disk)), "disk-space=failed disk-latency=skipped");
+  disk.is_hung = true;
+  EXPECT_EQ(verdicts(check_disk(disk)), "disk-space=failed disk-latency=failed");
   EXPECT_EQ(verdicts(check_disk({})), "disk-space=skipped disk-latency=skipped");
 }
 
