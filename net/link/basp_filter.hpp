@@ -59,6 +59,8 @@ public:
   [[nodiscard]] bool outbound(std::span<const unsigned char> in);
   /// How many bytes of what the own side sent last belong to a frame that has no end yet.
   [[nodiscard]] std::uint64_t unfinished() const noexcept { return out_.since; }
+  /// The size of the inbound frame that the filter keeps until it is complete.
+  [[nodiscard]] std::size_t buffered_bytes() const noexcept { return pending_.size() + aside_.said.size(); }
   /// How many of our actors are known as writers; at most `writers_max`.
   [[nodiscard]] std::size_t writers() const noexcept { return wrote_.size() + wrote_before_.size(); }
 

@@ -37,9 +37,10 @@ std::chrono::milliseconds since_last_byte(int fd) {
 
 } // namespace
 
-connection::connection(asio::ip::tcp::socket socket, std::chrono::milliseconds silence)
+connection::connection(asio::ip::tcp::socket socket, std::chrono::milliseconds silence,
+                       std::shared_ptr<send_budget> budget)
     : socket_(std::move(socket)), local_(socket_.get_executor()), timer_(socket_.get_executor()),
-      life_(socket_.get_executor()), soon_(socket_.get_executor()), silence_(silence) {
+      life_(socket_.get_executor()), soon_(socket_.get_executor()), silence_(silence), backlog_(std::move(budget)) {
   error_code error;
   auto remote = socket_.remote_endpoint(error);
   if (!error) address_ = text::join_host_port(from_asio(remote.address()).to_string(), remote.port());
@@ -164,6 +165,15 @@ void connection::settled() {
   });
 }
 
+void connection::set_process(const std::string& process) {
+  dispatch([self = shared_from_this(), name = process] { self->backlog_.set_process(name); });
+}
+
+std::size_t connection::queued_bytes() {
+  const std::lock_guard guard(mutex_);
+  return backlog_.bytes() + waiting_.size() + asides_.size() + partly_received_;
+}
+
 void connection::shut() {
   if (shut_) return;
   error_code ignored;
@@ -176,6 +186,7 @@ void connection::shut() {
   life_.cancel();
   soon_.cancel();
   local_.close(ignored);
+  backlog_.clear();
   if (auto closed = std::exchange(closed_, nullptr)) closed();
 }
 
@@ -219,6 +230,11 @@ void connection::read() try {
   if (clean_.capacity() > 2 * in_.size()) std::vector<unsigned char>().swap(clean_);
   clean_.clear();
   if (got.state != tls::progress::done || (filter_ && !filter_->inbound(octets(said), clean_))) return shut();
+  partly_received_ = filter_ ? filter_->buffered_bytes() : 0;
+  if (partly_received_ > backlog_.limit() / 2) {
+    overflow_ = "the link was closed, because a received message was too large for the memory budget";
+    return shut();
+  }
   const auto pass = filter_ ? asio::buffer(clean_) : asio::buffer(in_.data(), got.bytes);
   if (pass.size() == 0) return inbound();
   asio::async_write(local_, pass, [self = shared_from_this()](error_code e, std::size_t) {
@@ -233,16 +249,39 @@ void connection::read() try {
 void connection::outbound() {
   local_.async_read_some(asio::buffer(out_), [self = shared_from_this()](error_code error, std::size_t n) {
     const std::string_view said(self->out_.data(), n);
+    if (self->shut_) return;
+    if (error && self->held_) {
+      self->output_ended_ = true;
+      return;
+    }
     if (error || (self->filter_ && !self->filter_->outbound(octets(said)))) return self->shut();
-    self->pass(said);
+    const std::uint64_t open = self->filter_ ? self->filter_->unfinished() : 0;
+    if (!self->held_) {
+      self->pass(said, open);
+    } else if (!self->backlog_.push({std::string(said), open}, std::chrono::steady_clock::now())) {
+      self->overflow_ = "the link was closed, because its unsent messages exceeded the memory budget";
+      return self->shut();
+    }
+    if (self->filter_ || !self->held_) self->outbound();
   });
 }
 
+/// Sends one chunk per call, so that a long backlog does not delay other connections.
+void connection::resume_output() {
+  held_ = false;
+  if (!filter_) return outbound();
+  if (backlog_.empty()) {
+    if (output_ended_) shut();
+    return;
+  }
+  const auto next = backlog_.pop();
+  pass(next.data, next.unfinished);
+  if (!std::exchange(held_, true)) post(&connection::write);
+}
+
 /// To the peer, what CAF has said, and, where one of its frames ends, what was said past it.
-void connection::pass(std::string_view said) {
-  if (shut_) return;
-  const auto open = filter_ ? filter_->unfinished() : 0;
-  std::unique_lock guard(mutex_);
+void connection::pass(std::string_view said, std::uint64_t open) {
+  const std::lock_guard guard(mutex_);
   if (open <= said.size()) {
     waiting_ += said.substr(0, said.size() - open);
     waiting_ += std::exchange(asides_, {});
@@ -253,15 +292,16 @@ void connection::pass(std::string_view said) {
   midway_ = open > 0;
   if (!blocked_) flush();
   held_ = sent_ < passed_;
-  guard.unlock();
-  if (!held_) outbound();
 }
 
 bool connection::say(std::uint64_t to, std::string_view said, haste h) {
-  constexpr std::size_t waiting_bytes_max = 64U << 20;
   if (!knows_asides_) return false;
   std::lock_guard guard(mutex_);
-  if (shut_ || waiting_.size() - sent_ + asides_.size() + said.size() > waiting_bytes_max) return true; // It is lost.
+  if (shut_) return true;
+  if (waiting_.size() - sent_ + asides_.size() > backlog_.limit() / 4) {
+    overflow_ = "Raft messages were dropped, because the link did not send them in time";
+    return true;
+  }
   (midway_ ? asides_ : waiting_) += aside_frame(to, said);
   if (midway_ || blocked_ || write_due_) return true;
   if (h == haste::soon) {
@@ -300,9 +340,7 @@ void connection::write() {
   if (!blocked_) flush();
   const bool go_on = held_ && sent_ >= passed_; // What is said meanwhile must not keep CAF waiting without an end.
   guard.unlock();
-  if (!go_on) return;
-  held_ = false;
-  outbound();
+  if (go_on) resume_output();
 }
 
 void connection::await_writable() { await(asio::socket_base::wait_write, &connection::unblock); }

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/link/basp_filter.hpp"
+#include "net/link/send_queue.hpp"
 #include "net/tls/channel.hpp"
 #include "policies/text/error.hpp"
 #include <boost/asio/local/stream_protocol.hpp>
@@ -43,6 +44,12 @@ public:
   virtual void hear(hearer) {}
   /// Says something past CAF, from any thread; it gets lost with the connection. False: this peer would not understand.
   [[nodiscard]] virtual bool say(std::uint64_t, std::string_view, haste) { return false; }
+  /// Names the peer's process for `is_congested`.
+  virtual void set_process(const std::string&) {}
+  /// The memory of unsent and partly received messages. Thread safe.
+  [[nodiscard]] virtual std::size_t queued_bytes() { return 0; }
+  /// Describes the latest overflow of a queue since the previous call, or returns an empty string. Thread safe.
+  [[nodiscard]] virtual std::string_view take_overflow() { return {}; }
 };
 using channel_ptr = std::shared_ptr<channel>;
 
@@ -58,7 +65,7 @@ public:
   using done_handler = std::function<void(std::optional<std::string>)>;
 
   /// For `silence` see endpoint_config.
-  connection(asio::ip::tcp::socket socket, std::chrono::milliseconds silence);
+  connection(asio::ip::tcp::socket socket, std::chrono::milliseconds silence, std::shared_ptr<send_budget> budget);
 
   /// On the endpoint's thread: shakes hands, or fails after `limit`. The error is a sentence.
   void handshake(const tls::context& context, tls::role side, std::chrono::milliseconds limit, done_handler done);
@@ -70,6 +77,9 @@ public:
   void hear(hearer h) override { hearer_ = std::move(h); }
   /// What is short is sent before it returns, by the thread that says it.
   [[nodiscard]] bool say(std::uint64_t to, std::string_view said, haste h) override;
+  void set_process(const std::string& process) override;
+  [[nodiscard]] std::size_t queued_bytes() override;
+  [[nodiscard]] std::string_view take_overflow() override { return overflow_.exchange(""); }
   /// The peer has asked for HTTP by ALPN: it is no node that wants a link, but somebody with a question.
   [[nodiscard]] bool speaks_http() const noexcept { return speaks_http_; }
   /// Instead of `attach`, for such a peer: the local socket gets and gives the bytes as they are, and only its ends end
@@ -93,7 +103,7 @@ private:
   void read_peer();
   [[nodiscard]] error_or<int> begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed);
   void inbound(), read();
-  void outbound(), pass(std::string_view said);
+  void outbound(), pass(std::string_view said, std::uint64_t open), resume_output();
   void flush(), write(), write_soon(), await_writable(), unblock();
   void listen_for_life(std::chrono::steady_clock::time_point until);
   void shut();
@@ -109,7 +119,11 @@ private:
   std::function<void()> closed_;
   bool settled_ = false, speaks_http_ = false, knows_asides_ = false;
   bool listening_ = false; ///< it waits for the peer, not for the own side
-  bool held_ = false;      ///< nothing more is taken from CAF until the peer has taken what it said last
+  bool held_ = false;      ///< Further output goes to `backlog_`, or waits in the local socket of a relay.
+  bool output_ended_ = false; ///< The connection closes when `backlog_` is sent.
+  send_queue backlog_;
+  std::atomic<std::size_t> partly_received_{0};
+  std::atomic<const char*> overflow_{""};
   std::vector<char> in_, out_; ///< empty until there is traffic: strangers get none
   std::vector<unsigned char> clean_;
   hearer hearer_;

@@ -120,7 +120,7 @@ void endpoint::welcome(tcp::socket socket) {
     auto oldest = strangers_.extract(strangers_.begin());
     oldest.mapped()->close();
   }
-  auto c = std::make_shared<connection>(std::move(socket), config_.silence);
+  auto c = std::make_shared<connection>(std::move(socket), config_.silence, budget_);
   auto number = ++came_;
   strangers_.emplace(number, c);
   c->handshake(context(), tls::role::server, config_.handshake_limit,
@@ -159,7 +159,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
       }
       // As a socket that is new to the event loop: one that has connected tells with each wait that it could write.
       tcp::socket fresh(io_, protocol, a->socket.release());
-      auto c = std::make_shared<connection>(std::move(fresh), config_.silence);
+      auto c = std::make_shared<connection>(std::move(fresh), config_.silence, budget_);
       c->handshake(context(), tls::role::client, config_.handshake_limit,
                    [this, a, c](std::optional<std::string> failed) {
                      if (failed) return a->done(tl::make_unexpected(*failed));

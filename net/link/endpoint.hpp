@@ -31,6 +31,9 @@ struct endpoint_config {
   /// That have not yet. The oldest of more than so many goes: who means well needs milliseconds, so that no flood of
   /// strangers keeps him out.
   std::size_t strangers_max = 256;
+  /// The budget of all send queues. Each link can also hold a quarter of this in unsent Raft messages, and half of it
+  /// in a partly received message.
+  std::size_t queue_bytes = 256U << 20;
 };
 
 using connection_ptr = std::shared_ptr<connection>;
@@ -65,6 +68,7 @@ private:
   void let_in(const connection_ptr& c);
 
   endpoint_config config_;
+  std::shared_ptr<send_budget> budget_ = std::make_shared<send_budget>(config_.queue_bytes);
   std::function<void(connection_ptr)> accepted_;
   asio::io_context io_;
   asio::executor_work_guard<asio::io_context::executor_type> work_;

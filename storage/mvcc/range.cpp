@@ -61,6 +61,8 @@ private:
 
 namespace {
 
+bool accepts_short_page(const range_request& r) { return r.bounded_scan && r.skip_count && !r.count_only; }
+
 engine::scan_options bounds(const key_range& keys) {
   engine::scan_options o;
   o.lower = version_prefix(keys.key);
@@ -119,7 +121,7 @@ result<void> state::walk_bounded(const range_request& r, revision at, const visi
   constexpr std::size_t usual_page_bytes = 1 << 20, read_factor = 16;
   auto o = bounds(r.keys);
   if (!o.upper.empty() && o.upper <= o.lower) return {};
-  o.fill_cache = false;
+  o.fill_cache = !r.bounded_scan && r.bytes_max == 0;
   o.may_pause = true;
   const auto inner = store_->scan(kv_family, o);
   const auto page_bytes = r.bytes_max > 0 ? std::min(r.bytes_max, usual_page_bytes) : usual_page_bytes;
@@ -129,6 +131,18 @@ result<void> state::walk_bounded(const range_request& r, revision at, const visi
   page.next_key = cursor.next_key();
   page.more = page.more || !page.next_key.empty();
   return done;
+}
+
+bool state::add_to_range(const range_request& r, const live& v, range_response& out, std::size_t& page_bytes) const {
+  ++out.count;
+  if (r.count_only) return true;
+  if ((r.limit > 0 && out.count > r.limit) || (r.bytes_max > 0 && page_bytes >= r.bytes_max)) {
+    out.more = true;
+    return !r.skip_count;
+  }
+  const auto& kv = *out.kvs.emplace_back(materialize(v, !r.keys_only));
+  page_bytes += kv.key.size() + (kv.value ? kv.value->size() : 0);
+  return true;
 }
 
 result<range_response> state::range_at(const range_request& r, revision at) const {
@@ -145,20 +159,9 @@ result<range_response> state::range_at(const range_request& r, revision at) cons
     return out;
   }
   std::size_t page_bytes = 0;
-  auto visit = [&](const live& v) {
-    ++out.count;
-    if (r.count_only) return true;
-    if ((r.limit > 0 && out.count > r.limit) || (r.bytes_max > 0 && page_bytes >= r.bytes_max)) {
-      out.more = true;
-      return !r.skip_count;
-    }
-    const auto& kv = *out.kvs.emplace_back(materialize(v, !r.keys_only));
-    page_bytes += kv.key.size() + (kv.value ? kv.value->size() : 0);
-    return true;
-  };
+  auto visit = [&](const live& v) { return add_to_range(r, v, out, page_bytes); };
   const bool is_bulk = r.bytes_max > 0 || r.keys.range_end.empty();
-  const bool is_bounded =
-      r.bounded_scan && r.skip_count && !r.count_only && !r.keys.range_end.empty() && pending_.empty();
+  const bool is_bounded = accepts_short_page(r) && !r.keys.range_end.empty() && pending_.empty();
   // An explicit revision is never newer than what is committed, except the newest itself.
   auto done = is_bounded  ? walk_bounded(r, at, visit, out)
               : r.at == 0 ? walk_newest(r.keys, visit, is_bulk)
@@ -168,14 +171,44 @@ result<range_response> state::range_at(const range_request& r, revision at) cons
   return out;
 }
 
-result<range_response> state::range(const range_request& r) {
+result<revision> state::prepare_range(const range_request& r) {
   if (auto ok = check(r); !ok) return tl::unexpected(ok.error());
   auto at = r.at > 0 ? r.at : mark_.current;
   if (at > mark_.current) return failure(error{errc::future_revision, {}});
   if (auto first = readable_from(r.keys); r.at > 0 && at < first) return failure(error{errc::compacted, {}, first});
   if (r.at > 0 || !r.keys.range_end.empty())
     if (auto ok = commit(); !ok) return failure(error{errc::storage, ok.error().text()});
-  return range_at(r, at);
+  return at;
+}
+
+result<range_response> state::range(const range_request& r) {
+  const auto at = prepare_range(r);
+  if (!at) return tl::unexpected(at.error());
+  return range_at(r, *at);
+}
+
+result<bool> state::range_step(const range_request& r, range_progress& progress) {
+  auto& out = progress.response;
+  if (r.keys.range_end.empty() || accepts_short_page(r)) {
+    auto whole = range(r);
+    if (!whole) return tl::unexpected(whole.error());
+    out = std::move(*whole);
+    return true;
+  }
+  if (const auto ok = prepare_range(r); !ok) return tl::unexpected(ok.error());
+  if (r.at <= 0 && out.header_revision < std::min(readable_from(r.keys), mark_.current)) progress = range_progress();
+  auto rest = r;
+  if (out.next_key.empty())
+    out.header_revision = mark_.current;
+  else
+    rest.keys.key = out.next_key;
+  auto visit = [&](const live& v) { return add_to_range(r, v, out, progress.bytes); };
+  range_response position;
+  if (const auto ok = walk_bounded(rest, r.at > 0 ? r.at : out.header_revision, visit, position); !ok)
+    return tl::unexpected(ok.error());
+  out.next_key = std::move(position.next_key);
+  if (r.skip_count && out.more) out.count = std::ssize(out.kvs);
+  return out.next_key.empty();
 }
 
 } // namespace troupe::storage::mvcc

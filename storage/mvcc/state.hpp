@@ -39,6 +39,12 @@ struct outcome {
   std::vector<event> events; ///< in the order of their sub-revisions; all of one revision
 };
 
+/// The part of a range that has been read.
+struct range_progress {
+  range_response response;
+  std::size_t bytes = 0; ///< Of the keys and values in `response`
+};
+
 struct history_limits {
   std::size_t events_max = 512;
   std::size_t bytes_max = 8 << 20; ///< of values, so that a page fits into a frame of a link
@@ -76,6 +82,9 @@ public:
   [[nodiscard]] engine::result<void> reload();
 
   [[nodiscard]] result<range_response> range(const range_request& r);
+  /// Scans a bounded number of bytes, and returns true once `progress` has the result of `range`. All steps read the
+  /// same revision. If the newest one was requested and is compacted in between, the read starts again.
+  [[nodiscard]] result<bool> range_step(const range_request& r, range_progress& progress);
   /// Changes of a key range from revision `from` on.
   [[nodiscard]] result<history_page> history(const key_range& keys, revision from, bool prev_kv,
                                              const history_limits& limits = {});
@@ -150,6 +159,10 @@ private:
   result<void> walk_newest(const key_range& keys, const visitor& visit, bool is_bulk = false) const;
   /// Reads only committed versions. If it ends early, it sets `more` and `next_key` in `page`.
   result<void> walk_bounded(const range_request& r, revision at, const visitor& visit, range_response& page) const;
+  /// Adds a key to a response, and returns whether the scan continues.
+  bool add_to_range(const range_request& r, const live& v, range_response& out, std::size_t& page_bytes) const;
+  /// Validates the request, and returns the revision to read.
+  result<revision> prepare_range(const range_request& r);
   result<range_response> range_at(const range_request& r, revision at) const;
   static key_value_ptr materialize(const live& v, bool with_value);
 

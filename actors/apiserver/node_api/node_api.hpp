@@ -19,7 +19,9 @@ struct node_api_config {
   std::size_t watches_max = 8;      ///< of one type; one more ends the oldest
   std::size_t history_max = 1024;   ///< events of one type that a slow watch may fall behind
   std::uint32_t credit_max = 256;   ///< batches under way to one watch
-  std::size_t page_bytes = 1 << 20; ///< A page of a list ends with the object that reaches this size.
+  std::size_t page_bytes = 1 << 18; ///< A page of a list ends with the object that reaches this size.
+  /// While the bodies of the calls have this size, only small calls, such as Lease renewals, are accepted.
+  std::size_t call_bytes_max = 64 << 20;
   caf::timespan call_timeout{std::chrono::seconds(20)};
   caf::timespan read_timeout{std::chrono::seconds(4)};
   /// A removed component keeps its rights for this time, so that it can release its Lease.

@@ -2,6 +2,7 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
 #include "actors/apiserver/node_api/filtered_cache.hpp"
 #include "actors/apiserver/node_api/relays.hpp"
+#include "actors/apiserver/watch_cache/link_pacing.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -227,7 +228,11 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
     c.object = object_handle();
   }
   if (const auto valid = check_link_call(c); !valid) return failed(valid.error());
-  ++under_way;
+  constexpr std::size_t small_body_bytes = 16 << 10;
+  if (c.body.size() > small_body_bytes && body_bytes >= limits.call_bytes_max)
+    return failed(api::too_many_requests("too many requests, please try again later"));
+  body_bytes += c.body.size();
+  memory.set(body_bytes, ++under_way);
   c.who = identity_of(node, components, given->who);
   auto promise = self->make_promise<shared<reply>>();
   auto ours = share(std::move(c));
@@ -235,8 +240,9 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
   return promise;
 }
 
-void api_proxy_state::finish(answer& promise, shared<reply> r) {
-  --under_way;
+void api_proxy_state::finish(const call& finished, answer& promise, shared<reply> r) {
+  body_bytes -= finished.body.size();
+  memory.set(body_bytes, --under_way);
   const bool is_cut_off = r->code >= 500 && store::has_lost_quorum(self->system());
   promise.deliver(std::move(r));
   if (is_cut_off) self->quit(); // The node API then withdraws its offers.
@@ -250,7 +256,7 @@ task<> api_proxy_state::find_api(shared<call> c, answer promise) {
       self->monitor(api);
     }
   } catch (const request_error&) {
-    co_return finish(promise, failed(api::service_unavailable("the API server is starting")));
+    co_return finish(*c, promise, failed(api::service_unavailable("the API server is starting")));
   }
   forward(c, promise);
 }
@@ -258,11 +264,11 @@ task<> api_proxy_state::find_api(shared<call> c, answer promise) {
 void api_proxy_state::forward(const shared<call>& c, answer promise) {
   apiserver::client(self->core(), api, limits.call_timeout)
       .execute(c)
-      .then([=, this](const shared<reply>& r) mutable { finish(promise, fit_for_link(*c, r)); },
+      .then([=, this](const shared<reply>& r) mutable { finish(*c, promise, fit_for_link(*c, r)); },
             [=, this](caf::error& e) mutable {
               bool late = e == caf::sec::request_timeout;
-              finish(promise, failed(late ? api::timeout("request did not complete within the allotted timeout")
-                                          : api::service_unavailable("the API server is starting")));
+              finish(*c, promise, failed(late ? api::timeout("request did not complete within the allotted timeout")
+                                              : api::service_unavailable("the API server is starting")));
             });
 }
 
@@ -286,7 +292,17 @@ bool cache_proxy_state::belongs_to_sender(const caf::actor& subscriber) const {
   return subscriber && sender && sender->node() == subscriber.node();
 }
 
+void cache_proxy_state::note_sender() {
+  if (const auto& sender = self->current_sender()) process = sender->node();
+}
+
 task<cache_proxy_state::list_ptr> cache_proxy_state::complete(list_ptr found) {
+  const auto wait_limit = delayed < limits.reads_max ? limits.call_timeout : caf::timespan::zero();
+  ++delayed;
+  auto pacing = watch_cache::wait_for_link(self->core(), process, wait_limit);
+  const bool has_room = co_await pacing;
+  --delayed;
+  if (!has_room) throw request_error(make_error(errc::overloaded, "the link to the node has a backlog"));
   if (std::ranges::none_of(found->items, watch_cache::is_partial)) co_return found;
   // The node can send messages to this actor, so it must not accept those of a subscription to the directory.
   const auto role = roles::watch_cache_of(type);
@@ -332,6 +348,8 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
   });
   // A proxy without its filtered cache would be of no use, nor a filtered cache that nobody reaches.
   self->state.page_bytes = tunable("node_api.page_bytes", config.limits.page_bytes);
+  self->state.limits = config.limits;
+  self->state.process = self->node();
   self->state.directory = directory;
   self->state.type = config.type.text();
   self->state.has_store_revisions = config.sees == sight::everything && !is_excerpt(config.type);
@@ -341,10 +359,12 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
     self->state.behind = self->spawn<caf::linked>(filtered_cache, std::move(config), directory);
   return {
       [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
+        self->state.note_sender();
         return self->respond_with(self->state.read({ns, name}, at_least));
       },
       [=](list_atom, const shared<list_query>& query) -> caf::result<shared<list_result>> {
         if (!query) return refused("the query is missing");
+        self->state.note_sender();
         return self->respond_with(self->state.list(query));
       },
       [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
@@ -360,7 +380,10 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       },
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},
-      [=](list_atom, std::uint64_t position) { return self->respond_with(self->state.list_page(position)); },
+      [=](list_atom, std::uint64_t position) {
+        self->state.note_sender();
+        return self->respond_with(self->state.list_page(position));
+      },
   };
 }
 

@@ -2,6 +2,7 @@
 #include "actors/apiserver/node_api/filtered_cache.hpp"
 #include "actors/apiserver/node_api/relays.hpp"
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/memory.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/watch/interface.hpp"
@@ -23,7 +24,9 @@ struct cache_proxy_state {
   task<object_handle> read(api::object_key key, std::int64_t at_least);
   task<list_ptr> list(shared<watch_cache::list_query> query);
   task<list_ptr> list_page(std::uint64_t position);
-  /// Loads the bodies of partial items.
+  /// Remembers the sender of the current request as `process`.
+  void note_sender();
+  /// Waits until the link has no backlog, and loads the bodies of partial items.
   task<list_ptr> complete(list_ptr found);
 
   self_pointer self;
@@ -33,6 +36,9 @@ struct cache_proxy_state {
   bool has_store_revisions = false; ///< A filtered cache has its own numbers.
   caf::timespan timeout{0};
   std::size_t page_bytes = 0;
+  node_api_config limits;
+  caf::node_id process;
+  std::size_t delayed = 0; ///< Responses that wait for the link
   shared<watch_cache::list_result> paged; ///< The list that the node is reading
 };
 
@@ -49,7 +55,7 @@ struct api_proxy_state {
   caf::result<shared<apiserver::reply>> pass(const shared<apiserver::call>& given);
   task<> find_api(shared<apiserver::call> c, answer promise);
   void forward(const shared<apiserver::call>& c, answer promise);
-  void finish(answer& promise, shared<apiserver::reply> r);
+  void finish(const apiserver::call& finished, answer& promise, shared<apiserver::reply> r);
 
   self_pointer self;
   std::string node;
@@ -57,7 +63,8 @@ struct api_proxy_state {
   node_api_config limits;
   directory::directory_actor directory;
   apiserver::apiserver_actor api; ///< null until the first call, and after the end of the one before
-  std::size_t under_way = 0;
+  std::size_t under_way = 0, body_bytes = 0;
+  memory_account memory{"node_requests"};
 };
 
 /// Gives each call an identity that the node may have, and bounds the calls under way.

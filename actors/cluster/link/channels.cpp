@@ -7,8 +7,18 @@ namespace troupe::actors::link {
 
 void channels::open(const store::member_actor& member) {
   std::lock_guard guard(mutex_);
-  std::erase_if(members_, [](auto& each) { return !each.second.lock(); });
-  members_[member.id()] = member;
+  std::erase_if(members_, [](auto& each) { return !each.second.member.lock(); });
+  auto& added = members_[member.id()];
+  added.member = member;
+  added.bytes = std::make_shared<std::atomic<std::size_t>>(0);
+}
+
+std::size_t channels::inbox_bytes() {
+  const std::lock_guard guard(mutex_);
+  std::size_t sum = 0;
+  for (const auto& [id, each] : members_)
+    sum += *each.bytes;
+  return sum;
 }
 
 bool channels::carry(const store::member_actor& to, const storage::raft::envelope& message, bool may_wait) {
@@ -40,15 +50,24 @@ void channels::left(const caf::node_id& process) {
 }
 
 void channels::arrived(std::uint64_t to, std::string_view said) {
-  store::member_actor member;
+  constexpr std::size_t overhead_bytes = 256;
+  inbox target;
   {
     std::lock_guard guard(mutex_);
-    if (auto found = members_.find(to); found != members_.end()) member = found->second.lock();
+    if (auto found = members_.find(to); found != members_.end()) target = found->second;
   }
+  const store::member_actor member = target.member.lock();
   if (!member) return; // It has ended, and the sender will hear of that.
+  if (*target.bytes >= inbox_limit_) return has_overflowed_.store(true);
   auto message = storage::raft::decode_envelope(said);
   if (!message) return spdlog::warn("link: raft_message_invalid bytes={}", said.size());
-  actors::notify(member, peer_atom::value, share(std::move(*message)));
+  const auto size = said.size() + overhead_bytes;
+  *target.bytes += size;
+  auto owner = std::make_unique<const storage::raft::envelope>(std::move(*message));
+  const auto* contents = owner.get();
+  auto release = [kept = std::move(owner), bytes = std::move(target.bytes), size](const auto*) { *bytes -= size; };
+  std::shared_ptr<const storage::raft::envelope> counted(contents, std::move(release));
+  actors::notify(member, peer_atom::value, shared<storage::raft::envelope>(std::move(counted)));
 }
 
 } // namespace troupe::actors::link

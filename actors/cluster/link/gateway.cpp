@@ -1,7 +1,10 @@
 #include "actors/cluster/link/gateway.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/cluster/slow_links.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {
@@ -46,6 +49,20 @@ void gateway_state::told(const std::string& encoded_nodes) {
                                  "cannot read its list of nodes: " + nodes.error().message());
 }
 
+/// Every release responds to this ping. It waits behind the other messages, so it also detects a backlog.
+task<bool> gateway_state::is_link_slow() {
+  const caf::timespan timeout = policies::cluster::slow_round_trip;
+  const directory::client lookup(self->core(), directory, timeout);
+  const auto role = roles::presence(peer.id);
+  const auto target = co_await lookup.current(role);
+  if (!target) throw request_error(make_error(errc::unavailable, "the peer has not offered its presence"));
+  const auto sent = self->clock().now();
+  const auto response = co_await self->request(target, timeout, status_atom::value).as<bool>().or_error();
+  if (self->clock().now() - sent >= timeout) co_return true;
+  if (!response) throw request_error(response.error());
+  co_return false;
+}
+
 namespace {
 
 api::json::object describe(const gateway_state& s) {
@@ -65,6 +82,11 @@ gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint
   s.directory = std::move(directory);
   tell_state(self, [self] { return describe(self->state); });
   return {
+      [=](round_trip_atom) -> caf::result<bool> {
+        if (!speaks_for(self->current_sender(), self->node()))
+          return make_error(errc::invalid_argument, "a peer cannot send this request");
+        return self->respond_with(self->state.is_link_slow());
+      },
       [=](hello_atom, std::uint32_t protocol, const caf::actor& other) { self->state.hello(protocol, other); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
         self->state.offered(role, player);

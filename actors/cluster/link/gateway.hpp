@@ -9,7 +9,11 @@ namespace troupe::actors::link {
 /// A change of this number means that two programs do not understand each other's messages.
 constexpr std::uint32_t link_protocol = 1;
 
+using round_trip_atom = caf::atom_constant<caf::atom("round_trip")>;
+
 using gateway_actor = caf::typed_actor<
+    /// From this process only: pings the peer, and returns whether the round trip was slow.
+    caf::replies_to<round_trip_atom>::with<bool>,
     /// The peer's protocol version and its gateway.
     caf::reacts_to<hello_atom, std::uint32_t, caf::actor>,
     /// The peer offers a role, or withdraws it with a null provider.
@@ -30,6 +34,7 @@ struct gateway_state {
   void offered(const std::string& role, const caf::strong_actor_ptr& player);
   void told(const shared<node_list>& nodes);
   void told(const std::string& encoded_nodes);
+  task<bool> is_link_slow();
 
   self_pointer self;
   std::uint64_t link = 0;

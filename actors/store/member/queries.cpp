@@ -114,4 +114,45 @@ command_result checksum_of(const replica& member, const environment& env, const 
   return member.self()->delegate(spawn_blocking(*member.self(), env, hasher), state_atom::value, std::move(job));
 }
 
+void range_reader::read(const mvcc::range_request& request, const asker& caller) {
+  mvcc::range_progress progress;
+  if (step(request, progress, caller)) return;
+  if (waiting_.size() >= config_.waiting_max)
+    return caller.deliver(make_error(errc::overloaded, "too many pending reads"));
+  if (waiting_.empty())
+    member_.self()->defer("resume_range", [this] { resume(); });
+  else
+    progress = mvcc::range_progress();
+  waiting_.push_back({request, caller, std::move(progress), member_.now()});
+}
+
+bool range_reader::step(const mvcc::range_request& request, mvcc::range_progress& progress, const asker& caller) {
+  const auto is_complete = member_.kv().range_step(request, progress);
+  if (!is_complete) {
+    caller.deliver(to_error(is_complete.error()));
+    if (is_complete.error().code == mvcc::errc::storage) member_.fail("read", is_complete.error().detail);
+    return true;
+  }
+  if (*is_complete) caller.deliver(share(std::move(progress.response)));
+  return *is_complete;
+}
+
+void range_reader::resume() {
+  constexpr std::chrono::minutes read_time_max{1}; // Abandoned reads must not delay their retries forever.
+  if (waiting_.empty()) return;
+  auto next = std::move(waiting_.front());
+  waiting_.pop_front();
+  if (member_.now() > next.since + read_time_max)
+    next.caller.deliver(make_error(errc::overloaded, "reading the range took more than a minute"));
+  else if (!step(next.request, next.progress, next.caller))
+    waiting_.push_front(std::move(next));
+  if (!waiting_.empty()) member_.self()->defer("resume_range", [this] { resume(); });
+}
+
+void range_reader::fail_all(const caf::error& reason) {
+  for (const auto& each : waiting_)
+    each.caller.deliver(reason);
+  waiting_.clear();
+}
+
 } // namespace troupe::actors::store

@@ -240,6 +240,16 @@ TEST(connection, a_line_that_is_always_full_loses_nothing_and_keeps_caf_going) {
   to->close(); // Lets the writer go.
 }
 
+TEST(connection, a_peer_that_does_not_read_is_closed_when_the_budget_is_used_up) {
+  node here(home().node("here"), 10s, 100, 100, 1h, 1h, 1U << 20), there(home().node("there"));
+  auto to = here.dial(there).value(), from = there.next();
+  descriptor here_end(to->attach(gate, [] {}).value());
+  const auto large = message(5, 0, std::string(100'000, 'x'));
+  for (int i = 0; i < 500; ++i) here_end.write(large);
+  EXPECT_TRUE(here_end.ends());
+  EXPECT_FALSE(to->take_overflow().empty());
+}
+
 TEST(connection, what_the_filter_drops_does_not_arrive) {
   joined j;
   auto good = message(5);

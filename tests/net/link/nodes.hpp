@@ -45,7 +45,7 @@ class node {
 public:
   explicit node(credential own, std::chrono::milliseconds limit = 10s, std::size_t connections_max = 100,
                 std::size_t strangers_max = 100, std::chrono::milliseconds hello_limit = 1h,
-                std::chrono::milliseconds silence = 1h) {
+                std::chrono::milliseconds silence = 1h, std::size_t queue_bytes = 256U << 20) {
     endpoint_config config;
     config.address = "127.0.0.1";
     config.own = std::move(own);
@@ -54,6 +54,7 @@ public:
     config.strangers_max = strangers_max;
     config.hello_limit = hello_limit;
     config.silence = silence;
+    config.queue_bytes = queue_bytes;
     door = endpoint::start(std::move(config), [this](connection_ptr c) {
       std::lock_guard guard(mutex_);
       came_.push_back(std::move(c));

@@ -65,5 +65,26 @@ TEST_F(range_test, an_empty_key_is_refused) {
   EXPECT_EQ(kv->range({}).error().code, errc::empty_key);
 }
 
+TEST_F(range_test, steps_read_one_revision_and_start_again_after_its_compaction) {
+  // With this page size, each step scans one key.
+  const range_request request{.keys = {"a", "z"}, .limit = 2, .bytes_max = 100};
+  for (const bool compacts : {false, true}) {
+    auto expected = kv->range(request).value();
+    range_progress progress;
+    ASSERT_FALSE(kv->range_step(request, progress).value());
+    put("ba", "changed");
+    if (compacts) {
+      apply(compact_request{kv->current()});
+      expected = kv->range(request).value();
+    }
+    for (int steps = 0; !kv->range_step(request, progress).value(); ++steps)
+      ASSERT_LT(steps, 10);
+    EXPECT_EQ(show(progress.response.kvs), show(expected.kvs));
+    EXPECT_EQ(progress.response.header_revision, expected.header_revision);
+    EXPECT_EQ(progress.response.count, expected.count);
+    EXPECT_EQ(progress.response.more, expected.more);
+  }
+}
+
 } // namespace
 } // namespace troupe::storage::mvcc

@@ -249,6 +249,19 @@ TEST_F(api_proxy_test, calls_under_way_are_bounded) {
   EXPECT_EQ(code(), 400);
 }
 
+TEST_F(api_proxy_test, large_calls_are_bounded_in_bytes_and_leave_room_for_small_ones) {
+  start_api();
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{.call_bytes_max = 1}, dir));
+  const auto small = apiserver::list(apiserver::admin(), {"", "v1", "pods"});
+  auto large = *small;
+  large.body.assign(20'000, ' ');
+  send(share(large));
+  send(share(large));
+  EXPECT_EQ(code(), 429);
+  send(small);
+  EXPECT_EQ(fake->state.calls.size(), 2u);
+}
+
 TEST_F(api_proxy_test, an_api_server_that_ends_is_looked_for_again) {
   start_api();
   entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{}, dir));

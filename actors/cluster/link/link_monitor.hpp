@@ -1,0 +1,43 @@
+#pragma once
+#include "actors/cluster/link/channels.hpp"
+#include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/memory.hpp"
+#include "policies/cluster/slow_links.hpp"
+#include <caf/actor.hpp>
+
+namespace troupe::actors::link {
+
+/// Reports slow links, the memory of the links' queues, and their overflows. It runs in the links actor, and has no
+/// timer while there are no links.
+class link_monitor {
+public:
+  explicit link_monitor(actor_core& owner) : owner_(owner) {}
+
+  /// `raft_channels` may be null.
+  void start(policies::cluster::node_identity own, std::shared_ptr<channels> raft_channels,
+             const memory_budget& budget);
+  void add(const policies::cluster::node_identity& peer, const caf::node_id& process, const caf::actor& own_gateway,
+           const net::link::channel_ptr& connection);
+  void remove(std::uint64_t node);
+
+private:
+  struct monitored_link {
+    policies::cluster::node_identity peer;
+    caf::actor own_gateway;
+    net::link::channel_ptr connection;
+  };
+  void check();
+  void send_probe(const monitored_link& target);
+  void report_overflow(const monitored_link& target) const;
+
+  actor_core& owner_;
+  policies::cluster::node_identity own_;
+  std::shared_ptr<channels> channels_;
+  std::map<std::uint64_t, monitored_link> links_; ///< By node
+  policies::cluster::slow_links history_;
+  std::map<std::string, std::string> raised_;
+  memory_account memory_{"link_queues"};
+  actor_timer timer_{owner_, "check_links", [this] { check(); }};
+};
+
+} // namespace troupe::actors::link

@@ -1,0 +1,48 @@
+#include "policies/cluster/slow_links.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::cluster {
+
+namespace {
+constexpr int slow_link_score = 4, remembered_link_rounds = 3;
+/// This exceeds the score, so that a host whose links recover one after the other does not blame the last peer.
+constexpr int proven_fast_rounds = slow_link_score + 2;
+} // namespace
+
+void slow_links::record(const node_identity& peer, bool is_slow) {
+  auto& entry = links_[peer.id];
+  entry.peer = peer;
+  entry.rounds_since_probe = 0;
+  entry.score = std::clamp(entry.score + (is_slow ? 1 : -1), 0, slow_link_score);
+  entry.fast_rounds = is_slow ? 0 : std::min(entry.fast_rounds + 1, proven_fast_rounds);
+  entry.is_slow = entry.score == slow_link_score || (entry.is_slow && entry.score > 0);
+}
+
+std::map<std::string, std::string> slow_links::end_round(const node_identity& self) {
+  std::erase_if(links_, [](const auto& each) { return each.second.rounds_since_probe >= remembered_link_rounds; });
+  const bool is_own_fault =
+      links_.size() > 1 && std::ranges::all_of(links_, [](const auto& each) { return each.second.is_slow; });
+  const bool has_fast_link = std::ranges::any_of(links_, [](const auto& each) {
+    return each.second.rounds_since_probe == 0 && each.second.fast_rounds == proven_fast_rounds;
+  });
+  const auto cause = [&self](const std::string& other) {
+    return fmt::format("round trips between {} and {} take more than {} ms", self.name, other, slow_round_trip.count());
+  };
+  std::map<std::string, std::string> out;
+  if (is_own_fault) out.emplace("nodes/" + self.name, cause("all of its peers"));
+  for (auto& [id, entry] : links_) {
+    ++entry.rounds_since_probe;
+    entry.is_peer_at_fault = entry.is_slow && !is_own_fault && (entry.is_peer_at_fault || has_fast_link);
+    // A worker leaves its only link to the server, which usually has others to compare it with.
+    const bool is_undecided = entry.is_slow && links_.size() == 1 && self.control_plane;
+    const auto& name = entry.peer.name;
+    if (entry.is_peer_at_fault || (is_undecided && !entry.peer.control_plane))
+      out.emplace("nodes/" + name, cause(name));
+    else if (is_undecided)
+      out.emplace(fmt::format("links/{},{}", std::min(self.name, name), std::max(self.name, name)), cause(name));
+  }
+  return out;
+}
+
+} // namespace troupe::policies::cluster

@@ -1,0 +1,30 @@
+#pragma once
+#include "policies/framework/identity.hpp"
+#include <chrono>
+#include <map>
+#include <string>
+
+namespace troupe::policies::cluster {
+
+inline constexpr std::chrono::milliseconds link_probe_interval{3'000}, slow_round_trip{800};
+
+/// Decides from one probe per link and round which host has a slow network. A slow link alone does not show which end
+/// is at fault, so the host's other links decide.
+class slow_links {
+public:
+  void record(const node_identity& peer, bool is_slow);
+  /// Returns the causes of the current problems by subject. A link keeps its history while it reconnects.
+  [[nodiscard]] std::map<std::string, std::string> end_round(const node_identity& self);
+  [[nodiscard]] bool empty() const { return links_.empty(); }
+
+private:
+  struct link_history {
+    node_identity peer;
+    int score = 0; ///< Rises with a slow probe and falls with a fast one
+    int fast_rounds = 0, rounds_since_probe = 0;
+    bool is_slow = false, is_peer_at_fault = false;
+  };
+  std::map<std::uint64_t, link_history> links_;
+};
+
+} // namespace troupe::policies::cluster
