@@ -82,7 +82,8 @@ auto informers_of_shard_0(const run_context& run, actors::simulation::host& proc
 
 checker::checker(run_context& run) : run_(run) {
   // A request may still take effect after its caller has stopped waiting.
-  if (run.scenario().random.every_ms > 0 || !run.scenario().schedule.empty()) surges_.late(late_ms);
+  const auto& spec = run.scenario();
+  if (spec.random.every_ms > 0 || !spec.schedule.empty() || spec.lasting.for_ms > 0) surges_.late(late_ms);
 }
 
 void checker::expect_trouble(std::uint64_t for_ms) {

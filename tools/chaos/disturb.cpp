@@ -12,13 +12,12 @@ using actors::simulation::ailment;
 using std::chrono::milliseconds;
 
 namespace {
-/// The actor that waits for the disk.
-const std::string log_writer = "log_writer";
+constexpr std::uint64_t loop_restart_delay_ms = 2'000;
 
 /// Faults that one healing would end together.
 fault_kind group_of(fault_kind k) {
   if (k == fault_kind::power) return fault_kind::crash;
-  if (k == fault_kind::failing_sync || k == fault_kind::bit_rot) return fault_kind::full_disk;
+  if (k == fault_kind::failing_sync || k == fault_kind::bit_rot) return fault_kind::failing_write;
   return k == fault_kind::lost_shard ? fault_kind::lost_store : k;
 }
 
@@ -26,7 +25,18 @@ fault_kind group_of(fault_kind k) {
 bool ends_once(fault_kind k) {
   auto group = group_of(k);
   return group == fault_kind::crash || group == fault_kind::pause || group == fault_kind::full_disk ||
-         group == fault_kind::skew || group == fault_kind::slow_disk || group == fault_kind::lost_store;
+         group == fault_kind::skew || group == fault_kind::slow_disk || group == fault_kind::lost_store ||
+         group == fault_kind::failing_write || group == fault_kind::hung_disk || group == fault_kind::slow_link ||
+         group == fault_kind::low_memory;
+}
+
+/// As with DHCP, the result can be an address that another host had before.
+std::string unused_address(run_context& run) {
+  std::set<std::string> used;
+  for (std::uint64_t node = 1; node <= run.world().size(); ++node) used.insert(run.world().wires().address_of(node));
+  for (auto number = run.chance().below(used.size() * 3);; ++number)
+    if (auto address = fmt::format("192.0.{}.{}", 2 + (number / 250), 1 + (number % 250)); !used.contains(address))
+      return address;
 }
 
 bool has_other_damaged_replica(const actors::simulation::world& world, std::uint64_t node) {
@@ -50,12 +60,23 @@ void fault_injector::schedule() {
       results.skipped = {"the fault containerKill: simulated pods have no processes"};
       continue;
     }
+    if (run_.scenario().lasting.for_ms > 0 && f.at_ms > run_.scenario().run_ms) continue;
     const auto from = run_.begin_ms() + f.at_ms;
-    results.timeline.push_back(policies::chaos::describe(f, run_.scenario().cluster));
-    results.faults.push_back({from, from + f.for_ms, results.timeline.back()});
+    add_to_report(f, from);
     run_.at(from, [this, f] { set_fault(f, true); });
     if (!policies::chaos::changes_placement(f.what)) run_.at(from + f.for_ms, [this, f] { set_fault(f, false); });
   }
+}
+
+void fault_injector::add_to_report(const fault& f, std::uint64_t from_ms) {
+  auto& results = run_.results();
+  results.timeline.push_back(policies::chaos::describe(f, run_.scenario().cluster));
+  results.faults.push_back({from_ms, from_ms + f.for_ms, results.timeline.back()});
+}
+
+void fault_injector::begin_lasting(const fault& f) {
+  add_to_report(f, run_.now_ms());
+  set_fault(f, true);
 }
 
 void fault_injector::set_fault(const fault& f, bool on) {
@@ -80,7 +101,6 @@ void fault_injector::set_fault(const fault& f, bool on) {
     cut_one_way(a, b);
     cut_one_way(b, a);
   };
-  const auto amount = milliseconds(on ? f.amount_ms : 0);
   switch (f.what) {
     case fault_kind::crash:
     case fault_kind::power: return on ? world.crash(f.node, f.what == fault_kind::power) : world.start(f.node);
@@ -112,9 +132,28 @@ void fault_injector::set_fault(const fault& f, bool on) {
       for (std::uint64_t n = 1; on && n <= world.size(); ++n)
         if (n != f.node) wires.reset(f.node, n);
       return;
+    case fault_kind::slow_link: return wires.slow_down(f.node, milliseconds(on ? f.amount_ms : 0));
+    case fault_kind::new_address:
+      if (on) wires.set_address(f.node, unused_address(run_));
+      return;
+    default: return set_host_fault(f, on);
+  }
+}
+
+void fault_injector::set_host_fault(const fault& f, bool on) {
+  auto& world = run_.world();
+  const auto amount = milliseconds(on ? f.amount_ms : 0);
+  auto limits = world.limits_of(f.node);
+  switch (f.what) {
     case fault_kind::skew: return world.skew(f.node, amount);
-    case fault_kind::slow_disk: return world.slow(f.node, log_writer, amount);
-    case fault_kind::full_disk: return world.ail(f.node, on ? ailment::full : ailment::none);
+    case fault_kind::slow_disk: limits.sync_time = amount; break;
+    case fault_kind::hung_disk: limits.is_disk_hung = on; break;
+    case fault_kind::full_disk: limits.is_disk_full = on; break;
+    case fault_kind::low_memory: limits.free_memory = on ? run_.chance().between(12, 35) << 20 : 0; break;
+    case fault_kind::restart_loop:
+      if (on) keep_killing(f, run_.now_ms() + f.for_ms);
+      return;
+    case fault_kind::failing_write: return world.ail(f.node, on ? ailment::full : ailment::none);
     case fault_kind::failing_sync: return world.ail(f.node, on ? ailment::failing_sync : ailment::none);
     case fault_kind::bit_rot: return world.ail(f.node, on ? ailment::bit_rot : ailment::none);
     case fault_kind::lost_store: return on ? world.lose_store(f.node) : world.return_store(f.node);
@@ -122,11 +161,22 @@ void fault_injector::set_fault(const fault& f, bool on) {
     case fault_kind::damaged_file:
     case fault_kind::interrupted_write: return set_file_fault(f, on);
     case fault_kind::slow_actor: return world.slow(f.node, f.actor, amount);
-    case fault_kind::container_kill: return; // Simulated containers have no process; `schedule` reports this.
     case fault_kind::add_component:
     case fault_kind::remove_component:
     case fault_kind::move_component: return admin_.change_placement(f);
+    default: return; // `set_fault` handles the network, and `schedule` skips containerKill.
   }
+  world.set_limits(f.node, limits);
+}
+
+void fault_injector::keep_killing(const fault& f, std::uint64_t until_ms) {
+  if (run_.now_ms() >= until_ms) return;
+  run_.world().crash(f.node, false);
+  const auto start_ms = std::min(run_.now_ms() + loop_restart_delay_ms, until_ms);
+  run_.at(start_ms, [this, node = f.node] {
+    if (active_[{fault_kind::crash, node}] == 0) run_.world().start(node);
+  });
+  run_.at(start_ms + static_cast<std::uint64_t>(f.amount_ms), [this, f, until_ms] { keep_killing(f, until_ms); });
 }
 
 void fault_injector::set_file_fault(const fault& f, bool on) {
@@ -180,6 +230,8 @@ void fault_injector::heal() {
     world.pause(n, false);
     world.skew(n, {});
     world.ail(n, ailment::none);
+    world.set_limits(n, {});
+    world.wires().slow_down(n, {});
     world.hurry(n);
     if (world.node_files(n).has_power()) world.node_files(n).restore_power();
     world.return_store(n);

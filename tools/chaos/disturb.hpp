@@ -12,12 +12,17 @@ public:
   fault_injector(run_context& run, checker& checks, administrator& admin) : run_(run), checks_(checks), admin_(admin) {}
 
   void schedule();
+  /// Begins a fault that only `heal` ends.
+  void begin_lasting(const policies::chaos::fault& f);
   /// Ends all faults that are still active.
   void heal();
 
 private:
   void set_fault(const policies::chaos::fault& f, bool on);
   void set_file_fault(const policies::chaos::fault& f, bool on);
+  void set_host_fault(const policies::chaos::fault& f, bool on);
+  void keep_killing(const policies::chaos::fault& f, std::uint64_t until_ms);
+  void add_to_report(const policies::chaos::fault& f, std::uint64_t from_ms);
   void damage_file(std::uint64_t node);
 
   run_context& run_;

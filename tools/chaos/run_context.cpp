@@ -1,4 +1,5 @@
 #include "tools/chaos/run_context.hpp"
+#include "policies/framework/events/causes.hpp"
 #include <fmt/format.h>
 #include <limits>
 
@@ -97,6 +98,9 @@ void run_context::send_with_retries(const apiserver::call_ptr& request, const re
   if (!h) return again();
   send(*h, request, call_limit, [=, this](const api_reply* r) {
     if (!r || r->code >= 500 || r->code == 429) return again();
+    // A server that is low on memory rejects new data until its fault ends.
+    if (r->code == 403 && r->message().find(policies::causes::store_full.text) != std::string_view::npos)
+      return again();
     then(*r);
   });
 }

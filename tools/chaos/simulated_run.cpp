@@ -64,6 +64,7 @@ void simulated_run::start_workloads() {
   if (const auto every = run_.load().owner.every_ms) run_.at(run_.begin_ms() + every, [this] { admin_.command(); });
   for (std::size_t n = 0; n < run_.load().watches.clients; ++n) watches_.emplace_back(run_, n).keep_moving();
   prepare_side_load(run_, checks_);
+  if (run_.scenario().forbids_failovers) liveness_.forbid_failovers();
 }
 
 void simulated_run::verify() {
@@ -106,10 +107,18 @@ report simulated_run::run() {
   start_workloads();
   faults_.schedule();
   go_on([this] { return run_.now_ms() >= run_.begin_ms() + run_.scenario().run_ms; }, run_.scenario().run_ms + 1'000);
+  const auto lasting_ms = run_.scenario().lasting.for_ms;
+  if (lasting_ms > 0 && results.violation.empty() && !interrupted()) {
+    liveness_.begin_lasting_faults(faults_);
+    go_on([] { return false; }, lasting_ms);
+  }
   run_.end_load();
   faults_.heal();
   admin_.remove_lost_nodes();
   namespaces_.sweep();
+  if (lasting_ms > 0 && chaos::checks(run_.scenario(), "detection") &&
+      !go_on([this] { return liveness_.uncleared_problems().empty(); }, run_.scenario().converge_ms))
+    run_.hold("detection", "after the faults have ended, " + liveness_.uncleared_problems());
   const bool has_converged = converges(run_.scenario().converge_ms);
   if (has_converged) maintenance_.verify();
   if (!(has_converged && converges(repair_ms)) && !interrupted())

@@ -2,6 +2,7 @@
 #include "policies/diagnostics/chaos/tiny_limits.hpp"
 #include "tools/chaos/administrator.hpp"
 #include "tools/chaos/disturb.hpp"
+#include "tools/chaos/liveness.hpp"
 #include "tools/chaos/workload.hpp"
 #include <deque>
 
@@ -32,6 +33,7 @@ private:
   administrator admin_{run_, checks_, members_};
   fault_injector faults_{run_, checks_, admin_};
   maintenance maintenance_{run_, checks_, admin_};
+  liveness_checker liveness_{run_, members_, admin_};
   namespace_churn namespaces_{run_};
   std::deque<moving_watch> watches_; ///< Timers refer to the elements, so their addresses must be stable.
   mutable std::pair<std::size_t, std::string> objects_waited_{0, ""}; ///< The result at that length of the history

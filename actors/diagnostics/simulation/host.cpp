@@ -134,6 +134,9 @@ store::store_parts host::open_store() {
   auto& disk = node_host_->disk();
   store::store_parts out{{}, with_simulated_limits(cluster::store_settings_of(config, disk))};
   if (!runs(cluster::component::store)) return out;
+  machine_.store_files->measure_with([&limits = machine_.limits] {
+    return limits.is_disk_full ? storage::engine::disk_level::critical : storage::engine::disk_level::ample;
+  });
   out.replicas = {machine_.store_files->storages(), cluster::store_peers(config, disk),
                   [this](const std::string& damage) { failure_ = damage; }};
   if (disk.exists(config.data_dir + "/" + cluster::initializing_marker))
@@ -176,6 +179,9 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
   node_->loaded = std::make_shared<cluster::node_keys>(prepared.keys, config, env_, update_listeners);
   port_->keys = node_->loaded->get();
 
+  parts.data_disk = disk_probe_of(machine_);
+  parts.machine_capacity = capacity_probe_of(machine_);
+  cluster::initialize_budget(*env_->memory(), config.options.get<cluster::capacity_options>(), *parts.machine_capacity);
   parts.authority_pem = node_->loaded->authority_pem();
   if (runs(cluster::component::apiserver)) parts.api = api_parts();
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
@@ -221,6 +227,11 @@ std::vector<std::pair<std::string, bool>> host::roles() const {
     if (!entry.others.empty()) out.emplace_back(role, true);
   }
   return out;
+}
+
+bool host::has_link_to(std::uint64_t peer) const {
+  const std::string wanted(actors::roles::presence(peer).name());
+  return std::ranges::any_of(roles(), [&](const auto& role) { return role.first == wanted; });
 }
 
 network::moment host::free_at(caf::resumable* job) {

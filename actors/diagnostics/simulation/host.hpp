@@ -51,6 +51,7 @@ public:
   [[nodiscard]] std::set<std::string, std::less<>> actor_names() const;
   /// Returns the roles that have a provider in the directory, each with whether the provider is remote.
   [[nodiscard]] std::vector<std::pair<std::string, bool>> roles() const;
+  [[nodiscard]] bool has_link_to(std::uint64_t peer) const;
   /// The cluster's own objects were found or made here.
   [[nodiscard]] bool ready() const noexcept { return ready_; }
 

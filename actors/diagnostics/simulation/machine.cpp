@@ -73,6 +73,8 @@ void memory_disk::damage(const path& file, file_fault kind, policies::chaos::cha
 
 namespace {
 
+constexpr auto simulated_disk_bytes = std::uint64_t{1} << 40;
+
 using https_call_actor = caf::typed_actor<
     /// Sends the request. Responds when the call has ended, or at its timeout.
     caf::replies_to<call_atom>::with<bool>,
@@ -142,7 +144,7 @@ public:
   }
   bool port_is_free(const std::string&, std::uint16_t) override { return true; }
   std::vector<policies::network::used_network> networks() override { return {}; }
-  std::uint64_t free_bytes(const std::string&) override { return std::uint64_t{1} << 40; }
+  std::uint64_t free_bytes(const std::string&) override { return simulated_disk_bytes; }
   std::string create_data_dir(const std::string& data_dir) override { return data_dir; }
   bool is_unavailable(const std::string&) override { return false; }
   void remove_pods(const cluster::cluster_config&, bool) override {} // Hollow pods end with their process.
@@ -167,7 +169,37 @@ private:
   guarded_clock clock_;
 };
 
+class simulated_capacity final : public cluster::capacity_probe {
+public:
+  explicit simulated_capacity(const machine& hardware) : machine_(hardware) {}
+
+  policies::capacity::memory_limit memory_limit() override {
+    const auto spare = machine_.limits.free_memory;
+    return {spare > 0 ? memory_used() + spare : memory_budget::default_limit, "host"};
+  }
+  std::uint64_t memory_used() override { return std::uint64_t{100} << 20; }
+  void release_memory() override {}
+  error_or<std::uint64_t> free_disk_bytes() override { return machine_.limits.is_disk_full ? 0 : simulated_disk_bytes; }
+  // A saved pause would outlast its fault by minutes.
+  unsigned saved_pauses() override { return 0; }
+  error_or<> save_pauses(unsigned) override { return {}; }
+
+private:
+  const machine& machine_;
+};
+
 } // namespace
+
+std::shared_ptr<cluster::capacity_probe> capacity_probe_of(const machine& hardware) {
+  return std::make_shared<simulated_capacity>(hardware);
+}
+
+cluster::disk_probe disk_probe_of(const machine& hardware) {
+  return [&hardware]() -> error_or<cluster::disk_space> {
+    if (hardware.limits.is_disk_hung) return troupe::failure("the simulated disk hangs");
+    return cluster::disk_space{simulated_disk_bytes, hardware.limits.is_disk_full ? 0 : simulated_disk_bytes};
+  };
+}
 
 std::unique_ptr<cluster::node_host> node_host_of(machine& hardware, network& wires, process_ptr port,
                                                  const std::function<network::moment()>& uptime) {

@@ -1,4 +1,6 @@
 #pragma once
+#include "actors/cluster/capacity/disk_monitor.hpp"
+#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/cluster/lifecycle/start.hpp"
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/diagnostics/simulation/store_disks.hpp"
@@ -54,6 +56,13 @@ private:
 inline constexpr api::time_point begin_of_time =
     std::chrono::sys_days(std::chrono::year(2026) / 2 / 1) + std::chrono::minutes(10);
 
+/// The defaults describe a healthy machine.
+struct machine_limits {
+  network::moment sync_time{0}; ///< Of each write to the store's log
+  bool is_disk_hung = false, is_disk_full = false;
+  std::uint64_t free_memory = 0; ///< The bytes that the process leaves free, or 0 for plenty
+};
+
 /// The part of a simulated node that outlives its processes.
 struct machine {
   std::uint64_t id = 0; ///< Machine 1 creates the cluster. The others join in order, and so get this as their node ID.
@@ -66,7 +75,12 @@ struct machine {
   network::moment skew{0}; ///< The error of the wall clock
   kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
   std::shared_ptr<kubelet::state_disk> offline_state = std::make_shared<kubelet::memory_state_disk>();
+  machine_limits limits{};
 };
+
+/// The machine must outlive these probes.
+[[nodiscard]] std::shared_ptr<cluster::capacity_probe> capacity_probe_of(const machine& hardware);
+[[nodiscard]] cluster::disk_probe disk_probe_of(const machine& hardware);
 
 /// Returns the machine as the lifecycle of one process sees it. `uptime` returns the virtual time.
 [[nodiscard]] std::unique_ptr<cluster::node_host> node_host_of(machine& hardware, network& wires, process_ptr port,

@@ -22,6 +22,7 @@ public:
     }
     disk->files()->shard = config.shard;
     disk->files()->identity = identity_;
+    disk->files()->disk_level = owner_.level_;
     return disk->files();
   }
   bool close() override {

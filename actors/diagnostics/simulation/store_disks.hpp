@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/diagnostics/simulation/disk.hpp"
 #include "actors/store/repair/replica_storage.hpp"
+#include "storage/engine/disk_reserve.hpp"
+#include <functional>
 #include <map>
 
 namespace troupe::actors::simulation {
@@ -20,6 +22,8 @@ public:
 
   /// Call this when the process has ended. Returns an error if a replica cannot recover.
   [[nodiscard]] std::string crash(bool power, policies::chaos::chance& random);
+  /// Sets the source of the free space for the replicas that are opened from now on.
+  void measure_with(std::function<storage::engine::disk_level()> level) { level_ = std::move(level); }
   /// Bit rot affects only the replicas that exist now.
   void ail(ailment kind);
   /// Hides the files of one shard or of all, as if they were deleted.
@@ -34,6 +38,7 @@ private:
   class replica;
 
   bool lies_;
+  std::function<storage::engine::disk_level()> level_ = storage::engine::current_disk_level;
   ailment ails_ = ailment::none;
   std::map<std::uint32_t, std::shared_ptr<replica>> replicas_;
 };

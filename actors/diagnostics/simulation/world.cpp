@@ -132,6 +132,15 @@ void world::slow(std::uint64_t id, const std::string& actor, moment each) {
   if (n.process) n.process->slow(actor, each);
 }
 
+void world::set_limits(std::uint64_t id, const machine_limits& limits) {
+  const auto write_time = [](const machine_limits& of) {
+    return of.is_disk_hung ? moment{std::chrono::years(1)} : of.sync_time;
+  };
+  if (write_time(std::exchange(nodes_.at(id).limits, limits)) == write_time(limits)) return;
+  slow(id, "log_writer", {}); // A write that is in progress must not keep its former delay.
+  slow(id, "log_writer", write_time(limits));
+}
+
 void world::hurry(std::uint64_t id) {
   while (!nodes_.at(id).slow.empty()) slow(id, std::string(nodes_.at(id).slow.begin()->first), {});
 }

@@ -111,6 +111,9 @@ public:
   void return_store(std::uint64_t node);
   /// Actors of that name need so long for each message; 0: no longer.
   void slow(std::uint64_t node, const std::string& actor, moment each);
+  [[nodiscard]] const machine_limits& limits_of(std::uint64_t node) const { return nodes_.at(node).limits; }
+  /// The limits last across restarts.
+  void set_limits(std::uint64_t node, const machine_limits& limits);
   /// Nothing of that node is slow any more.
   void hurry(std::uint64_t node);
   /// Makes a node's wall clock wrong by so much.

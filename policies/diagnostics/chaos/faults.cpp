@@ -74,7 +74,9 @@ fault one(const scenario& s, chance& c) {
     for (std::uint64_t n = 1; n <= all; ++n)
       if (c.percent(40)) f.side.insert(n);
   }
-  if (of_disk(f.what)) f.node = c.between(1, masters);
+  if (needs_store(f.what) || f.what == fault_kind::full_disk) f.node = c.between(1, masters);
+  if (f.what == fault_kind::slow_link) f.amount_ms = static_cast<std::int64_t>(c.between(50, 900));
+  if (f.what == fault_kind::restart_loop) f.amount_ms = static_cast<std::int64_t>(c.between(100, 5'000));
   if (f.what == fault_kind::slow_disk) f.amount_ms = static_cast<std::int64_t>(c.between(20, 2'000));
   if (f.what == fault_kind::slow_actor) {
     f.amount_ms = static_cast<std::int64_t>(c.between(5, 500));
@@ -137,7 +139,9 @@ std::string describe(const fault& f, const std::function<std::string(std::uint64
       return out + fmt::format(" {} from the rest", fmt::join(names, " "));
     }
     case fault_kind::slow: return out + fmt::format(" by {} ms", f.amount_ms);
+    case fault_kind::restart_loop: return out + fmt::format(" {} after {} ms", name(f.node), f.amount_ms);
     case fault_kind::skew:
+    case fault_kind::slow_link:
     case fault_kind::slow_disk: return out + fmt::format(" {} by {} ms", name(f.node), f.amount_ms);
     case fault_kind::slow_actor:
       return out + fmt::format(" {} of {} by {} ms", f.actor, name(f.node), f.amount_ms);
@@ -171,6 +175,34 @@ json::object document_of(const fault& f, const shape& nodes) {
   if (f.percent > 0) out["by"] = fmt::format("{}%", f.percent);
   if (f.amount_ms != 0)
     out["by"] = (f.amount_ms < 0 ? "-" : "") + duration(static_cast<std::uint64_t>(std::abs(f.amount_ms)));
+  return out;
+}
+
+json::object weights_document(const std::map<fault_kind, std::uint32_t>& weights) {
+  json::object out;
+  for (const auto& [kind, weight] : weights) out[text(kind)] = weight;
+  return out;
+}
+
+json::object faults_document(const scenario& s) {
+  json::object out;
+  if (!s.schedule.empty()) {
+    auto& all = out["schedule"].emplace_array();
+    for (auto& f : s.schedule) all.emplace_back(document_of(f, s.cluster));
+  }
+  if (s.random.every_ms > 0) {
+    out["random"] = {{"every", duration(s.random.every_ms)},
+                     {"shortest", duration(s.random.for_min_ms)},
+                     {"longest", duration(s.random.for_max_ms)},
+                     {"controlPlanePercent", s.random.control_plane_percent},
+                     {"kinds", weights_document(s.random.weights)}};
+    if (s.random.near_timeouts) out["random"].as_object()["durations"] = "timeouts";
+  }
+  if (s.lasting.for_ms > 0)
+    out["lasting"] = {{"for", duration(s.lasting.for_ms)},
+                      {"progress", duration(s.lasting.progress_ms)},
+                      {"detection", duration(s.lasting.detection_ms)},
+                      {"kinds", weights_document(s.lasting.weights)}};
   return out;
 }
 
@@ -223,7 +255,7 @@ scenario minimize(const scenario& s, std::uint64_t seed, const std::function<boo
 
 json::object document_of(const scenario& s) {
   auto& load = s.load;
-  json::object work, faults;
+  json::object work;
   if (load.registers.clients > 0)
     work["registers"] = {{"keys", load.registers.keys},
                          {"clients", load.registers.clients},
@@ -255,21 +287,6 @@ json::object document_of(const scenario& s) {
   if (load.steady.deployments > 0)
     work["steady"] = {{"deployments", load.steady.deployments}, {"replicas", load.steady.replicas}};
   add_periodic_loads(load, work);
-  if (!s.schedule.empty()) {
-    json::array all;
-    for (auto& f : s.schedule) all.emplace_back(document_of(f, s.cluster));
-    faults["schedule"] = std::move(all);
-  }
-  if (s.random.every_ms > 0) {
-    json::object kinds;
-    for (auto& [kind, weight] : s.random.weights) kinds[text(kind)] = weight;
-    faults["random"] = {{"every", duration(s.random.every_ms)},
-                        {"shortest", duration(s.random.for_min_ms)},
-                        {"longest", duration(s.random.for_max_ms)},
-                        {"controlPlanePercent", s.random.control_plane_percent},
-                        {"kinds", std::move(kinds)}};
-    if (s.random.near_timeouts) faults["random"].as_object()["durations"] = "timeouts";
-  }
   json::object nodes{{"controlPlane", s.cluster.control_plane}, {"workers", s.cluster.workers}};
   if (s.cluster.pods != pod_kind::hollow) nodes["runtime"] = text(s.cluster.pods);
   if (s.cluster.random_placement) nodes["placement"] = "random";
@@ -282,7 +299,8 @@ json::object document_of(const scenario& s) {
                    {"ready", duration(s.ready_ms)},
                    {"converge", duration(s.converge_ms)},
                    {"workload", std::move(work)},
-                   {"faults", std::move(faults)}};
+                   {"faults", faults_document(s)}};
+  if (s.forbids_failovers) out["failovers"] = "forbidden";
   if (!s.checks.empty()) out["checks"] = json::array(s.checks.begin(), s.checks.end());
   return out;
 }

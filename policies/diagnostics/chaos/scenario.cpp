@@ -3,6 +3,7 @@
 #include "policies/api/documents/words.hpp"
 #include "policies/api/json.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/diagnostics/chaos/liveness.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/diagnostics/chaos/reader.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
@@ -43,7 +44,13 @@ constexpr std::pair<fault_kind, std::string_view> names[] = {{fault_kind::crash,
                                                              {fault_kind::lost_store, "lostStore"},
                                                              {fault_kind::lost_shard, "lostShard"},
                                                              {fault_kind::damaged_file, "damagedFile"},
-                                                             {fault_kind::interrupted_write, "interruptedWrite"}};
+                                                             {fault_kind::interrupted_write, "interruptedWrite"},
+                                                             {fault_kind::failing_write, "failingWrite"},
+                                                             {fault_kind::hung_disk, "hungDisk"},
+                                                             {fault_kind::new_address, "newAddress"},
+                                                             {fault_kind::slow_link, "slowLink"},
+                                                             {fault_kind::low_memory, "lowMemory"},
+                                                             {fault_kind::restart_loop, "restartLoop"}};
 
 std::vector<std::string> kinds_of_faults() {
   std::vector<std::string> out;
@@ -125,7 +132,10 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
   bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
   bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way || f.what == fault_kind::move_component;
   if (!everywhere && f.node == 0) r.fail(path, "has a fault without a node");
-  if (of_disk(f.what) && f.node > out.cluster.control_plane) r.fail(path, "has a disk fault on a node without a store");
+  if ((f.what == fault_kind::slow_link || f.what == fault_kind::restart_loop) && f.amount_ms <= 0)
+    r.fail(path, "has a fault that needs a positive duration in 'by'");
+  if (needs_store(f.what) && f.node > out.cluster.control_plane)
+    r.fail(path, "has a disk fault on a node without a store");
   if (f.what == fault_kind::slow_actor && f.actor.empty()) r.fail(path, "has a slow actor without the actor's name");
   if (f.what == fault_kind::loss && f.percent == 0) r.fail(path, "has a loss without a percentage such as 20%");
   if (f.what != fault_kind::loss && f.percent > 0) r.fail(path, "has a percentage on a fault that is not a loss");
@@ -136,6 +146,36 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
   out.schedule.push_back(std::move(f));
 }
 
+reader::field weights_field(reader& r, std::map<fault_kind, std::uint32_t>& to) {
+  return [&](const std::string& at, const json::value& kinds) {
+    if (!kinds.is_object()) return r.fail(at, "is not a mapping");
+    for (auto& m : kinds.get_object()) {
+      const auto path = at + "." + std::string(m.key());
+      const auto kind = read_fault_kind(m.key());
+      if (!kind) return r.fail(path, "is not a known fault", documents::advice_for(m.key(), kinds_of_faults()));
+      r.number(to[*kind], 1)(path, m.value());
+    }
+  };
+}
+
+void read_lasting(reader& r, const std::string& path, const json::value& v, lasting_faults& out) {
+  out.for_ms = 45'000;
+  r.object(path, v,
+           {{"for", r.duration(out.for_ms)},
+            {"progress", r.duration(out.progress_ms)},
+            {"detection", r.duration(out.detection_ms)},
+            {"kinds", weights_field(r, out.weights)}});
+  const auto possible = lasting_kinds();
+  for (const auto& each : out.weights)
+    if (std::ranges::find(possible, each.first) == possible.end())
+      r.fail(fmt::format("{}.kinds.{}", path, text(each.first)), "cannot be a lasting fault");
+  if (out.weights.empty())
+    for (const auto kind : possible) out.weights[kind] = 1;
+  if (out.progress_ms < 1'000) r.fail(path + ".progress", "is less than 1s");
+  if (out.for_ms < std::max(out.progress_ms, out.detection_ms))
+    r.fail(path, "ends before the deadline for progress or detection", "increase 'for'");
+}
+
 void read_random(reader& r, const std::string& path, const json::value& v, fault_mix& out) {
   r.object(path, v,
            {{"every", r.duration(out.every_ms)},
@@ -143,16 +183,7 @@ void read_random(reader& r, const std::string& path, const json::value& v, fault
             {"longest", r.duration(out.for_max_ms)},
             {"durations", switch_field(r, out.near_timeouts, "uniform", "timeouts")},
             {"controlPlanePercent", r.number(out.control_plane_percent)},
-            {"kinds", [&](const std::string& at, const json::value& kinds) {
-               if (!kinds.is_object()) return r.fail(at, "is not a mapping");
-               for (auto& m : kinds.get_object()) {
-                 auto kind = read_fault_kind(m.key());
-                 if (!kind)
-                   return r.fail(at + "." + std::string(m.key()), "is not a known fault",
-                                 documents::advice_for(m.key(), kinds_of_faults()));
-                 r.number(out.weights[*kind], 1)(at + "." + std::string(m.key()), m.value());
-               }
-             }}});
+            {"kinds", weights_field(r, out.weights)}});
   if (out.for_max_ms < out.for_min_ms) r.fail(path, "has faults whose maximum duration is less than their minimum");
 }
 
@@ -232,15 +263,16 @@ std::optional<pod_kind> read_pod_kind(std::string_view name) noexcept {
   return std::nullopt;
 }
 
-bool of_disk(fault_kind k) noexcept {
-  return k == fault_kind::slow_disk || k == fault_kind::full_disk || k == fault_kind::failing_sync ||
+bool needs_store(fault_kind k) noexcept {
+  return k == fault_kind::slow_disk || k == fault_kind::failing_write || k == fault_kind::failing_sync ||
          k == fault_kind::bit_rot || k == fault_kind::lost_store || k == fault_kind::lost_shard;
 }
 
 const std::set<std::string>& known_checks() {
   static const std::set<std::string> all{"writes",     "watches",   "leaders", "members",  "bindings",    "identities",
                                          "finalizers", "owners",    "surge",   "leaks",    "convergence", "autoscaling",
-                                         "placement",  "informers", "jobs",    "capacity", "access",      "clocks"};
+                                         "placement",  "informers", "jobs",    "capacity", "access",      "clocks",
+                                         "progress",   "detection"};
   return all;
 }
 
@@ -271,12 +303,14 @@ scenario read_all(reader& r, const json::object& document) {
        {"run", r.duration(out.run_ms)},
        {"ready", r.duration(out.ready_ms)},
        {"converge", r.duration(out.converge_ms)},
+       {"failovers", switch_field(r, out.forbids_failovers, "allowed", "forbidden")},
        {"workload", [&](const std::string& at, const json::value& v) { read_workload(r, at, v, out.load); }},
        {"faults",
         [&](const std::string& at, const json::value& v) {
           r.object(
               at, v,
               {{"random", [&](const std::string& p, const json::value& x) { read_random(r, p, x, out.random); }},
+               {"lasting", [&](const std::string& p, const json::value& x) { read_lasting(r, p, x, out.lasting); }},
                {"schedule", r.list([&](const std::string& p, const json::value& x) { read_fault(r, p, x, out); })}});
         }},
        {"checks", [&](const std::string& at, const json::value& v) {
@@ -295,6 +329,10 @@ scenario read_all(reader& r, const json::object& document) {
   if (out.name.empty()) r.fail("name", "is missing");
   if (out.load.owner.every_ms > 0 && (out.cluster.random_placement || changes_placement(out)))
     r.fail("workload.owner", "needs the placement by roles", "remove it, or remove what changes the placement");
+  const bool voters_vary = out.cluster.shards > 1 && out.cluster.control_plane != 3;
+  if (out.lasting.for_ms > 0 && (out.load.owner.every_ms > 0 || changes_placement(out) || voters_vary))
+    r.fail("faults.lasting", "needs a fixed majority",
+           "remove workload.owner and changes of placement, and use several shards only with controlPlane: 3");
   return out;
 }
 

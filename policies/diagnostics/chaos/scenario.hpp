@@ -126,7 +126,7 @@ enum class fault_kind : std::uint8_t {
   reset,   ///< all connections of a node break
   skew,    ///< a wall clock jumps, and later back
   slow_disk,   ///< every write of the store's log takes a while
-  full_disk,   ///< nothing can be written any more
+  full_disk,   ///< The disk has no free space beyond the store's reserve.
   failing_sync,///< syncs fail, and what was to be synced may be there or not
   bit_rot,     ///< reads find damage
   slow_actor,  ///< actors of one kind need a while for each message
@@ -139,6 +139,12 @@ enum class fault_kind : std::uint8_t {
   lost_shard,       ///< One replica disappears while the process runs.
   damaged_file,     ///< A file outside the store is damaged, and the node must repair it.
   interrupted_write, ///< The power fails between two writes of files outside the store.
+  failing_write,     ///< Writes of the store's log fail, as on a full disk whose reserve is used up.
+  hung_disk,         ///< Operations on the data directory do not return.
+  new_address,       ///< The host gets another address, and keeps it.
+  slow_link,         ///< All links of a node have a delay and little bandwidth.
+  low_memory,        ///< The process nearly fills the host's memory.
+  restart_loop,      ///< The process is killed `amount_ms` after each start.
 };
 [[nodiscard]] std::string_view text(fault_kind k) noexcept;
 [[nodiscard]] std::optional<fault_kind> read_fault_kind(std::string_view name) noexcept;
@@ -164,6 +170,13 @@ struct fault_mix {
   bool near_timeouts = false;                  ///< Each fault lasts about as long as one of the cluster's timeouts.
 };
 
+/// A phase after the other faults, throughout which a minority of the hosts is faulty.
+struct lasting_faults {
+  std::uint64_t for_ms = 0;                                  ///< 0 if there is no such phase
+  std::uint64_t progress_ms = 15'000, detection_ms = 30'000; ///< The deadlines of the two checks
+  std::map<fault_kind, std::uint32_t> weights{};
+};
+
 struct scenario {
   std::string name, description;
   shape cluster;
@@ -174,6 +187,8 @@ struct scenario {
   fault_mix random;
   std::vector<fault> schedule;
   std::set<std::string> checks; ///< names of `known_checks`; empty: all
+  lasting_faults lasting{};
+  bool forbids_failovers = false; ///< The faults are only load, so no leader may change.
 };
 
 [[nodiscard]] const std::set<std::string>& known_checks();
@@ -181,8 +196,8 @@ struct scenario {
   return s.checks.empty() || s.checks.contains(name);
 }
 
-/// Only nodes of the control plane have a disk that matters.
-[[nodiscard]] bool of_disk(fault_kind k) noexcept;
+/// Whether the fault has no effect on a node without the store.
+[[nodiscard]] bool needs_store(fault_kind k) noexcept;
 
 /// Reads a scenario document; the error is a sentence that names the field. Unknown fields are errors.
 [[nodiscard]] error_or<scenario> read_scenario(const api::json::object& document);

@@ -179,6 +179,14 @@ std::vector<known_bug> silent_bugs() {
        parsed_scenario(small + R"("workload":{"competingPods":{"every":"1s"}})"), 1, "overcommitted"},
       {"stale_permissions", bug::stale_permissions,
        parsed_scenario(small + R"("workload":{"revocations":{"every":"1s"}})"), 1, "read Secrets"},
+      {"impaired_leader", bug::impaired_leader, parsed_scenario(R"(
+         "cluster":{"controlPlane":3,"workers":1},"run":"2s","checks":["progress"],
+         "faults":{"lasting":{"for":"30s","kinds":{"hungDisk":1,"fullDisk":1}}})"),
+       1, "did not finish in time"},
+      {"unreported_disk", bug::unreported_disk, parsed_scenario(R"(
+         "cluster":{"controlPlane":3,"workers":1},"run":"2s","checks":["detection"],
+         "faults":{"lasting":{"for":"30s","kinds":{"hungDisk":1}}})"),
+       1, "no problem DiskUnresponsive names"},
   };
 }
 

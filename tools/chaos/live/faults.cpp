@@ -91,6 +91,12 @@ error_or<measures> measures_of(const fault& f, std::string_view id, std::uint64_
     case fault_kind::damaged_file:
     case fault_kind::interrupted_write:
       return failure("only the simulation damages files; use --engine sim");
+    case fault_kind::failing_write:
+    case fault_kind::hung_disk:
+    case fault_kind::new_address:
+    case fault_kind::slow_link:
+    case fault_kind::low_memory:
+    case fault_kind::restart_loop: return failure("only the simulation has this fault; use --engine sim");
     case fault_kind::lost_shard:
     case fault_kind::lost_store: return failure("only the simulation removes a store; use --engine sim");
     case fault_kind::add_component:

@@ -81,6 +81,12 @@ error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f, con
     case fault_kind::lost_shard:
     case fault_kind::damaged_file:
     case fault_kind::interrupted_write:
+    case fault_kind::failing_write:
+    case fault_kind::hung_disk:
+    case fault_kind::new_address:
+    case fault_kind::slow_link:
+    case fault_kind::low_memory:
+    case fault_kind::restart_loop:
     case fault_kind::bit_rot: break;
     case fault_kind::add_component:
     case fault_kind::remove_component:

@@ -168,6 +168,8 @@ error_or<> live_run::start_cluster() {
 }
 
 void live_run::plan_faults() {
+  if (scenario_.lasting.for_ms > 0) skip("lasting faults: only the simulation checks progress and detection");
+  if (scenario_.forbids_failovers) skip("the check for failovers: only the simulation has it");
   for (auto& f : chaos::plan_faults(scenario_, report_.seed)) {
     auto text = chaos::describe(f, [this](std::uint64_t node) { return nodes_[node - 1].name; });
     auto orders = orders_of(f, nodes_);
@@ -177,6 +179,8 @@ void live_run::plan_faults() {
       auto possible = measures_of(f, hosts_->id(), hosts_->size(), hosts_->can());
       why = possible ? "" : possible.error().message();
       ordered = possible && possible->ordered;
+      if (f.what == chaos::fault_kind::full_disk && f.node > scenario_.cluster.control_plane)
+        why = "only the simulation fills a worker's disk";
     }
     if (!why.empty()) {
       skip(fmt::format("the fault {}: {}", chaos::text(f.what), why));
