@@ -9,8 +9,9 @@
 
 namespace troupe::policies::cluster {
 
-std::string announcement_prefix(const std::string& cluster_id) {
-  return fmt::format("{}{} ", announcement_marker, text::sha256_hex(cluster_id).substr(0, 16));
+std::string announcement_prefix(const std::string& cluster_id, std::int64_t lineage) {
+  const auto digest = text::sha256_hex(fmt::format("{}/{}", cluster_id, lineage));
+  return fmt::format("{}{} ", announcement_marker, digest.substr(0, 16));
 }
 
 std::string encode_announcement(std::string_view prefix, const member_announcement& announced) {

@@ -13,8 +13,8 @@ struct member_announcement {
   std::string address;
 };
 
-/// Returns the start of all announcements of one cluster.
-[[nodiscard]] std::string announcement_prefix(const std::string& cluster_id);
+/// Returns the start of all announcements of one cluster. A restored cluster and its source ignore each other.
+[[nodiscard]] std::string announcement_prefix(const std::string& cluster_id, std::int64_t lineage = 0);
 [[nodiscard]] std::string encode_announcement(std::string_view prefix, const member_announcement& announced);
 /// Takes any input. Rejects an address that cannot be a neighbor of `own_address`.
 [[nodiscard]] std::optional<member_announcement> read_announcement(std::string_view prefix, std::string_view datagram,

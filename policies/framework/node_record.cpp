@@ -30,6 +30,7 @@ constexpr auto node_record_fields = [](auto& node, auto field) {
   field.omit_empty("leaving", node.leaving);
   field.omit_empty("settings", node.settings_stamp);
   field.omit_empty("addressHint", node.address_hint);
+  field.omit_empty("lineage", node.lineage);
 };
 
 constexpr auto key_status_fields = [](auto& keys, auto field) {
@@ -95,6 +96,13 @@ void node_record::place(component_set assigned) {
   if (!assigned.has(component::apiserver)) api_port = 0;
 }
 
+std::int64_t cluster_lineage(const std::vector<node_record>& nodes) {
+  std::int64_t newest = 0;
+  for (const auto& node : nodes)
+    newest = std::max(newest, node.lineage);
+  return newest;
+}
+
 component_set disabled_in(const std::vector<node_record>& nodes) {
   component_set out;
   for (const auto& node : nodes)
@@ -127,10 +135,14 @@ std::vector<node_record> with_newest_placements(std::vector<node_record> receive
 }
 
 std::vector<node_record> with_address_hints(std::vector<node_record> received, const std::vector<node_record>& known) {
+  const auto lineage = cluster_lineage(received);
   for (const auto& before : known) {
-    if (before.address_hint.empty()) continue;
+    const bool has_followed = lineage != 0 && before.lineage == lineage;
+    if (before.address_hint.empty() && !has_followed) continue;
     const auto node = std::ranges::find(received, before.id, &node_record::id);
-    if (node == received.end() || node->address == before.address_hint) continue;
+    if (node == received.end()) continue;
+    if (has_followed) node->lineage = lineage;
+    if (before.address_hint.empty() || node->address == before.address_hint) continue;
     const bool moved_elsewhere = before.address != before.address_hint && node->address != before.address;
     if (!moved_elsewhere) node->address_hint = before.address_hint;
   }

@@ -59,6 +59,9 @@ struct node_record {
   std::int64_t settings_stamp = 0;
   /// From `troupe node readdress`. Rosters keep it until the cluster records a new address.
   std::string address_hint{};
+  /// Identifies the last restore or recovery that the node is known to have followed. The store has it for the restored
+  /// node. Each control-plane node sets it in its own roster for the peers that it has had a link to since.
+  std::int64_t lineage = 0;
 
   [[nodiscard]] component_set components() const {
     return placed ? placed->components : components_of_roles(control_plane, worker);
@@ -71,6 +74,9 @@ struct node_record {
   void place(component_set assigned);
   bool operator==(const node_record&) const = default;
 };
+
+/// Distinguishes a restored cluster from its source, which has the same ID and CA. It is 0 before the first restore.
+[[nodiscard]] std::int64_t cluster_lineage(const std::vector<node_record>& nodes);
 
 /// Returns what the control-plane nodes have disabled for the whole cluster.
 [[nodiscard]] component_set disabled_in(const std::vector<node_record>& nodes);
@@ -85,6 +91,7 @@ struct node_record {
                                                               const std::vector<node_record>& known);
 
 /// Returns `received`, with the address hints of `known` for the nodes that have not recorded a new address yet.
+/// It also keeps which nodes have followed the current lineage.
 [[nodiscard]] std::vector<node_record> with_address_hints(std::vector<node_record> received,
                                                           const std::vector<node_record>& known);
 

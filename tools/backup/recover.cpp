@@ -137,8 +137,11 @@ std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own
   }
   auto added = policies::joining::orphaned_components(before, c.nodes);
   if (c.has_keys) added = added | cluster::component_set{component::apiserver};
-  for (auto& n : c.nodes)
-    if (n.id == own && !n.components().has_all(added)) n.place(n.components() | added);
+  for (auto& n : c.nodes) {
+    if (n.id != own) continue;
+    if (!n.components().has_all(added)) n.place(n.components() | added);
+    n.lineage = cluster::cluster_lineage(before) + 1 + c.found.revision;
+  }
   policies::joining::overtake_placements(c.nodes);
   for (std::size_t i = 0; i < c.nodes.size(); ++i)
     if (c.nodes[i] != before[i]) put(cluster::node_record_key(c.nodes[i].id), encode(c.nodes[i]));

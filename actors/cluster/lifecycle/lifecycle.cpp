@@ -162,7 +162,7 @@ supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shar
   const auto listener = text::parse_strict_ip(node.config.link_address);
   config.address = listener && listener->loopback() ? node.config.link_address : node.config.node_ip;
   config.port = node.config.link_port;
-  config.lan_prefix = policies::cluster::announcement_prefix(node.config.cluster_id);
+  config.cluster_id = node.config.cluster_id;
   if (node.config.control_plane) config.channels = std::move(channels);
   config.linked = [process = node.process](bool linked) { process->set_linked(linked); };
   auto child = supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);

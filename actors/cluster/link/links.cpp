@@ -69,14 +69,19 @@ void links_state::nodes_changed(const shared<node_list>& received) {
 }
 
 void links_state::set_nodes(node_list fresh) {
+  const auto linked = linked_nodes();
+  lineage = policies::cluster::cluster_lineage(fresh);
+  for (auto& r : fresh)
+    if (config.self.control_plane && linked.contains(r.id)) r.lineage = lineage;
   if (nodes && *nodes == fresh) return;
+  const auto prefix = policies::cluster::announcement_prefix(config.cluster_id, lineage);
+  if (std::exchange(lan_prefix, prefix) != prefix) lan = nullptr;
   const auto urgent = policies::cluster::urgent_recipients(nodes ? *nodes : node_list{}, fresh);
   nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
   if (!config.nodes_file.empty() && !save_timer.is_pending()) save_roster();
   if (std::any_of(links.begin(), links.end(), [this](auto& l) { return is_removed(l.second.peer.id); }))
     self->after("drop_removed", config.farewell, [this] { drop_removed(); });
-  const auto linked = linked_nodes();
   for (auto& r : *nodes) {
     if (!needs_link(r) || linked.contains(r.id)) continue;
     search_timer.start(lan_search_delay);
@@ -131,9 +136,15 @@ bool links_state::needs_link(const node_record& record) const {
   return !record.removed && record.id != config.self.id && (config.self.control_plane || record.control_plane);
 }
 
+/// The source of a restored cluster may still run, and must keep the nodes that have not come here by themselves.
+bool links_state::may_dial(const node_record& record) const {
+  if (!needs_link(record)) return false;
+  return record.lineage == lineage || policies::cluster::dials(config.self, identity_of(record));
+}
+
 void links_state::dial(std::uint64_t node) {
   auto* r = record_of(node);
-  if (!r || !needs_link(*r) || r->link_port == 0 || link_to(node)) return;
+  if (!r || !may_dial(*r) || r->link_port == 0 || link_to(node)) return;
   auto& d = dials[node];
   if (std::exchange(d.under_way, true)) return;
   std::set<std::string> taken{text::join_host_port(config.address, config.port)};
@@ -149,6 +160,7 @@ void links_state::again(std::uint64_t node) {
   auto* r = record_of(node);
   if (!r || !needs_link(*r)) return;
   search_timer.start(lan_search_delay);
+  if (!may_dial(*r)) return;
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
   const auto doublings = std::min(d.failures, tunable("link.backoff_doublings", 10U));
   const auto wait = policies::queueing::backoff_delay(config.retry_min, limit, doublings);
@@ -187,7 +199,7 @@ void links_state::search_lan() {
   }
   search_timer.start(lan_search_interval);
   if (!lan) {
-    auto joined = outside->join_lan(text::family_of(config.address) == text::ip_family::ipv6, config.lan_prefix);
+    auto joined = outside->join_lan(text::family_of(config.address) == text::ip_family::ipv6, lan_prefix);
     if (!joined)
       return problems.raise(health::member_search_unavailable, "nodes/" + config.self.name,
                             "cannot " + joined.error().message());
@@ -195,12 +207,12 @@ void links_state::search_lan() {
     lan = std::move(*joined);
   }
   if (config.self.control_plane)
-    lan(policies::cluster::encode_announcement(config.lan_prefix, {config.self.id, config.address}));
+    lan(policies::cluster::encode_announcement(lan_prefix, {config.self.id, config.address}));
 }
 
 /// The hint waits for the next regular attempt, so that datagrams cannot cause additional traffic.
 void links_state::hint_received(const std::string& datagram) {
-  const auto hint = policies::cluster::read_announcement(config.lan_prefix, datagram, config.address);
+  const auto hint = policies::cluster::read_announcement(lan_prefix, datagram, config.address);
   if (!hint) return;
   const auto* r = record_of(hint->node);
   if (r && needs_link(*r) && !link_to(r->id)) dials[r->id].order.suggest(*r, hint->address);
@@ -338,6 +350,7 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   apply_record(l);
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   remember_address(l);
+  if (nodes && lineage != 0) set_nodes(*nodes); // Records that the peer has followed the restore.
   if (l.peer.control_plane) tell_linked();
   if (missing.erase({health::node_unreachable.reason, "nodes/" + l.peer.name}) == 0) return;
   // The next check raises the components that are still unavailable.

@@ -39,7 +39,7 @@ struct links_config {
   caf::timespan reverse_dial_delay{std::chrono::seconds(1)};
   std::string address{};    ///< Of this node. With a loopback address or none, the node does not search the LAN.
   std::uint16_t port = 0;   ///< This node's link port
-  std::string lan_prefix{}; ///< From `announcement_prefix`
+  std::string cluster_id{};
 };
 
 struct links_state {
@@ -117,6 +117,7 @@ struct links_state {
   void set_nodes(node_list fresh);
   [[nodiscard]] bool needs_link(const policies::cluster::node_record& record) const;
   [[nodiscard]] std::string_view rejection_of(const policies::cluster::node_identity& peer, std::uint64_t dialed) const;
+  [[nodiscard]] bool may_dial(const policies::cluster::node_record& record) const;
   void remember_address(const peer_link& l);
   void search_lan();
 
@@ -140,6 +141,8 @@ struct links_state {
   actor_timer member_timer{self->core(), "check_members", [this] { check_members(); }};
   std::uint64_t last = 0;
   std::uint64_t last_retry = 0;
+  std::int64_t lineage = 0; ///< Of `nodes`
+  std::string lan_prefix;
   lan_sender lan; ///< Null unless a link is missing
   actor_timer search_timer{self->core(), "search_lan", [this] { search_lan(); }};
   bool paces_nodes = false; ///< `pace_nodes` is running.

@@ -57,6 +57,8 @@ error_or<restored_members> restore_members(std::vector<node_record> nodes, node_
                                            const std::string& cluster_cidr) {
   restored_members out;
   const auto before = nodes;
+  // `joined` is still the time of the restore, so two restores of one backup get different lineages.
+  own.lineage = cluster::cluster_lineage(nodes) + 1 + std::max<std::int64_t>(own.joined, 0);
   std::uint64_t generation = own.placed ? own.placed->generation : 0;
   bool known = false;
   for (auto& n : nodes) {

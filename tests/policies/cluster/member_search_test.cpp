@@ -10,6 +10,7 @@ TEST(member_search, an_announcement_is_valid_only_in_its_cluster) {
   const auto announced = read_announcement(prefix, datagram, "2001:db8::1").value();
   EXPECT_EQ(announced.node, 7U);
   EXPECT_EQ(announced.address, "2001:db8::7");
+  EXPECT_FALSE(read_announcement(announcement_prefix("one", 7), datagram, "2001:db8::1")) << "a restored copy";
   EXPECT_FALSE(read_announcement(announcement_prefix("two"), datagram, "2001:db8::1"));
 }
 

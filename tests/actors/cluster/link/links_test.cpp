@@ -179,6 +179,23 @@ TEST(links, a_server_dials_the_peers_that_cannot_reach_it) {
   EXPECT_TRUE(a.finds("node/3"));
 }
 
+TEST(links, a_restored_server_dials_a_worker_only_after_their_first_link) {
+  host a(first);
+  auto w = std::make_unique<host>(worker);
+  auto restored = a.record(), unreachable = a.record();
+  restored.lineage = 7;
+  unreachable.link_port = 0;
+  w->knows({unreachable});
+  a.knows({restored, w->record()});
+  EXPECT_FALSE(w->find("node/1", 2s));
+  w->knows({a.record()});
+  ASSERT_TRUE(w->finds("node/1"));
+  w = std::make_unique<host>(worker);
+  w->knows({unreachable});
+  a.knows({restored, w->record()});
+  EXPECT_TRUE(w->finds("node/1"));
+}
+
 TEST(links, crossed_and_misdirected_connections_are_not_taken_for_a_copy) {
   host a(first), b(second);
   auto stopped = b.record(); // Its former address now belongs to b.

@@ -54,6 +54,13 @@ TEST(restoration, the_node_gets_what_only_the_removed_hosts_ran) {
   EXPECT_TRUE(restore_shards(map).shards.back().hosts.empty());
 }
 
+TEST(restoration, each_restore_starts_a_lineage_that_no_worker_has_followed) {
+  const auto once = restore_members({record(1, "a", true), record(2, "w", false)}, starting(1, "a"), cidr).value();
+  const auto saved = cluster::decode_nodes(cluster::encode(once.nodes)).value();
+  EXPECT_GT(cluster::cluster_lineage(saved), saved.back().lineage);
+  EXPECT_GT(restore_members(saved, starting(1, "a"), cidr).value().own.lineage, once.own.lineage);
+}
+
 TEST(restoration, says_who_belongs_to_the_new_cluster) {
   const auto a = record(1, "a", true), b = record(2, "b", true), w = record(3, "w", false);
   const struct {
