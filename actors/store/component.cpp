@@ -20,12 +20,13 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   using supervisor::child_of;
   auto shard_config = host.options.get<shards::shards_config>();
   shard_config.store = parts.config;
+  shard_config.store.node_name = host.node_name;
   shard_config.replicas = parts.replicas;
   shard_config.has_store = host.runs(policies::cluster::component::store);
   const auto manager = child_of("shards", shards::shards, env, directory, shard_config);
   if (!shard_config.has_store) return {manager};
 
-  const replica_settings replica{parts.replicas, parts.config, host.options.get<autopilot_settings>()};
+  const replica_settings replica{parts.replicas, shard_config.store, host.options.get<autopilot_settings>()};
   supervisor::child_spec first_shard{.name = "replica_manager"};
   first_shard.make = [=](caf::event_based_actor* parent) {
     return spawn_replica_manager(*parent, env, directory, replica);

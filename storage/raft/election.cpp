@@ -4,7 +4,7 @@
 // Leadership transfer (thesis 3.10): no new proposals, bring the target's log up to date, tell it to campaign.
 namespace troupe::storage::raft {
 
-tl::expected<void, error> fsm::transfer_leadership(server_id target) {
+tl::expected<void, error> fsm::transfer_leadership(server_id target, std::uint64_t extra_ticks) {
   auto* self = std::get_if<leader_role>(&role_);
   if (!self) return tl::unexpected(not_leader());
   if (self->handover) return tl::unexpected(error{errc::transferring, self->handover->target});
@@ -12,10 +12,15 @@ tl::expected<void, error> fsm::transfer_leadership(server_id target) {
   if (std::find(voters.begin(), voters.end(), target) == voters.end())
     return tl::unexpected(error{errc::not_voter, {}});
   if (target == config_.id) return {};
-  self->handover = transfer{target, now_ + config_.election_ticks};
+  self->handover = transfer{target, now_ + config_.election_ticks + extra_ticks};
   if (auto* p = self->followers.find(target)) send_append(target, *p, empty_append::skip);
   maybe_hand_over(*self);
   return {};
+}
+
+bool fsm::is_transferring() const noexcept {
+  const auto* self = std::get_if<leader_role>(&role_);
+  return self && self->handover;
 }
 
 void fsm::maybe_hand_over(leader_role& self) {
@@ -45,6 +50,24 @@ tl::expected<void, step_errc> fsm::on(server_id from, const timeout_now&) {
 //        │           lost, leader or higher term                   │
 //        └─────────────────────────────────────────────────────────┘
 //                higher term, quorum silent, removed
+
+void fsm::tick_election() {
+  ++leaderless_ticks_;
+  // The timer stands still while a vote is on its way to the disk. A new term would only make that vote worthless.
+  if (written_hard_.term != durable_hard_.term || written_hard_.vote != durable_hard_.vote) {
+    ++election_deadline_;
+    ++vote_sync_ticks_;
+    return;
+  }
+  const std::uint64_t timeout = config_.election_ticks;
+  // A voter with a similar disk may have to finish one sync before it starts that of its vote.
+  const auto grace = role() == role_kind::candidate ? 2 * std::min(vote_sync_ticks_, 3 * timeout) : 0;
+  if (now_ < election_deadline_ + grace) return;
+  if (promotable() && (!reluctant_ || leaderless_ticks_ >= 4 * timeout))
+    begin_campaign();
+  else
+    reset_election_timer();
+}
 
 void fsm::reset_election_timer() {
   if (campaigns_ == 0) {
@@ -133,6 +156,9 @@ void fsm::start_campaign(vote_kind kind) {
   ++hard_.term.value;
   hard_.vote = config_.id;
   await_votes();
+  vote_sync_ticks_ = 0;
+  // The voters' disks may be much slower than this one, so each further attempt waits longer.
+  election_deadline_ += std::uint64_t{config_.election_ticks} * std::min(candidacies_++, 6U);
   // Its own vote counts when it is durable. Only where nobody else hears of this term, it may lead before that.
   if (sole_member()) return count_vote(config_.id, true);
   request_votes(kind);
@@ -186,7 +212,8 @@ void fsm::become_leader() {
                       .open = {},
                       .heartbeat_due = now_ + config_.heartbeat_ticks,
                       .handover = {}};
-  campaigns_ = 0;
+  campaigns_ = candidacies_ = 0;
+  leaderless_ticks_ = 0;
   auto& self = std::get<leader_role>(role_);
   self.followers.follow(log_.members(), log_.last_index() + 1, now_);
   if (auto* own = self.followers.find(config_.id)) {
@@ -246,7 +273,8 @@ tl::expected<void, step_errc> fsm::follow(server_id from) {
     role_ = follower_role{from};
   leader_contact_ = now_;
   heard_from_ = from;
-  campaigns_ = 0;
+  campaigns_ = candidacies_ = 0;
+  leaderless_ticks_ = 0;
   reset_election_timer();
   return {};
 }

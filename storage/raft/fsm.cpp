@@ -80,9 +80,7 @@ void fsm::tick() {
   ++now_;
   read_failed_ = false;
   if (auto* self = std::get_if<leader_role>(&role_)) return tick_leader(*self);
-  if (now_ < election_deadline_) return;
-  if (promotable()) begin_campaign();
-  else reset_election_timer();
+  tick_election();
 }
 
 tl::expected<entry_id, error> fsm::propose(payload data) { return propose(std::span<const payload>(&data, 1)); }

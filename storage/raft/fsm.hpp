@@ -34,8 +34,11 @@ public:
   tl::expected<entry_id, error> change_members(std::span<const membership_change> changes,
                                                transition how = transition::automatic);
   tl::expected<entry_id, error> leave_joint();
-  /// Leader: hands over to a voter. Refuses proposals until it is done or an election timeout has passed.
-  tl::expected<void, error> transfer_leadership(server_id target);
+  /// Leader: hands over to a voter. Refuses proposals until it is done or an election timeout and `extra_ticks`
+  /// have passed. The transfer needs no write to this member's disk.
+  tl::expected<void, error> transfer_leadership(server_id target, std::uint64_t extra_ticks = 0);
+  /// A reluctant member campaigns only if the others have not elected a leader within four election timeouts.
+  void set_reluctant(bool reluctant) noexcept { reluctant_ = reluctant; }
   /// A linearizable read at any member. Answered in `batch::reads`; from a follower it may get lost.
   tl::expected<void, error> read(read_id id, read_mode mode = read_mode::quorum);
 
@@ -66,6 +69,7 @@ public:
   [[nodiscard]] term_number term() const noexcept { return hard_.term; }
   [[nodiscard]] role_kind role() const noexcept;
   [[nodiscard]] std::optional<server_id> leader() const noexcept;
+  [[nodiscard]] bool is_transferring() const noexcept;
   /// Ticks since a follower has heard its leader; zero where there is none, and at the leader.
   [[nodiscard]] std::uint64_t leader_silence() const noexcept;
   [[nodiscard]] log_index commit_index() const noexcept { return hard_.commit; }
@@ -106,6 +110,7 @@ private:
   void hasten();
   void make_way(server_id candidate);
   void begin_campaign();
+  void tick_election();
   void tick_leader(leader_role& self);
   [[nodiscard]] bool in_lease() const;
   [[nodiscard]] bool promotable() const;
@@ -173,6 +178,10 @@ private:
   std::optional<std::uint64_t> leader_contact_;
   std::optional<server_id> heard_from_; ///< whom `leader_contact_` is about, if it is known
   std::uint32_t campaigns_ = 0; ///< since a leader was last heard; 1 also if it is known to be gone
+  std::uint32_t candidacies_ = 0;     ///< The campaigns among those that got past the pre-vote
+  std::uint64_t vote_sync_ticks_ = 0; ///< How long this candidate's own vote took to become durable
+  std::uint64_t leaderless_ticks_ = 0;
+  bool reluctant_ = false;
 
   log_index applied_;    ///< reported
   log_index handed_out_; ///< >= applied_

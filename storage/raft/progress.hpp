@@ -56,6 +56,7 @@ struct progress {
   bool has_responded = false;   ///< to this leader
   std::uint64_t lease_tick = 0; ///< send time of the newest heartbeat that it answered
   std::uint64_t round = 0;      ///< the newest ReadIndex round that it answered
+  std::uint64_t probes = 0;     ///< Sent since its last response to an append
   in_flight window;
 
   void responded(std::uint64_t tick) noexcept;

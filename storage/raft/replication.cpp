@@ -31,7 +31,10 @@ bool fsm::send_append(server_id to, progress& p, empty_append empty) {
   if (p.paused()) return false;
   const entry_id previous{log_.term(p.next - 1).value_or(term_number{}), p.next - 1};
   if (previous.index && !previous.term) return send_snapshot(to, p), false;
-  auto list = log_.read(p.next, log_.last_index() + 1, config_.max_message_bytes);
+  // A member with a hung disk responds only to heartbeats, and each response would cost a full message.
+  constexpr std::uint64_t full_probes_max = 4;
+  const bool is_repeated = p.state == progress_state::probe && p.probes >= full_probes_max;
+  auto list = log_.read(p.next, is_repeated ? p.next : log_.last_index() + 1, config_.max_message_bytes);
   if (!list) {
     if (list.error() == log_errc::compacted)
       send_snapshot(to, p);
@@ -42,6 +45,7 @@ bool fsm::send_append(server_id to, progress& p, empty_append empty) {
   if (list->empty() && empty == empty_append::skip) return false;
   const auto last = list->empty() ? previous.index : list->back().index;
   const bool any = !list->empty();
+  if (p.state == progress_state::probe) ++p.probes;
   p.sent(last, any ? total_bytes(*list) : 0);
   send(to, append_request{hard_.term, previous, hard_.commit, std::move(*list)});
   return any;
@@ -129,6 +133,7 @@ tl::expected<void, step_errc> fsm::on(server_id from, const append_response& m) 
   if (!p) return {};
   if (m.index > log_.last_index()) return tl::unexpected(step_errc::malformed);
   p->responded(now_);
+  p->probes = 0;
   if (!m.rejected) {
     on_accepted(*self, from, *p, m.index);
     return {};

@@ -65,10 +65,12 @@ def test_a_store_that_is_deleted_while_the_node_runs_can_still_be_saved(k):
     with k.folder() as folder, Nodes(k.cluster.troupe, folder) as nodes:
         data, backup = nodes.dir("a"), nodes.dir("backup")
         nodes.start("a", "up")
+        expect(nodes.write(k, "a", "kept"), "the write failed")
         # The node recreates its disk reserve until FORMAT is gone, so one pass may leave the directory behind.
         wait_for("the deletion", lambda: run_command(["rm", "-rf", f"{data}/store"]).returncode == 0)
-        expect(nodes.write(k, "a", "kept"), "the write failed")
         wait_for("the problem", lambda: "StateLost" in nodes.call("status", "--data-dir", data).stdout)
+        rejected = nodes.call("kubectl", "--kubeconfig", f"{data}/kubeconfig", "create", "configmap", "lost")
+        expect("the only copy of the store" in rejected.stderr, f"the write was not rejected: {rejected}")
         nodes.run("store", "snapshot", "save", backup, "--data-dir", data)
         nodes.kill("a")
         nodes.run("store", "snapshot", "restore", backup, "--replace", "--data-dir", data)

@@ -12,6 +12,7 @@
 #include "actors/store/interface/shards.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/awaited.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/scoped_actor.hpp>
@@ -74,6 +75,8 @@ void hand_over_shard(caf::actor_system& system, blocking_client& client, std::ui
 /// copy. A member that is still joining has no data to check.
 bool store_awaits_leader(blocking_client& client, const cluster_config& config) {
   if (!config.runs(component::store)) return false;
+  // A host with a full disk uses another host's member, and its own may not catch up.
+  if (storage::engine::current_disk_level() != storage::engine::disk_level::ample) return false;
   const auto member = client.look_up(roles::store_shard(0));
   const auto status = client.status_of(member);
   if (!status || policies::cluster::node_of(status->self) != config.node_id) return true;

@@ -19,8 +19,7 @@ public:
   task<> run(running_node& node) override {
     constexpr std::uint64_t passes_until_idle = 10, passes_between_releases = 60;
     if (!node.serving) co_return;
-    if (const auto level = reserve_->refresh(); level != std::exchange(level_, level))
-      report_disk_level(node.problems, level);
+    reserve_->refresh(); // The store's member reports the level.
     node.problems.set(health::disk_reserve_missing, {}, reserve_->error());
     if (passes_ == passes_until_idle || passes_ % passes_between_releases == 1) release_free_memory();
     ++passes_;
@@ -28,7 +27,6 @@ public:
 
 private:
   storage::engine::disk_reserve* reserve_;
-  storage::engine::disk_level level_ = storage::engine::disk_level::ample;
   std::uint64_t passes_ = 0;
 };
 
@@ -40,18 +38,6 @@ struct upgrade_restart final : lifecycle_step {
 };
 
 } // namespace
-
-void report_disk_level(const health::reporter& problems, storage::engine::disk_level level) {
-  if (level == storage::engine::disk_level::ample) {
-    spdlog::info("store: disk_has_room");
-    return problems.clear(health::store_disk_full);
-  }
-  const std::string rejected =
-      level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates";
-  spdlog::warn("store: disk_full rejects=\"{}\"", rejected);
-  problems.raise(health::store_disk_full, {},
-                 "the disk is full, so the store rejects " + rejected + " while this node leads");
-}
 
 void add_process_steps(std::vector<named_step>& steps, storage::engine::disk_reserve& reserve) {
   // It comes first, so that it also runs on a damaged node.

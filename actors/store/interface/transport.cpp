@@ -47,6 +47,9 @@ transport_actor::behavior_type transport(transport_state::self_pointer self, dir
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](peer_atom, const shared<storage::raft::envelope>& message) { self->state.carry(message); },
+    [=](lookup_atom, std::uint64_t id) {
+      if (self->state.others.try_emplace(id).second) self->state.watch_member(id);
+    },
     [=](open_atom, const peer_listener_actor& who) { self->state.member(who); },
   };
 }

@@ -10,6 +10,8 @@ namespace troupe::actors::store {
 /// Carries a member's messages to the others, which it finds by their directory roles (`store_member`), and tells the
 /// member who can be reached.
 using transport_actor = peer_actor::extend<
+  /// From the member: also report this peer, to which it has sent nothing yet.
+  caf::reacts_to<lookup_atom, std::uint64_t>,
   /// From the member: whom to tell.
   caf::reacts_to<open_atom, peer_listener_actor>>;
 

@@ -15,6 +15,7 @@ struct store_config {
   /// Data directory; empty = in memory.
   std::string path;
   std::uint64_t self = 1; ///< id of this member; a new directory starts a group of which it is the only voter
+  std::string node_name{}; ///< For health problems of the disk
 
   std::uint32_t shard = 0;           ///< its number, for those who count
   std::shared_ptr<sync_board> syncs; ///< of the process, where its syncs are counted; null: nowhere
@@ -70,7 +71,8 @@ struct store_config {
   std::uint64_t write_here_entries = 0;
   std::uint64_t trim_entries = 1024; ///< the log is cut in steps of at least so many
   std::uint64_t trim_bytes = 16 << 20; ///< or of this size
-  std::uint64_t keep_entries = 4096; ///< behind the durable state, for slow members; none if there are no others
+  /// How long entries stay in the log for other members. The leader also keeps those that a responding member needs.
+  std::chrono::milliseconds keep_time{std::chrono::minutes(5)};
   std::uint64_t keep_bytes = 64 << 20; ///< Limits those entries, unless a quarter of the database is more
 
   std::chrono::seconds read_timeout{5}; ///< a linearizable read that no leader confirmed fails

@@ -1,4 +1,5 @@
 #include "actors/store/member/log_queue.hpp"
+#include <algorithm>
 
 namespace troupe::actors::store {
 
@@ -19,6 +20,8 @@ void log_queue::append(raft::batch& batch) {
   queued_.records.push_back(storage::log::record_of(batch));
   after_persist_.emplace_back(batch.number, std::move(batch.after_persist));
 }
+
+bool log_queue::needs_sync() const { return std::ranges::any_of(queued_.records, &storage::log::record::must_sync); }
 
 std::optional<write_done> log_queue::write(bool allow_inline) {
   auto job = std::exchange(queued_, write_job());

@@ -13,6 +13,7 @@ public:
 
   void append(raft::batch& batch);
   [[nodiscard]] bool can_write() const { return !writing_ && !queued_.records.empty(); }
+  [[nodiscard]] bool needs_sync() const;
   /// Writes all queued batches. Returns the result if it wrote on this thread. Otherwise the writer sends it later.
   [[nodiscard]] std::optional<write_done> write(bool allow_inline);
   /// Call this with each result of a write, before `take_released`.

@@ -10,7 +10,8 @@ void tick_timer::schedule(bool idle) {
   constexpr int slow_factor = 8;
   const bool slow = idle && !hurried_;
   if (slow) slow_until_ = member_.now() + interval_ * slow_factor;
-  member_.self()->after("raft_tick", interval_ * (slow ? slow_factor : 1), tick_);
+  last_interval_ = interval_ * (slow ? slow_factor : 1);
+  member_.self()->after("raft_tick", last_interval_, tick_);
 }
 
 void tick_timer::hurry() {
@@ -102,7 +103,16 @@ void log_trimmer::flush_and_trim(bool scrubbing) {
     mark_flushed();
     if (!scrubbing) flushed_compaction_ = kv.compacted();
   }
+  age_entries();
   trim();
+}
+
+void log_trimmer::age_entries() {
+  const auto now = member_.now();
+  if (time_marks_.empty() || now >= time_marks_.back().first + config_.keep_time / 8)
+    time_marks_.emplace_back(now, member_.kv().applied_index());
+  for (; !time_marks_.empty() && time_marks_.front().first + config_.keep_time <= now; time_marks_.pop_front())
+    expired_index_ = time_marks_.front().second;
 }
 
 void log_trimmer::trim() {
@@ -124,7 +134,10 @@ void log_trimmer::trim() {
 /// The larger the database, the more it costs to send a slow member a snapshot instead of the entries.
 raft::log_index log_trimmer::first_to_keep(raft::log_index durable) const {
   if (raft::members(member_.fsm().members()).size() <= 1) return durable + 1;
-  const auto first = durable.value > config_.keep_entries ? durable + 1 - config_.keep_entries : raft::log_index{1};
+  auto first = std::min(durable, raft::log_index{expired_index_}) + 1;
+  // A snapshot over a slow link can take longer than `keep_time`, and its receiver needs all entries since its start.
+  for (const auto& peer : member_.fsm().progress_of_members())
+    if (peer.alive) first = std::min(first, peer.match + 1);
   const auto marks = std::max(config_.keep_bytes, member_.kv().size_bytes() / 4) / config_.trim_bytes + 1;
   if (size_marks_.size() < marks) return first;
   return std::clamp(size_marks_[size_marks_.size() - marks], first, durable + 1);

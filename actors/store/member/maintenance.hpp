@@ -14,6 +14,7 @@ public:
       : member_(member), interval_(interval), tick_(std::move(tick)) {}
 
   void schedule(bool idle);
+  [[nodiscard]] std::chrono::milliseconds last_interval() const { return last_interval_; }
   /// Starts a second timer if the next tick is further away than usual.
   void hurry();
   /// Returns true for one tick after `hurry`. Dropping that tick leaves a single timer again.
@@ -21,7 +22,7 @@ public:
 
 private:
   replica& member_;
-  std::chrono::milliseconds interval_;
+  std::chrono::milliseconds interval_, last_interval_{0};
   std::function<void()> tick_;
   std::chrono::nanoseconds slow_until_{0};
   bool hurried_ = false;
@@ -88,6 +89,7 @@ public:
   void stop();
 
 private:
+  void age_entries();
   void trim();
   [[nodiscard]] raft::log_index first_to_keep(raft::log_index durable) const;
 
@@ -98,6 +100,8 @@ private:
   tick_timer& timer_;
   std::multimap<std::uint64_t, pending_command> requests_; ///< By the index that must be trimmed.
   std::uint64_t flushed_index_;                            ///< The applied index when the last flush started.
+  std::uint64_t expired_index_ = flushed_index_; ///< Entries up to here are older than `keep_time` or this actor.
+  std::deque<std::pair<std::chrono::nanoseconds, std::uint64_t>> time_marks_; ///< The applied index at those times
   std::uint64_t unflushed_bytes_ = 0;
   std::uint64_t automatic_flushes_ = 0;
   std::deque<raft::log_index> size_marks_; ///< The log has about `trim_bytes` between two of these.

@@ -1,5 +1,8 @@
 #include "actors/store/member/members.hpp"
 #include "actors/store/interface/error.hpp"
+#include "policies/store/interface/disk_health.hpp"
+#include <algorithm>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
 
@@ -24,23 +27,74 @@ bool membership_admin::changing() const {
   return member_.is_leader() && log.term(fsm.commit_index()) != fsm.term();
 }
 
-command_result membership_admin::transfer_leadership(const leadership_transfer& request) {
+bool membership_admin::is_impaired(raft::server_id member) const {
+  return host_.is_peer_impaired(policies::cluster::node_of(member.value));
+}
+
+/// Counts the other voters that are reachable and unimpaired.
+std::size_t membership_admin::fit_voters() const {
+  return static_cast<std::size_t>(std::ranges::count_if(member_.fsm().members().voters, [this](raft::server_id id) {
+    return id.value != config_.self && peers_.contains(id.value) && !is_impaired(id);
+  }));
+}
+
+bool membership_admin::has_quorum_without_self() const {
+  const auto& members = member_.fsm().members();
+  return !members.joint() && 2 * fit_voters() > members.voters.size();
+}
+
+void membership_admin::step_aside(bool can_vote) {
+  // A fault may affect all hosts, and their reports take a moment to arrive.
+  constexpr std::chrono::seconds report_delay{1};
+  constexpr std::chrono::seconds extra_time{2}, retry_step{4};
+  auto& fsm = member_.fsm();
+  const bool is_unfit = host_.is_impaired();
+  fsm.set_reluctant(is_unfit && fit_voters() > 0);
+  if (!is_unfit) {
+    next_handover_ = member_.now() + report_delay;
+    handovers_ = 0;
+    last_successor_ = 0;
+    return;
+  }
+  if (!accepts_writes() || member_.now() < next_handover_) return;
+  std::vector<policies::cluster::successor_candidate> others;
+  for (const auto& peer : fsm.progress_of_members())
+    if (peer.id != fsm.id() && std::ranges::count(fsm.members().voters, peer.id) > 0)
+      others.push_back({.id = peer.id.value,
+                        .match = peer.match.value,
+                        .is_alive = peer.alive,
+                        .is_replicating = peer.state == raft::progress_state::replicate,
+                        .is_impaired = is_impaired(peer.id)});
+  const auto successor = policies::cluster::choose_successor(others, can_vote, last_successor_);
+  const auto extra_ticks = static_cast<std::uint64_t>(extra_time / config_.tick);
+  if (successor == 0 || !fsm.transfer_leadership({successor}, extra_ticks)) return;
+  spdlog::warn("store: impaired_leader_transfers shard={} to={}", config_.shard, successor);
+  last_successor_ = successor;
+  // Each attempt holds writes back, and a host of an older release may return the leadership.
+  handovers_ = std::min(handovers_ + 1, 8);
+  next_handover_ = member_.now() + retry_step * handovers_;
+}
+
+command_result membership_admin::transfer_leadership(const leadership_transfer& request,
+                                                     std::chrono::nanoseconds extra_time) {
   if (!member_.is_leader()) return member_.not_leader();
   raft::server_id target{request.to};
   if (!target) {
-    raft::log_index furthest;
+    std::pair<bool, std::uint64_t> best{false, 0};
     for (const auto& peer : member_.fsm().progress_of_members()) {
       if (peer.id.value == config_.self || peer.learner || !peers_.contains(peer.id.value)) continue;
-      if (peer.match < furthest) continue;
-      furthest = peer.match;
+      const std::pair<bool, std::uint64_t> rank{peer.alive && !is_impaired(peer.id), peer.match.value};
+      if (rank < best) continue;
+      best = rank;
       target = peer.id;
     }
     if (!target) return make_error(errc::unavailable, "no other voter can be reached");
   }
-  if (auto ok = member_.fsm().transfer_leadership(target); !ok) return to_error(ok.error());
+  const auto extra_ticks = static_cast<std::uint32_t>(extra_time / config_.tick);
+  if (auto ok = member_.fsm().transfer_leadership(target, extra_ticks); !ok) return to_error(ok.error());
   member_.wake();
   auto promise = member_.self()->make_promise<shared<command_response>>();
-  const auto timeout = (config_.election_ticks + 1) * config_.tick; // Raft gives up after an election timeout.
+  const auto timeout = (config_.election_ticks + extra_ticks + 1) * config_.tick; // Raft has given up by then.
   if (target.value == config_.self) promise.deliver(share(command_response{}));
   else transfers_.push_back({promise, member_.now() + timeout});
   return promise;

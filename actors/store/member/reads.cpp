@@ -95,6 +95,11 @@ void read_queue::expire() {
   });
 }
 
+void read_queue::fail_unapplied() {
+  for (const auto& [index, pending] : std::exchange(unapplied_, {}))
+    pending.caller.deliver(make_error(errc::unavailable, "the disk of the store's member is unresponsive or full"));
+}
+
 void read_queue::stop() {
   const auto error = store_stopped(errc::unavailable);
   for (const auto& pending : std::exchange(queued_, {})) pending.caller.deliver(error);

@@ -21,6 +21,8 @@ public:
   /// Queues reads again whose ReadIndex request is at least this old, because the request may have been lost.
   void retry(std::chrono::nanoseconds age = {});
   void expire();
+  /// Fails the reads that wait for entries which this member cannot store.
+  void fail_unapplied();
   void stop();
 
 private:

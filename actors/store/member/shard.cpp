@@ -154,8 +154,8 @@ shard::shard(shard_pointer self, store_dependencies with, store_config config, s
                                        .page_bytes_max = config_.batch_bytes}) {}
 
 shard_actor::behavior_type shard::start() {
-  if (transport_ && config_.patience.count() > 0)
-    actors::notify(caf::actor_cast<caf::actor>(transport_), open_atom::value, peer_listener_actor(self_));
+  if (transport_ && config_.patience.count() > 0) peer_finder_ = caf::actor_cast<caf::actor>(transport_);
+  actors::notify(peer_finder_, open_atom::value, peer_listener_actor(self_));
   if (config_.channels) config_.channels->open(member_actor(self_));
   auto& fsm = member_.fsm();
   const auto& members = fsm.members();
@@ -175,6 +175,8 @@ shard_actor::behavior_type shard::start() {
 
 void shard::tick() {
   if (member_.stopped() || timer_.drop_duplicate()) return;
+  if (env_->fitness()->is_impaired()) find_voters();
+  disk_.tick(timer_.last_interval());
   member_.tick();
   report_quorum();
   maintain();
@@ -183,6 +185,13 @@ void shard::tick() {
   timer_.schedule(alone && trimmer_.idle() && !compactor_.scrubbing());
   if (alone && trimmer_.idle()) member_.fsm().empty_cache(); // Only followers need entries that are applied.
   memory_.update(member_, forwarder_.queued_bytes());
+}
+
+/// A follower usually knows only its leader. To step aside, it must know which other voters are reachable.
+void shard::find_voters() {
+  for (const auto voter : member_.fsm().members().voters)
+    if (voter.value != config_.self && requested_peers_.insert(voter.value).second)
+      actors::notify(peer_finder_, lookup_atom::value, voter.value);
 }
 
 void shard::report_quorum() {
@@ -202,10 +211,11 @@ void shard::maintain() {
     leases_.expire();
     compactor_.compact();
   }
-  compactor_.scrub();
+  if (!disk_.is_busy()) compactor_.scrub();
   if (member_.stopped()) return;
-  trimmer_.flush_and_trim(compactor_.scrubbing());
+  if (!disk_.is_busy()) trimmer_.flush_and_trim(compactor_.scrubbing());
   reads_.expire();
+  if (disk_.is_suspended()) reads_.fail_unapplied();
   forwarder_.check_leader();
   if (proposals_.overdue()) {
     proposals_.abandon();
@@ -367,7 +377,7 @@ shard_actor::behavior_type shard::make_behavior() {
         return any_actor(reader).handle();
       },
       [this](peer_atom, const shared<raft::envelope>& message) {
-        if (member_.stopped() || !message || message->to.value != config_.self) return;
+        if (member_.stopped() || !message || message->to.value != config_.self || disk_.drops(message->body)) return;
         // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.
         if (std::holds_alternative<raft::install_snapshot>(message->body)) return;
         member_.begin_request();
@@ -386,7 +396,9 @@ shard_actor::behavior_type shard::make_behavior() {
       [this](trimmed_atom, const trim_done& done) { trimmer_.trimmed(done); },
       [this](snapshot_sent_atom, const snapshot_sent& done) { snapshots_.sent(done); },
       [this](snapshot_received_atom, const snapshot_received& done) { snapshots_.received(done); },
-      [this](data_atom, const shared<snapshot_piece>& piece) { return snapshots_.receive(piece); },
+      [this](data_atom, const shared<snapshot_piece>& piece) {
+        return snapshots_.receive(piece, disk_.is_suspended());
+      },
       [this](run_atom) { run(); },
   };
 }

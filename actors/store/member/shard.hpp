@@ -1,9 +1,11 @@
 #pragma once
+#include "actors/store/member/disk_guard.hpp"
 #include "actors/store/member/forwarding.hpp"
 #include "actors/store/member/leases.hpp"
 #include "actors/store/member/maintenance.hpp"
 #include "actors/store/member/reads.hpp"
 #include "actors/store/member/watches.hpp"
+#include <set>
 
 namespace troupe::actors::store {
 
@@ -31,6 +33,7 @@ private:
   // Events.
   void tick();
   void maintain();
+  void find_voters();
   void report_quorum();
   void role_changed(const raft::role_change& change);
   void peer_changed(std::uint64_t id, const member_actor& peer);
@@ -49,13 +52,16 @@ private:
   shard_pointer self_;
   environment_ptr env_;
   peer_actor transport_;
+  caf::actor peer_finder_; ///< The transport, if it reports which peers are reachable
+  std::set<std::uint64_t> requested_peers_;
   store_config config_;
   peer_table peers_;
   replica member_;
   log_queue log_;
   proposal_queue proposals_{member_, config_};
   read_queue reads_{member_, config_};
-  membership_admin membership_{member_, config_, peers_, proposals_};
+  membership_admin membership_{member_, config_, peers_, proposals_, *env_->fitness()};
+  disk_guard disk_{member_, config_, membership_, env_->fitness()};
   forwarder forwarder_{member_, config_, peers_, membership_};
   lease_keeper leases_{member_, proposals_, config_.tick};
   snapshot_transfer snapshots_{member_, config_, *env_, peers_};

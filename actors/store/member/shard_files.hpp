@@ -3,6 +3,7 @@
 #include "actors/store/member/config.hpp"
 #include "policies/store/interface/repair.hpp"
 #include "storage/engine/directory.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include "storage/log/log.hpp"
 #include "storage/mvcc/state.hpp"
 #include <atomic>
@@ -26,6 +27,8 @@ struct shard_files {
   std::uint32_t shard = 0;
   policies::cluster::replica_identity identity{};
   std::shared_ptr<sync_board> syncs; ///< null: nobody counts
+  /// The simulation replaces this, because its hosts share one process.
+  std::function<storage::engine::disk_level()> disk_level = storage::engine::current_disk_level;
   /// Writes to the log and counts how long it took if there was something to sync. `now` is a clock that never jumps.
   [[nodiscard]] storage::engine::result<void> write_log(std::span<const storage::log::record> records,
                                                         const std::function<std::chrono::nanoseconds()>& now);
@@ -35,6 +38,7 @@ struct shard_files {
 
   /// A state that has arrived from a leader and waits beside ours; null if there is none. In memory: the state itself.
   std::shared_ptr<storage::engine::engine> incoming;
+  std::atomic<int> incoming_pieces = 0; ///< Pieces of that state in the receiver's mailbox
 
   /// An empty place for the state of a leader; drops what was there. Refused once a write to the log has failed: the
   /// log may begin behind what was there.

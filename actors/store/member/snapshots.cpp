@@ -8,6 +8,8 @@
 #include "actors/store/member/shard_files.hpp"
 #include "policies/framework/tunable.hpp"
 #include "storage/raft/encoding.hpp"
+#include <algorithm>
+#include <caf/actor_clock.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <spdlog/spdlog.h>
 
@@ -23,7 +25,7 @@ constexpr std::uint32_t failures_max = 40; ///< some twelve seconds without the 
 } // namespace
 
 void snapshot_sender_state::fill() {
-  while (!complete && unanswered.size() < tunable("snapshot.window", window)) {
+  while (!complete && unanswered.size() < window_size) {
     auto chunk = source->next();
     if (!chunk) return finish(chunk.error().text());
     snapshot_piece p;
@@ -41,8 +43,14 @@ void snapshot_sender_state::fill() {
 
 void snapshot_sender_state::send(const shared<snapshot_piece>& p) {
   ++in_flight;
+  auto on_response = [this, sent_at = self->clock().now()](std::uint32_t wanted) {
+    // On a slow link, the last pieces of a full window would time out and be sent twice.
+    const bool is_quick = self->clock().now() - sent_at < std::chrono::seconds(1);
+    window_size = is_quick ? std::min<std::size_t>(window_size + 1, tunable("snapshot.window", window)) : 1;
+    answered(wanted);
+  };
   self->request(peer, caf::timespan{answer_limit}, data_atom::value, p)
-    .then([this](std::uint32_t wanted) { answered(wanted); }, [this](caf::error& e) { failed(std::move(e)); });
+      .then(std::move(on_response), [this](caf::error& e) { failed(std::move(e)); });
 }
 
 void snapshot_sender_state::answered(std::uint32_t wanted) {
@@ -162,14 +170,21 @@ snapshot_receiver_actor::behavior_type snapshot_receiver(snapshot_receiver_state
   s.shard = std::move(shard);
   tell_state(self, [self] { return describe(self->state); });
   return {[=](data_atom, const shared<snapshot_piece>& p) -> caf::result<std::uint32_t> {
+    --self->state.files->incoming_pieces;
     if (!p) return make_error(errc::invalid_argument, "the snapshot chunk is missing");
     return self->state.take(*p);
   }};
 }
 
+bool snapshot_transfer::is_impaired(raft::server_id member) const {
+  return env_.fitness()->is_peer_impaired(policies::cluster::node_of(member.value));
+}
+
 void snapshot_transfer::send(raft::server_id to) {
   if (senders_.contains(to.value)) return;
   auto& fsm = member_.fsm();
+  if (is_impaired(to) && member_.now() < retry_impaired_at_)
+    return fsm.snapshot_sent(to, raft::snapshot_outcome::failed);
   const auto peer = peers_.find(to.value);
   const auto meta = fsm.describe({member_.kv().applied_index()});
   auto view = member_.kv().snapshot();
@@ -196,7 +211,9 @@ void snapshot_transfer::sent(const snapshot_sent& done) {
   if (member_.stopped()) return;
   if (done.error.empty()) spdlog::info("store: snapshot_sent to={}", done.to.value);
   else spdlog::warn("store: snapshot_failed to={} why=\"{}\"", done.to.value, done.error);
-  if (!done.error.empty() && peers_.contains(done.to.value))
+  if (!done.error.empty() && is_impaired(done.to)) // That host reports the cause itself.
+    retry_impaired_at_ = member_.now() + std::chrono::seconds(10);
+  else if (!done.error.empty() && peers_.contains(done.to.value))
     health::reporter(*member_.self())
         .record(health::snapshot_not_sent, member_.subject(),
                 fmt::format("cannot send a snapshot to member {}: {}", done.to.value, done.error));
@@ -205,9 +222,12 @@ void snapshot_transfer::sent(const snapshot_sent& done) {
   member_.wake();
 }
 
-caf::result<std::uint32_t> snapshot_transfer::receive(const shared<snapshot_piece>& piece) {
+caf::result<std::uint32_t> snapshot_transfer::receive(const shared<snapshot_piece>& piece, bool is_suspended) {
+  constexpr int waiting_pieces_max = 16; // The sender repeats its pieces while the receiver waits for the disk.
   if (piece && piece->stream == last_stream_) return piece->number + 1; // The last response was lost.
-  if (member_.stopped() || installing() || !piece)
+  auto& waiting = member_.files()->incoming_pieces;
+  if (!receiver_) waiting = 0;
+  if (member_.stopped() || installing() || !piece || is_suspended || waiting >= waiting_pieces_max)
     return make_error(errc::unavailable, "the member cannot accept a snapshot now");
   auto* self = member_.self();
   if (!receiver_) {
@@ -216,6 +236,7 @@ caf::result<std::uint32_t> snapshot_transfer::receive(const shared<snapshot_piec
       return caf::make_message(snapshot_received_atom::value, snapshot_received{{}, {}, {}, 0, text_of(reason)});
     });
   }
+  ++waiting;
   return self->delegate(receiver_, data_atom::value, piece);
 }
 

@@ -51,7 +51,7 @@ struct snapshot_sender_state {
   std::deque<shared<snapshot_piece>> unanswered;
   std::uint32_t next = 0;
   bool complete = false; ///< the exporter has no more
-  std::size_t in_flight = 0;
+  std::size_t in_flight = 0, window_size = 1;
   std::uint32_t failures = 0;
 };
 snapshot_sender_actor::behavior_type snapshot_sender(snapshot_sender_state::self_pointer self, snapshot_job job,
@@ -93,7 +93,7 @@ public:
   void sent(const snapshot_sent& done);
   [[nodiscard]] bool sending() const { return !senders_.empty(); }
 
-  caf::result<std::uint32_t> receive(const shared<snapshot_piece>& piece);
+  caf::result<std::uint32_t> receive(const shared<snapshot_piece>& piece, bool is_suspended);
   /// Raft learns of a snapshot only now that all of it is on disk, next to the current state.
   void received(const snapshot_received& done);
 
@@ -111,6 +111,8 @@ public:
   void stop();
 
 private:
+  [[nodiscard]] bool is_impaired(raft::server_id member) const;
+
   replica& member_;
   const store_config& config_;
   const environment& env_;
@@ -118,6 +120,7 @@ private:
   std::map<std::uint64_t, snapshot_sender_actor> senders_; ///< By the ID of the receiving member.
   snapshot_receiver_actor receiver_;                       ///< Null between two snapshots.
   std::uint64_t last_stream_ = 0;
+  std::chrono::nanoseconds retry_impaired_at_{0};
   std::optional<raft::batch_number> install_after_, postponed_;
 };
 

@@ -43,16 +43,23 @@ bool fits_on_disk(const mvcc::txn_request& txn, mvcc::state& state, storage::eng
   return true;
 }
 
+caf::error lost_store_error(const std::string& cause) {
+  return make_error(errc::storage_failed, "the only copy of the store is lost or damaged: " + cause +
+                                              "; run 'troupe store snapshot save FILE' before you stop the node");
+}
+
 } // namespace
 
 void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin from) {
   if (!request) return caller.deliver(make_error(errc::invalid_argument, "the request is empty"));
   if (auto ok = check(*request, config_.operations_max); !ok) return caller.deliver(to_error(ok.error()));
   if (from == origin::client && forwarder_.needed()) return forwarder_.forward(std::move(caller), request);
-  if (!member_.stopped() && member_.is_leader() &&
-      !fits_on_disk(*request, member_.kv(), storage::engine::current_disk_level()))
-    return caller.deliver(make_error(errc::storage_failed, "the disk of the store's leader is full; delete pods, PVCs "
-                                                           "or files there to free space"));
+  if (!member_.stopped() && member_.is_leader()) {
+    if (const auto& loss = disk_.loss(); !loss.empty()) return caller.deliver(lost_store_error(loss));
+    if (!fits_on_disk(*request, member_.kv(), member_.files()->disk_level()))
+      return caller.deliver(make_error(errc::storage_failed, "the disk of the store's leader is full; delete pods, "
+                                                             "PVCs or files there to free space"));
+  }
   auto id = proposals_.propose(encode(*request)); // This schedules `run`.
   if (!id) return caller.deliver(std::move(id.error()));
   proposals_.track(*id, std::move(caller));
@@ -76,6 +83,7 @@ void shard::run() {
       reads_.serve(batch.reads);
     }
     if (member_.stopped() || !log_.can_write()) return;
+    disk_.write_started(log_.needs_sync());
     // Without an immediate result, the log writer's response leads to `log_written` and to the next turn.
     const auto done = log_.write(/*allow_inline=*/!snapshots_.installing());
     if (!done || !log_written(*done)) return;
@@ -85,6 +93,7 @@ void shard::run() {
 /// Sends the votes and acknowledgements that waited for the sync. Returns false if Raft cannot continue yet.
 bool shard::log_written(const write_done& done) {
   log_.write_finished();
+  disk_.write_finished();
   if (!done.error.empty()) {
     member_.fail("write_log", done.error);
     return false;
@@ -181,8 +190,11 @@ command_result shard::call(const shared<command_request>& request, origin from) 
   }
   if (const auto* keepalive = std::get_if<lease_keepalive>(body)) return leases_.keepalive(keepalive->id);
   if (const auto* query = std::get_if<lease_query>(body)) return leases_.query(*query);
-  if (const auto* transfer = std::get_if<leadership_transfer>(body)) return membership_.transfer_leadership(*transfer);
+  if (const auto* transfer = std::get_if<leadership_transfer>(body))
+    return membership_.transfer_leadership(*transfer, disk_.election_delay());
   if (const auto* change = std::get_if<member_change>(body)) return membership_.change(*change);
+  if (!member_.stopped() && member_.is_leader())
+    if (const auto& loss = disk_.loss(); !loss.empty()) return lost_store_error(loss);
 
   mvcc::command command;
   if (const auto* grant = std::get_if<mvcc::lease_grant_request>(body))

@@ -25,7 +25,8 @@ store::store_config config_of(std::uint64_t id, const settings& how) {
   }
   c.read_timeout = 2s;
   if (how.passes_on) c.patience = 1s;
-  if (how.short_log) c.flush_entries = c.trim_entries = c.keep_entries = 20;
+  if (how.short_log) c.flush_entries = c.trim_entries = 20;
+  if (how.short_log) c.keep_time = 50ms;
   return c;
 }
 

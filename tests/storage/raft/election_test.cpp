@@ -69,8 +69,10 @@ TEST(raft_election, an_older_write_does_not_make_its_vote_durable) {
   member m({.members = {.voters = ids({1}), .learners = ids({2})}}, plain);
   ASSERT_TRUE(m.raft->campaign());
   const auto first = m.raft->take();
-  for (int i = 0; i < 5; ++i)
-    m.raft->tick(); // it campaigns anew
+  for (int i = 0; i < 50; ++i)
+    m.raft->tick();
+  ASSERT_EQ(m.raft->term(), term_number{1}) << "the timer waits for the disk";
+  ASSERT_TRUE(m.raft->campaign());
   const auto second = m.raft->take();
   ASSERT_EQ(m.raft->term(), term_number{2});
   m.raft->persisted(first.number);
@@ -221,6 +223,25 @@ TEST(raft_election, a_candidate_that_can_not_win_does_not_cost_the_others_their_
   EXPECT_TRUE(answer && !answer->granted);
   m.raft->tick();
   EXPECT_EQ(m.raft->role(), role_kind::candidate);
+}
+
+TEST(raft_election, a_reluctant_member_campaigns_only_after_the_others_have_failed) {
+  member m(voters({1, 2, 3}));
+  m.raft->set_reluctant(true);
+  EXPECT_TRUE(campaigns(*m.raft, 39).empty());
+  EXPECT_FALSE(campaigns(*m.raft, 10).empty());
+}
+
+TEST(raft_election, a_candidate_with_a_slow_disk_waits_for_slow_voters) {
+  member m(voters({1, 2, 3}), plain);
+  ASSERT_TRUE(m.raft->campaign());
+  const auto vote = m.raft->take();
+  for (int tick = 0; tick < 30; ++tick) {
+    if (tick == 10) m.raft->persisted(vote.number);
+    m.raft->tick();
+  }
+  ASSERT_TRUE(m.step(2, vote_response{{1}, vote_kind::vote, true}));
+  EXPECT_EQ(m.raft->role(), role_kind::leader);
 }
 
 TEST(raft_election, survivors_of_a_leader_take_turns_by_id) {

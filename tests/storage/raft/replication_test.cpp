@@ -162,5 +162,16 @@ TEST(raft_replication, an_unreadable_entry_is_reported_and_is_not_a_conflict) {
   }
 }
 
+TEST(raft_replication, repeated_probes_carry_no_entries) {
+  member m(voters({1, 2, 3}));
+  m.lead({3});
+  for (int probes = 1; probes < 6; ++probes) {
+    ASSERT_TRUE(m.step(2, heartbeat_response{{1}, 0, 0}));
+    EXPECT_EQ(m.sent<append_request>().value().list.empty(), probes >= 4);
+  }
+  ASSERT_TRUE(m.step(2, append_response{.term = {1}, .index = {}}));
+  EXPECT_FALSE(m.sent<append_request>().value().list.empty());
+}
+
 } // namespace
 } // namespace troupe::tests::raft

@@ -78,13 +78,6 @@ TEST_F(lifecycle_test, a_file_that_cannot_be_rewritten_is_reported_until_it_is_r
   EXPECT_EQ(host.file("roster.json"), "[]\n");
 }
 
-TEST_F(lifecycle_test, a_full_disk_is_reported_until_it_has_room) {
-  report_disk_level(node->problems, storage::engine::disk_level::low);
-  EXPECT_TRUE(lists_problem(sys, "StoreDiskFull"));
-  report_disk_level(node->problems, storage::engine::disk_level::ample);
-  EXPECT_FALSE(lists_problem(sys, "StoreDiskFull"));
-}
-
 TEST_F(lifecycle_test, only_lasting_obstacles_are_reported) {
   record.place({component::scheduler});
   record.keys = policies::cluster::key_status{{}, {1, "add-ca"}};

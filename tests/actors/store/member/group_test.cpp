@@ -48,6 +48,7 @@ protected:
   } cfg;
   struct member {
     std::shared_ptr<shard_files> files;
+    environment_ptr host;
     transport_actor transport;
     shard_actor shard;
     placement_listener_actor pilot;
@@ -78,7 +79,7 @@ protected:
     c.patience = 2s;
     c.flush_entries = 16;
     c.trim_entries = 8;
-    c.keep_entries = 8;
+    c.keep_time = 10s;
     c.keep_bytes = c.trim_bytes = 1 << 20;
     c.queue_bytes = 8 << 20;
     return c;
@@ -88,8 +89,9 @@ protected:
     auto c = settings(id, join);
     c.channels = ways;
     if (!m.files) m.files = *open_shard(c);
+    m.host = environment::simulated(id, sys, api::time_point{});
     m.transport = sys.spawn(transport, dir, 0U);
-    m.shard = sys.spawn(store, store_dependencies{env, m.files, caf::actor_cast<peer_actor>(m.transport)}, c);
+    m.shard = sys.spawn(store, store_dependencies{m.host, m.files, caf::actor_cast<peer_actor>(m.transport)}, c);
     actors::notify(dir, offer_atom::value, roles::store_member(0, id).name(),
                    caf::actor_cast<caf::strong_actor_ptr>(m.shard));
     settle();
@@ -155,7 +157,6 @@ protected:
 
   caf::actor_system sys{cfg};
   caf::scheduler::test_coordinator& sched = dynamic_cast<caf::scheduler::test_coordinator&>(sys.scheduler());
-  environment_ptr env = environment::simulated(3, sys, api::time_point{});
   directory::directory_actor dir = sys.spawn(directory::directory);
   caf::actor records;
   std::shared_ptr<short_way> ways; ///< null: all goes by messages
@@ -218,6 +219,51 @@ TEST_F(group_test, leadership_is_handed_over_on_request) {
   EXPECT_NE(leader(), 1U);
   EXPECT_NE(leader(), 0U);
   EXPECT_GT(put(1, "a", "1"), 0);
+}
+
+TEST_F(group_test, a_leader_whose_log_hangs_is_replaced) {
+  grow_to_three();
+  EXPECT_GT(members.at(1).files->take_over(), 0U); // The member's writer no longer responds.
+  const mvcc::txn_request txn{.success = {mvcc::put_request{.key = "a", .value = mvcc::make_bytes("1")}}};
+  actors::notify(members.at(1).shard, write_atom::value, share(txn));
+  pass(3s);
+  EXPECT_EQ(leader(), 1U);
+  pass(3s);
+  EXPECT_GT(leader(), 1U);
+  EXPECT_NE(replica_problem(sys, "DiskUnresponsive"), "");
+  const auto held = status(1).last_index;
+  EXPECT_GT(put(1, "a", "2"), 0);
+  EXPECT_EQ(status(1).last_index, held);
+}
+
+TEST_F(group_test, a_full_leader_steps_aside_for_an_unimpaired_voter_and_returns) {
+  using storage::engine::disk_level;
+  grow_to_three();
+  const auto& full = members.at(1);
+  full.files->disk_level = [] { return disk_level::critical; };
+  full.host->fitness()->set_impaired_peers({2, 3});
+  pass(3s);
+  EXPECT_EQ(leader(), 1U);
+  EXPECT_NE(replica_problem(sys, "StoreDiskFull"), "");
+  full.host->fitness()->set_impaired_peers({});
+  pass(1s);
+  EXPECT_GT(put(1, "a", "1"), 0);
+  EXPECT_LT(status(1).last_index, status(2).last_index) << "it spares its reserve";
+  full.files->disk_level = [] { return disk_level::ample; };
+  pass(6s);
+  EXPECT_EQ(value(1, "a"), "1");
+  EXPECT_EQ(replica_problem(sys, "StoreDiskFull"), "");
+}
+
+TEST_F(group_test, the_log_for_absent_members_is_limited_in_time) {
+  start(1, false);
+  ASSERT_TRUE(change(1, {{member_change::kind::add_learner, 2}}));
+  for (const bool has_expired : {false, true}) {
+    for (int i = 0; i < 20; ++i) put(1, "k", "v");
+    pass(1s);
+    EXPECT_EQ(members.at(1).files->log->first_index().value > 20, has_expired);
+    pass(12s);
+  }
 }
 
 TEST_F(group_test, a_transfer_fails_no_write_that_is_under_way_and_none_that_comes) {

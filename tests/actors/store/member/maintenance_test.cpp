@@ -133,18 +133,21 @@ TEST_F(maintenance_test, a_snapshot_that_is_asked_for_does_not_wait_until_it_is_
   EXPECT_EQ(put("a", "x"), 7);
 }
 
-TEST_F(maintenance_test, a_member_whose_directory_is_deleted_does_not_flush) {
+TEST_F(maintenance_test, a_member_whose_directory_is_deleted_rejects_writes_and_does_not_flush) {
   const storage::engine::test::scratch directory;
   stop();
   settings = sized_for(settings, 256 << 20);
   settings.path = directory.file("store");
   start();
+  put("a", "kept");
+  put("large", std::string(1 << 20, 'x'));
   std::filesystem::remove_all(settings.path);
-  for (int i = 0; i < 6; ++i) put("large", std::string(1 << 20, 'x'));
   pass(130s);
   EXPECT_FALSE(call(snapshot_request{}));
   EXPECT_EQ(files->state->database().automatic_flushes(), 0U);
-  EXPECT_GT(put("a", "kept"), 0);
+  const auto rejected = write({.success = {mvcc::put_request{.key = "a", .value = mvcc::make_bytes("lost")}}});
+  ASSERT_FALSE(rejected);
+  EXPECT_NE(text_of(rejected.error()).find("its directory is missing"), std::string::npos);
   EXPECT_EQ(list("a"), "a=kept");
   stop();
   files = nullptr;

@@ -1,0 +1,96 @@
+#include "actors/store/member/disk_guard.hpp"
+#include "policies/framework/mutations.hpp"
+#include <algorithm>
+#include <utility>
+
+namespace troupe::actors::store {
+
+disk_guard::disk_guard(replica& member, const store_config& config, membership_admin& membership,
+                       std::shared_ptr<host_fitness> host)
+    : member_(member), config_(config), membership_(membership), host_(std::move(host)), problems_(*member.self()),
+      subject_(config.node_name.empty() ? member.subject() : "nodes/" + config.node_name) {}
+
+void disk_guard::write_started(bool syncs) {
+  is_writing_ = true;
+  is_syncing_ = syncs && !config_.forgetful;
+  write_began_ = member_.now();
+  ticked_ = {};
+}
+
+void disk_guard::write_finished() {
+  is_writing_ = false;
+  if (!is_syncing_) return;
+  last_sync_ = std::min(member_.now() - write_began_, ticked_ + interval_);
+  rating_.synced(last_sync_);
+}
+
+std::chrono::nanoseconds disk_guard::pending() const { return is_writing_ ? ticked_ : std::chrono::nanoseconds(0); }
+
+void disk_guard::tick(std::chrono::nanoseconds interval) {
+  interval_ = interval;
+  if (is_writing_) ticked_ = std::min(ticked_ + interval, member_.now() - write_began_);
+  rating_.advance(interval, pending());
+  report_syncs();
+  const auto level = member_.files()->disk_level();
+  if (config_.shard == 0) report_space(level); // All shards share one reserve.
+
+  // A volatile shard has no sync that would stop its writes before RocksDB blocks.
+  const bool is_at_risk =
+      level == storage::engine::disk_level::critical || (config_.forgetful && host_->has(impairment::disk_hung));
+  is_spared_ = is_at_risk && !member_.is_leader() && membership_.has_quorum_without_self();
+  if (!active(policies::mutations::bug::impaired_leader)) membership_.step_aside(!is_write_hung());
+}
+
+void disk_guard::report_syncs() {
+  stalled_.set(rating_.is_stalled());
+  const bool is_hung = rating_.is_hung() && !active(policies::mutations::bug::unreported_disk);
+  if (std::exchange(reported_hung_, is_hung) != is_hung)
+    problems_.set(health::disk_unresponsive, subject_, is_hung ? "a write to the store's log has not returned" : "");
+  const bool is_slow = rating_.is_slow() || (rating_.is_stalled() && !rating_.is_hung());
+  if (std::exchange(reported_slow_, is_slow) != is_slow)
+    problems_.set(health::disk_slow, subject_, is_slow ? "each sync of the store's log takes 400 ms or more" : "");
+}
+
+void disk_guard::report_space(storage::engine::disk_level level) {
+  constexpr std::chrono::seconds recovery{5};
+  const bool is_full = level != storage::engine::disk_level::ample;
+  if (is_full) full_at_ = member_.now();
+  if (level == reported_level_ || (!is_full && member_.now() < full_at_ + recovery)) return;
+  reported_level_ = level;
+  full_.set(is_full);
+  if (!is_full) return problems_.clear(health::store_disk_full, subject_);
+  const std::string rejected =
+      level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates";
+  problems_.raise(health::store_disk_full, subject_,
+                  "the disk is full, so the store rejects " + rejected + " unless another node can lead it");
+}
+
+bool disk_guard::drops(const raft::message& message) const {
+  if (std::holds_alternative<raft::append_request>(message)) return is_suspended();
+  if (!is_write_hung()) return false;
+  const auto* vote = std::get_if<raft::vote_request>(&message);
+  return (vote && vote->kind == raft::vote_kind::pre_vote) || std::holds_alternative<raft::timeout_now>(message) ||
+         raft::term_of(message) < member_.fsm().term();
+}
+
+bool disk_guard::is_busy() const { return pending() >= std::chrono::seconds(1) || (is_spared_ && config_.forgetful); }
+
+std::chrono::nanoseconds disk_guard::election_delay() const {
+  return std::min<std::chrono::nanoseconds>(4 * last_sync_, std::chrono::seconds(2));
+}
+
+const std::string& disk_guard::loss() {
+  if (config_.forgetful || member_.now() < next_loss_check_) return loss_;
+  next_loss_check_ = member_.now() + std::chrono::milliseconds(10);
+  loss_.clear();
+  const auto& fsm = member_.fsm();
+  if (fsm.members().voters.size() != 1) return loss_;
+  const auto members = fsm.progress_of_members();
+  if (std::ranges::count(members, true, &raft::progress_view::alive) > 1) return loss_; // A standby gets the write.
+  loss_ = member_.files()->damage();
+  // The replica manager checks the files only every few seconds.
+  if (loss_.empty() && member_.kv().database().lost_directory()) loss_ = "its directory is missing";
+  return loss_;
+}
+
+} // namespace troupe::actors::store
