@@ -247,6 +247,15 @@ void shard::role_changed(const raft::role_change& change) {
   forwarder_.retry_held();
 }
 
+void shard::receive(const shared<raft::envelope>& message) {
+  if (member_.stopped() || !message || message->to.value != config_.self || disk_.drops(message->body)) return;
+  // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.
+  if (std::holds_alternative<raft::install_snapshot>(message->body)) return;
+  member_.begin_request();
+  if (member_.step(message->from, message->body)) member_.wake();
+  if (member_.end_request()) run();
+}
+
 /// `peer` is null if the member is no longer reachable.
 void shard::peer_changed(std::uint64_t id, const member_actor& peer) {
   if (member_.stopped()) return;
@@ -376,14 +385,7 @@ shard_actor::behavior_type shard::make_behavior() {
             spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender());
         return any_actor(reader).handle();
       },
-      [this](peer_atom, const shared<raft::envelope>& message) {
-        if (member_.stopped() || !message || message->to.value != config_.self || disk_.drops(message->body)) return;
-        // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.
-        if (std::holds_alternative<raft::install_snapshot>(message->body)) return;
-        member_.begin_request();
-        if (member_.step(message->from, message->body)) member_.wake();
-        if (member_.end_request()) run();
-      },
+      [this](peer_atom, const shared<raft::envelope>& message) { receive(message); },
       [this](forward_atom, const txn& request) {
         return serve<mvcc::txn_response>([&](asker caller) { write(request, std::move(caller), origin::peer); });
       },

@@ -36,6 +36,7 @@ private:
   void find_voters();
   void report_quorum();
   void role_changed(const raft::role_change& change);
+  void receive(const shared<raft::envelope>& message);
   void peer_changed(std::uint64_t id, const member_actor& peer);
   caf::result<mvcc::revision> watch(const shared<watch_request>& request, const subscriber_actor& subscriber);
   void schedule_catch_up();
