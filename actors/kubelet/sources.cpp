@@ -36,12 +36,12 @@ shared<found_objects> sources_state::find(const wanted_objects& wanted) const {
 
 task<shared<found_objects>> sources_state::find_complete(shared<wanted_objects> wanted) {
   auto found = *find(*wanted);
-  co_await load_bodies(config_maps, found.config_maps);
-  co_await load_bodies(secrets, found.secrets);
+  co_await load_bodies(config_maps, found.config_maps, wanted->loads_bodies);
+  co_await load_bodies(secrets, found.secrets, wanted->loads_bodies);
   co_return share(std::move(found));
 }
 
-task<> sources_state::load_bodies(kind type, std::map<std::string, object_handle>& objects) {
+task<> sources_state::load_bodies(kind type, std::map<std::string, object_handle>& objects, bool from_store) {
   const caf::timespan timeout = std::chrono::seconds(10);
   for (auto& each : objects) {
     auto& object = each.second;
@@ -50,8 +50,10 @@ task<> sources_state::load_bodies(kind type, std::map<std::string, object_handle
       object = std::move(known);
       continue;
     }
+    if (!from_store) continue;
     const auto role = roles::watch_cache_of(resources[type]);
-    const auto cache = co_await directory::client(self->core(), directory, timeout).find(role);
+    const auto cache = co_await directory::client(self->core(), directory, timeout).current(role);
+    if (!cache || cache.node() != self->node()) continue;
     const std::span<const object_handle> partial(&object, 1);
     const auto loaded = co_await watch_cache::body_client(self->core(), cache, timeout).load(partial, 0);
     object = loaded->objects.front();

@@ -15,6 +15,7 @@ struct wanted_objects {
   std::string ns;
   std::vector<std::string> config_maps, secrets, claims;
   bool at_once = false; ///< what is known by now will do: static pods do not wait for the API
+  bool loads_bodies = true; ///< Otherwise, objects whose bodies are not in memory stay partial.
 };
 /// Those of them that exist, and the services that its containers see in their environment.
 struct found_objects {
@@ -54,9 +55,9 @@ struct sources_state {
   }
   [[nodiscard]] shared<found_objects> find(const wanted_objects& wanted) const;
   caf::result<shared<found_objects>> read(const shared<wanted_objects>& wanted);
-  /// Like `find`, with complete objects. Throws `request_error` if a body cannot be read.
+  /// Like `find`, with the bodies that this host has. Throws `request_error` if one cannot be read.
   task<shared<found_objects>> find_complete(shared<wanted_objects> wanted);
-  task<> load_bodies(kind type, std::map<std::string, object_handle>& objects);
+  task<> load_bodies(kind type, std::map<std::string, object_handle>& objects, bool from_store);
   void watch(const wanted_objects& wanted, const caf::actor& subscriber);
   void changed(const informer::update& u);
   void down(const caf::actor_addr& source);
@@ -75,7 +76,7 @@ struct sources_state {
 sources_actor::behavior_type sources(sources_state::self_pointer self, directory::directory_actor dir);
 
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, wanted_objects& x) {
-  return f(caf::meta::type_name("wanted"), x.ns, x.config_maps, x.secrets, x.claims, x.at_once);
+  return f(caf::meta::type_name("wanted"), x.ns, x.config_maps, x.secrets, x.claims, x.at_once, x.loads_bodies);
 }
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, found_objects& x) {
   return f(caf::meta::type_name("found"), x.config_maps, x.secrets, x.claims, x.volumes, x.services);

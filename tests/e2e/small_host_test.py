@@ -203,3 +203,18 @@ def test_data_from_a_larger_host_opens_and_can_be_deleted(c):
         node.wait("deleting the pods", lambda: node.is_empty("typo", "pods"))
         print(node.fleet.of(node.host, "inspect", "memory"), flush=True)
         node.expect_healthy()
+
+
+@long_only("capacity.a_node_that_was_killed_under_pressure_starts_without_controllers")
+def test_a_type_that_does_not_fit_can_be_deleted(c):
+    with small_node(c, 2 * LIMIT) as node:
+        node.k.run("create", "namespace", "big")
+        path = "/api/v1/namespaces/big/services"
+        for n in range(800):
+            metadata = {"name": f"s{n}", "annotations": {"a": os.urandom(100_000).hex()}}
+            expect_equal(node.request("POST", path, {"metadata": metadata, "spec": {"clusterIP": "None"}})[0], 201)
+        node.process.stop()
+        node.restart(160 << 20)
+        node.wait("a suspended type", lambda: "do not fit" in node.problems())
+        expect_equal(node.request("DELETE", path)[0], 200)
+        node.expect_healthy()

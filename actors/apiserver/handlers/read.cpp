@@ -184,6 +184,11 @@ task<> object_reader::list(operation_ptr op) {
   auto filter = policies::pipeline::list_filter::parse(*op->type, op->what->query);
   if (!filter) co_return op->fail(filter.error());
   if (plan->from_store) co_return run_task(op, list_from_store(op, *plan, std::move(*filter)));
+  if (op->what->name.empty() && env_.config().env->memory()->is_suspended(op->type->storage.text())) {
+    auto newest = *plan;
+    newest.revision = 0;
+    co_return run_task(op, list_from_store(op, std::move(newest), std::move(*filter)));
+  }
   const auto& cache = caches_[op->type->storage.text()];
   if (!cache) co_return op->fail(cache_not_ready(op->type->resource.text()));
   watch_cache::list_query wanted{{op->ns(), op->what->name}, plan->revision};

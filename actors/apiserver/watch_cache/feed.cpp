@@ -4,7 +4,6 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
-#include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -33,6 +32,18 @@ void watch_cache_state::lose_store() {
   watches.expire_all();
 }
 
+/// The objects stay, because informers share them, and the next load then needs memory only for the changes.
+void watch_cache_state::suspend() {
+  loaded = false;
+  if (store) self->send(store, cancel_atom::value, store_watch);
+  ++store_watch;
+  watches.expire_all();
+  data.forget(data.revision());
+  report_memory();
+  self->after("retry_load", guard.suspend(self->clock().now()), [this, attempt = ++feed] { retry(attempt); });
+  if (!std::exchange(offered, true)) directory::offer(directory, roles::watch_cache_of(config.type.text()), self);
+}
+
 void watch_cache_state::load() {
   loaded = false;
   if (config.sharded) here = wanted, store = members.find(here.shard);
@@ -41,10 +52,8 @@ void watch_cache_state::load() {
 
 task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_request& options,
                                                  const page_handler& handle) {
-  const auto member = store;
+  const store::client reader(self->core(), store, config.page_timeout);
   const auto attempt = feed;
-  const auto longest_timeout = 64 * config.store_timeout;
-  int timeouts = 0;
   auto range = options;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   range.skip_count = true;
@@ -55,18 +64,8 @@ task<std::int64_t> watch_cache_state::read_pages(const store::mvcc::range_reques
                                                                   tunable("watch_cache.page_keys", page_keys_max)));
   range.bytes_max = tunable("watch_cache.page_bytes", page_bytes_max);
   while (attempt == feed) {
-    const auto timeout = policies::queueing::backoff_delay(config.store_timeout, longest_timeout, timeouts);
-    const store::client reader(self->core(), member, timeout);
-    const auto response = co_await reader.range(range).or_error();
-    if (!response) {
-      // On an older member or a slow disk, retries with a fixed timeout could occupy the store forever.
-      const bool is_slow = response.error() == caf::sec::request_timeout && attempt == feed;
-      if (!is_slow || timeout >= longest_timeout) throw request_error(response.error());
-      if (!loaded) report_store_error(response.error());
-      ++timeouts;
-      continue;
-    }
-    const auto& page = *response;
+    const auto page = co_await reader.range(range);
+    if (attempt != feed) break;
     if (range.at == 0) range.at = page->header_revision;
     handle(*page);
     if (!next_page(range, *page)) break;
@@ -81,10 +80,14 @@ bool watch_cache_state::allows_partial() const {
 
 task<> watch_cache_state::load_pages(std::uint64_t attempt) {
   data.stop_counting();
+  guard.begin_load(data.object_bytes(), self->clock().now());
   history fresh(config.type, tunable("watch_cache.history_events", config.history_capacity), config.cipher,
                 config.env ? config.env->memory() : nullptr, allows_partial());
   const store::mvcc::range_request newest{};
-  const page_handler add = [this, &fresh](const store::mvcc::range_response& page) { fresh.load_page(page.kvs, data); };
+  const page_handler add = [this, &fresh](const store::mvcc::range_response& page) {
+    fresh.load_page(page.kvs, data);
+    if (!guard.admits_load(fresh.object_bytes())) suspend();
+  };
   std::int64_t revision = 0;
   try {
     revision = co_await read_pages(newest, add);
@@ -138,6 +141,7 @@ void watch_cache_state::loaded_at(history fresh, std::int64_t revision) {
   invariant(watches.empty(), "no watch continues across a reload of its cache");
   fresh.finish_load(capped(revision));
   data = std::move(fresh);
+  guard.resume();
   report_contents();
   report_memory();
   ages.clear();
@@ -184,6 +188,7 @@ void watch_cache_state::events(const store::event_batch& batch) {
   if (batch.watch != store_watch || !store) return;
   data.apply(batch.events, capped(batch.revision));
   if (data.has_gap()) return rebuild(fmt::format("events before revision {} were missing", batch.revision));
+  if (!guard.admits(data.object_bytes())) return suspend();
   if (!batch.events.empty()) report_contents();
   if (config.env && !batch.events.empty()) {
     auto now = config.env->now();
@@ -226,6 +231,7 @@ response_of<object_handle> watch_cache_state::catch_up() {
 }
 
 task<> watch_cache_state::compare_with_store() {
+  if (guard.is_suspended()) co_return;
   co_await catch_up(); // The last revision of a quiet type may be compacted.
   if (!loaded || !store || here.fence) co_return;
   const auto attempt = feed;

@@ -24,6 +24,7 @@ caf::error watch_cache_state::list_error(const list_query& query) const {
 }
 
 caf::result<object_handle> watch_cache_state::read(const api::object_key& key, std::int64_t at_least) {
+  if (guard.is_suspended()) return self->respond_with(read_from_store(key));
   if (loaded && at_least == 0 && data.unreadable().empty())
     if (auto found = data.recent().complete(data.find(key)); !is_partial(found)) return found;
   auto promise = self->make_promise<object_handle>();
@@ -36,6 +37,20 @@ caf::result<object_handle> watch_cache_state::read(const api::object_key& key, s
   };
   wait({at_least, {}, std::move(serve), [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
+}
+
+task<object_handle> watch_cache_state::read_from_store(api::object_key key) {
+  store::mvcc::range_request range;
+  range.keys.key = api::storage_key(config.type, key);
+  const auto moves = wanted.moves;
+  const store::client member(self->core(), members.find(wanted.shard), config.store_timeout);
+  const auto found = co_await member.range(range);
+  if (config.sharded) co_await confirm_place();
+  if (wanted.moves != moves) throw request_error(make_error(errc::unavailable, config.type.text()));
+  if (found->kvs.empty()) co_return object_handle();
+  const auto object = shards::object_of(config.cipher, *found->kvs.front());
+  if (!object) throw request_error(make_error(errc::storage_failed, object.error().message()));
+  co_return object_handle(*object);
 }
 
 /// Any later version is a valid response too, so this continues with that if the store has dropped the cached one.
@@ -78,6 +93,8 @@ shared<list_result> watch_cache_state::result_of(const list_query& query) const 
 }
 
 caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query>& query) {
+  if (guard.is_suspended())
+    return make_error(errc::unavailable, config.type.text() + " do not fit into the memory budget of this node");
   const auto needs_bodies = [this, query] { return !query->accepts_partial && data.partial_objects() > 0; };
   if (loaded && query->at_least == 0 && data.unreadable().empty() && !needs_bodies()) return result_of(*query);
   auto promise = self->make_promise<shared<list_result>>();

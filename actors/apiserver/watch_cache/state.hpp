@@ -26,6 +26,8 @@ struct watch_cache_config {
   std::size_t history_capacity = 4096;               ///< events
   caf::timespan history_age{std::chrono::minutes(5)}; ///< events older than this are forgotten, as etcd's history is
   caf::timespan store_timeout{std::chrono::seconds(5)};
+  /// For a page of a load. It allows for the largest pages of several types on a link of 1 Mbit/s.
+  caf::timespan page_timeout{std::chrono::minutes(2)};
   caf::timespan read_timeout{std::chrono::seconds(3)}; ///< wait of a read for a revision not reached yet
   caf::timespan retry_delay{std::chrono::milliseconds(100)};
   environment_ptr env = nullptr; ///< where it notes what it has heard; may be null
@@ -62,6 +64,8 @@ struct watch_cache_state {
   void events(const store::event_batch& batch);
   void retry(std::uint64_t of);
   void lose_store();
+  /// Stops following a type that does not fit into memory. Single objects are then read from the store.
+  void suspend();
   void report_store_error(const caf::error& e) const;
   void report_contents();
   void report_memory();
@@ -122,6 +126,7 @@ struct watch_cache_state {
   [[nodiscard]] caf::error list_error(const list_query& query) const;
   shared<list_result> result_of(const list_query& query) const;
   task<object_handle> read_complete(api::object_key key);
+  task<object_handle> read_from_store(api::object_key key);
   task<shared<body_result>> read_bodies(shared<body_query> query);
 
   self_pointer self;
@@ -148,6 +153,7 @@ struct watch_cache_state {
   std::deque<std::int64_t> ages; ///< revisions that were the newest at the latest calls of `forget_old`
   watch_set watches;
   body_reader bodies;
+  cache_guard guard;
   memory_account object_memory, event_memory, body_memory;
   store::quorum_probe quorum;
   actor_timer probe_timer{self->core(), "probe_quorum", [this] { probe_quorum(); }};

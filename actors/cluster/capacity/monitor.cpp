@@ -10,6 +10,7 @@
 #include "policies/api/quantity.hpp"
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
 #include <span>
@@ -46,17 +47,61 @@ bool update_memory_limit(memory_budget& budget, const capacity_options& options,
 }
 
 health::problem capacity_problem(const health::problem_kind& kind, const capacity::restriction& state,
-                                 bool serves_api) {
+                                 bool restricts_writes) {
   const auto largest = std::span(state.namespaces).first(std::min<std::size_t>(state.namespaces.size(), 5));
   const bool is_full = state.level >= capacity::pressure::full;
   auto cause = usage_text(state);
-  if (serves_api && is_full) cause += ", so writes that add data are rejected";
+  if (restricts_writes && is_full) cause += ", so writes that add data are rejected";
   if (!largest.empty())
-    cause += (is_full ? "; the largest namespaces are: " : ", so the largest namespaces cannot grow: ") +
+    cause += (is_full || !restricts_writes ? "; the largest namespaces are: "
+                                           : ", so the largest namespaces cannot grow: ") +
              text::join(largest, ", ");
   health::problem found(kind, "nodes/" + state.node, cause);
   found.warning = !is_full && largest.empty();
   return found;
+}
+
+using visit_disk_atom = caf::atom_constant<caf::atom("cap_visit")>;
+using capacity_disk_actor = caf::typed_actor<
+    /// Saves this number of pauses, reads the free space, and sends `disk_visited_atom`.
+    caf::reacts_to<visit_disk_atom, std::uint32_t>>;
+
+bool quota_follows_disk(const capacity_config& config) { return config.options.storage == 0 && config.has_store; }
+
+struct capacity_disk_state {
+  static inline const char* name = "capacity_disk";
+  /// Only a process that is killed leaves its state behind.
+  ~capacity_disk_state() {
+    if (saved == 0) return;
+    if (const auto cleared = probe->save_pauses(0); !cleared)
+      spdlog::warn("capacity: state_not_cleared error=\"{}\"", cleared.error());
+  }
+
+  std::shared_ptr<capacity_probe> probe;
+  std::uint32_t saved = 0;
+};
+
+/// Makes the calls that a hung disk can block.
+capacity_disk_actor::behavior_type capacity_disk(stateful<capacity_disk_state, capacity_disk_actor::base>* self,
+                                                 const capacity_config& config,
+                                                 const weak_handle<capacity_monitor_actor>& monitor) {
+  auto& s = self->state;
+  s.probe = config.probe;
+  s.saved = s.probe->saved_pauses();
+  tell_state(self, [&s] { return api::json::object{{"savedPauses", s.saved}}; });
+  const health::reporter problems(*self);
+  return {[&s, problems, monitor, reads_space = quota_follows_disk(config)](visit_disk_atom, std::uint32_t pauses) {
+    const auto written = pauses == s.saved ? error_or<>() : s.probe->save_pauses(pauses);
+    problems.set(health::capacity_unknown, "state", written ? "" : written.error().message());
+    if (written) s.saved = pauses;
+    std::int64_t free_bytes = -1;
+    if (reads_space) {
+      const auto available = s.probe->free_disk_bytes();
+      problems.set(health::capacity_unknown, "disk", available ? "" : available.error().message());
+      if (available) free_bytes = static_cast<std::int64_t>(*available);
+    }
+    monitor.notify(disk_visited_atom::value, s.saved, free_bytes);
+  }};
 }
 
 /// One limit of this host, with its metrics.
@@ -75,6 +120,7 @@ struct tracked_limit {
 
   capacity::restriction state;
   health::problem_kind problem;
+  bool can_outgrow = false; ///< Larger servers take over, so this limit restricts no writes.
   std::chrono::steady_clock::time_point held_until{};
   std::shared_ptr<metrics::cell> used, limit;
 };
@@ -84,23 +130,27 @@ struct capacity_monitor_state {
   using self_pointer = stateful<capacity_monitor_state, capacity_monitor_actor::base>*;
   using instant = std::chrono::steady_clock::time_point;
   explicit capacity_monitor_state(self_pointer s) : self(s) {}
-  ~capacity_monitor_state();
 
   struct peer {
     capacity_peer monitor;
-    std::vector<capacity::restriction> restrictions;
+    std::vector<capacity::restriction> limits;
     instant expires;
+    bool is_watched = false;
   };
 
   void measure();
   void read_limits();
   bool update(tracked_limit& tracked);
+  void report(const tracked_limit& tracked) const;
   void update_pause();
+  void visit_disk(bool refresh);
+  void update_quota();
   void publish();
   void schedule();
-  void watch_peers(const node_list& nodes);
+  void watch_peers(const shared<node_list>& nodes);
   void receive(std::uint64_t node, const std::string& encoded);
-  [[nodiscard]] std::vector<capacity::restriction> own_restrictions() const;
+  [[nodiscard]] std::vector<capacity::restriction> own_limits() const;
+  [[nodiscard]] capacity::restriction effective(const tracked_limit& tracked) const;
   [[nodiscard]] instant now() const { return self->clock().now(); }
 
   self_pointer self;
@@ -112,18 +162,18 @@ struct capacity_monitor_state {
   tracked_limit stored{capacity::resource::storage, "storage", health::near_storage_quota};
   capacity::controller_pause pause{0, {}};
   unsigned saved_pauses = 0;
+  capacity_disk_actor disk;
+  bool awaits_disk = false;
+  std::int64_t free_disk_bytes = -1;
+  std::vector<std::string> suspended; ///< Resource types
+  std::unique_ptr<impairment_flag> low_memory;
+  std::map<std::uint64_t, capacity::server_limits> duties; ///< Of each API server, without the limits
+  std::size_t store_hosts = 0;
   caf::actor placement;
   std::map<std::uint64_t, peer> peers;
   instant next_refresh{}, next_tick{};
   actor_timer timer{self->core(), "measure", [this] { measure(); }};
 };
-
-/// Only a process that is killed leaves its state behind.
-capacity_monitor_state::~capacity_monitor_state() {
-  if (saved_pauses == 0) return;
-  if (const auto cleared = config.probe->save_pauses(0); !cleared)
-    spdlog::warn("capacity: state_not_cleared error=\"{}\"", cleared.error());
-}
 
 void capacity_monitor_state::measure() {
   const bool refresh = now() >= next_refresh;
@@ -134,7 +184,8 @@ void capacity_monitor_state::measure() {
   }
   memory.state.used = config.probe->memory_used();
   // Memory that the allocator keeps for reuse must not cause a rejection.
-  if (memory.next_level() > (refresh ? capacity::pressure::none : memory.state.level)) {
+  if (memory.next_level() > (refresh ? capacity::pressure::none : memory.state.level) ||
+      (refresh && !suspended.empty())) {
     config.probe->release_memory();
     memory.state.used = config.probe->memory_used();
   }
@@ -142,11 +193,15 @@ void capacity_monitor_state::measure() {
                memory.state.used > 0 ? "" : "cannot read the process's memory usage");
   const bool memory_changed = update(memory), storage_changed = update(stored);
   budget->set_used(memory.state.used, memory.state.level);
-  if (const auto own = own_restrictions(); memory_changed || storage_changed || (refresh && !own.empty()))
+  suspended = budget->suspended_types();
+  if (memory_changed || storage_changed || refresh)
     for (const auto& [id, other] : peers)
-      notify(other.monitor, changed_atom::value, config.node_id, encode_restrictions(own));
+      notify(other.monitor, changed_atom::value, config.node_id, encode_restrictions(own_limits()));
   publish();
+  report(memory);
+  report(stored);
   update_pause();
+  visit_disk(refresh);
   schedule();
 }
 
@@ -154,15 +209,22 @@ void capacity_monitor_state::read_limits() {
   const bool known = update_memory_limit(*budget, config.options, *config.probe);
   problems.set(health::capacity_unknown, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
   memory.state.limit = budget->limit();
+}
 
+void capacity_monitor_state::update_quota() {
   // A small store on a disk that other files have filled is left to the store's disk reserve.
   constexpr auto least_quota = std::uint64_t{2} << 30, no_quota = std::uint64_t{1} << 60;
   stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
-  if (config.options.storage > 0 || !config.has_store) return;
-  const auto available = config.probe->free_disk_bytes();
-  problems.set(health::capacity_unknown, "disk", available ? "" : available.error().message());
+  if (free_disk_bytes < 0) return;
   // History, the journal and compactions need the other half.
-  if (available) stored.state.limit = std::max(least_quota, stored.state.used + (*available / 2));
+  stored.state.limit = std::max(least_quota, stored.state.used + static_cast<std::uint64_t>(free_disk_bytes / 2));
+}
+
+void capacity_monitor_state::visit_disk(bool refresh) {
+  const std::uint32_t pauses = pause.state_to_save();
+  if (awaits_disk || (pauses == saved_pauses && !refresh)) return;
+  awaits_disk = true;
+  notify(disk, visit_disk_atom::value, pauses);
 }
 
 /// Returns whether the effect on writes has changed.
@@ -178,25 +240,31 @@ bool capacity_monitor_state::update(tracked_limit& tracked) {
   else if (now() < tracked.held_until &&
            state.used + (state.limit / 12) >= threshold(state.kind, state.limit, capacity::pressure::high))
     state.level = capacity::pressure::high;
-  if (state.level == capacity::pressure::none) {
-    state.namespaces.clear();
-    problems.clear_all(tracked.problem);
-  } else {
-    state.namespaces = large_namespaces(state, budget->data_by_namespace());
-    problems.raise(capacity_problem(tracked.problem, state, config.serves_api));
-  }
+  state.namespaces.clear();
+  if (state.level != capacity::pressure::none) state.namespaces = large_namespaces(state, budget->data_by_namespace());
   return state != before;
 }
 
+/// A suspended type takes little memory, but the data still does not fit.
+capacity::restriction capacity_monitor_state::effective(const tracked_limit& tracked) const {
+  auto state = tracked.state;
+  if (&tracked == &memory && !suspended.empty()) state.level = capacity::pressure::critical;
+  return state;
+}
+
+void capacity_monitor_state::report(const tracked_limit& tracked) const {
+  const auto state = effective(tracked);
+  if (state.level == capacity::pressure::none) return problems.clear_all(tracked.problem);
+  auto found = capacity_problem(tracked.problem, state, config.serves_api && !tracked.can_outgrow);
+  if (&tracked == &memory && !suspended.empty())
+    found.cause += "; these types do not fit, so the node does not see their changes: " + text::join(suspended, ", ");
+  if (tracked.can_outgrow) found.cause += "; larger nodes keep accepting writes";
+  problems.raise(std::move(found));
+}
+
 void capacity_monitor_state::update_pause() {
-  pause.observe(memory.state.level, memory_weight(budget->data()), now());
-  if (const auto count = pause.state_to_save(); count != saved_pauses) {
-    const auto saved = config.probe->save_pauses(count);
-    problems.set(health::capacity_unknown, "state", saved ? "" : saved.error().message());
-    if (saved) saved_pauses = count;
-  } else {
-    problems.clear(health::capacity_unknown, "state");
-  }
+  // Controllers must not act on the outdated objects of a suspended type.
+  pause.observe(effective(memory).level, memory_weight(budget->data()), now());
   constexpr auto cause = "the node ran out of memory or came close, so it runs no scheduler or controllers";
   problems.set(health::controllers_paused, "nodes/" + config.node_name, pause.paused() ? cause : "");
   if (pause.paused() == budget->controllers_paused()) return;
@@ -204,17 +272,29 @@ void capacity_monitor_state::update_pause() {
   notify(placement, pause_changed_atom::value);
 }
 
-std::vector<capacity::restriction> capacity_monitor_state::own_restrictions() const {
-  std::vector<capacity::restriction> out;
-  for (const auto* tracked : {&memory, &stored})
-    if (tracked->state.level != capacity::pressure::none) out.push_back(tracked->state);
-  return out;
+std::vector<capacity::restriction> capacity_monitor_state::own_limits() const {
+  return {effective(memory), effective(stored)};
 }
 
 void capacity_monitor_state::publish() {
-  auto all = own_restrictions();
+  using capacity::pressure;
+  std::vector<capacity::server_limits> servers;
+  servers.emplace_back(duties[config.node_id]).limits = own_limits();
   for (const auto& [id, other] : peers)
-    if (now() < other.expires) all.insert(all.end(), other.restrictions.begin(), other.restrictions.end());
+    if (other.monitor && now() < other.expires) servers.emplace_back(duties[id]).limits = other.limits;
+  for (auto* tracked : {&memory, &stored})
+    tracked->can_outgrow = capacity::can_outgrow(servers.front(), tracked->state, servers, store_hosts);
+  low_memory->set(!suspended.empty() || (memory.can_outgrow && memory.state.level != pressure::none));
+  // A host whose limit restricts no writes must stop earlier, because the data keeps growing.
+  auto cache_level = memory.can_outgrow ? pressure::high : pressure::critical;
+  if (!config.serves_api) cache_level = pressure::full;
+  budget->set_cache_limit(threshold(capacity::resource::memory, memory.state.limit, cache_level));
+
+  std::vector<capacity::restriction> all;
+  for (const auto& server : servers)
+    for (const auto& limit : server.limits)
+      if (limit.level != pressure::none && !capacity::can_outgrow(server, limit, servers, store_hosts))
+        all.push_back(limit);
   budget->set_restrictions(all.empty() ? nullptr : std::make_shared<decltype(all)>(std::move(all)));
 }
 
@@ -232,29 +312,34 @@ void capacity_monitor_state::schedule() {
   timer.restart(delay);
 }
 
-void capacity_monitor_state::watch_peers(const node_list& nodes) {
-  for (const auto& node : nodes) {
-    if (node.id == config.node_id || !node.has(policies::cluster::component::apiserver)) continue;
-    if (!peers.try_emplace(node.id).second) continue;
+void capacity_monitor_state::watch_peers(const shared<node_list>& nodes) {
+  using policies::cluster::component;
+  const auto hosts_with = [&nodes](component wanted) {
+    return std::ranges::count_if(*nodes, [wanted](const auto& each) { return each.has(wanted); });
+  };
+  store_hosts = static_cast<std::size_t>(hosts_with(component::store));
+  for (const auto& node : *nodes) {
+    if (!node.has(component::apiserver)) continue;
+    const auto is_only = [&](component wanted) { return node.has(wanted) && hosts_with(wanted) == 1; };
+    duties[node.id].has_store = node.has(component::store);
+    duties[node.id].is_irreplaceable = is_only(component::scheduler) || is_only(component::controller_manager);
+    if (node.id == config.node_id || std::exchange(peers[node.id].is_watched, true)) continue;
     dependencies(self, directory).watch(roles::capacity_of(node.id), [this, id = node.id](const capacity_peer& found) {
       peers[id].monitor = found;
-      if (!found) peers[id].restrictions.clear();
-      notify(found, changed_atom::value, config.node_id, encode_restrictions(own_restrictions()));
+      notify(found, changed_atom::value, config.node_id, encode_restrictions(own_limits()));
       publish();
     });
   }
 }
 
-/// A host repeats its restrictions every second, so it does no harm to miss them before its record arrives.
+/// A host repeats its limits at least every ten seconds. They can arrive before its record.
 void capacity_monitor_state::receive(std::uint64_t node, const std::string& encoded) {
-  const auto sender = peers.find(node);
-  if (sender == peers.end()) return;
   auto decoded = capacity::decode_restrictions(encoded);
   problems.set(health::capacity_unknown, fmt::format("node {}", node),
                decoded ? "" : "cannot decode that node's limits");
   if (!decoded) return;
-  sender->second.restrictions = std::move(*decoded);
-  sender->second.expires = now() + std::chrono::seconds(30);
+  peers[node].limits = std::move(*decoded);
+  peers[node].expires = now() + std::chrono::seconds(30);
   publish();
 }
 
@@ -267,6 +352,7 @@ api::json::object describe_capacity(const capacity_monitor_state& s) {
   };
   return {{"memory", describe_limit(s.memory.state)},
           {"storage", describe_limit(s.stored.state)},
+          {"suspendedTypes", text::join(s.suspended, ",")},
           {"controllersPaused", s.pause.paused()}};
 }
 
@@ -280,8 +366,13 @@ capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::s
   s.budget = env->memory();
   s.problems = health::reporter(*self);
   s.memory.state.node = s.stored.state.node = config.node_name;
+  s.stored.state.follows_disk = quota_follows_disk(config);
+  s.update_quota();
+  s.low_memory = std::make_unique<impairment_flag>(env->fitness(), impairment::low_memory);
   s.saved_pauses = config.probe->saved_pauses();
   s.pause = capacity::controller_pause(s.saved_pauses, s.now());
+  s.disk = spawn_blocking(*self, *env, capacity_disk, config, weak_handle<capacity_monitor_actor>(self));
+  self->link_to(s.disk);
   directory::offer(directory, roles::controller_pauses, self);
   if (config.serves_api) {
     directory::offer(directory, roles::capacity_of(config.node_id), self);
@@ -291,11 +382,18 @@ capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::s
   s.measure();
   return {
       [&s](measure_atom) { s.measure(); },
+      [&s](disk_visited_atom, std::uint32_t pauses, std::int64_t free_bytes) {
+        s.awaits_disk = false;
+        s.saved_pauses = pauses;
+        const bool is_first = std::exchange(s.free_disk_bytes, free_bytes) < 0 && free_bytes >= 0;
+        s.update_quota();
+        if (is_first) s.measure();
+      },
       [&s](watch_atom, const caf::actor& subscriber) {
         s.placement = subscriber;
         notify(subscriber, pause_changed_atom::value);
       },
-      [&s](nodes_atom, const shared<node_list>& nodes) { s.watch_peers(*nodes); },
+      [&s](nodes_atom, const shared<node_list>& nodes) { s.watch_peers(nodes); },
       [&s](changed_atom, std::uint64_t node, const std::string& encoded) { s.receive(node, encoded); },
   };
 }

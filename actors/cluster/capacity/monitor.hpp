@@ -20,7 +20,8 @@ struct capacity_options {
 };
 void declare_capacity_settings(settings::table& table);
 
-/// What the capacity monitor needs from the machine.
+/// What the capacity monitor needs from the machine. Only `free_disk_bytes` and `save_pauses` may block. They run on
+/// another thread than the other methods.
 class capacity_probe {
 public:
   virtual ~capacity_probe() = default;
@@ -47,10 +48,13 @@ struct capacity_config {
 void initialize_budget(memory_budget& budget, const capacity_options& options, capacity_probe& probe);
 
 using measure_atom = caf::atom_constant<caf::atom("measure")>;
+using disk_visited_atom = caf::atom_constant<caf::atom("cap_visitd")>;
 using pause_changed_atom = caf::atom_constant<caf::atom("pause_chg")>;
 using capacity_monitor_actor = caf::typed_actor<
     /// The stored data has grown.
     caf::reacts_to<measure_atom>,
+    /// From its child: the pauses that are saved, and the free bytes of the disk, or -1 if they are unknown.
+    caf::reacts_to<disk_visited_atom, std::uint32_t, std::int64_t>,
     /// Subscribes the placement actor to `pause_changed_atom`.
     caf::reacts_to<watch_atom, caf::actor>,
     /// The node records have changed.
@@ -63,7 +67,7 @@ using capacity_monitor_actor = caf::typed_actor<
                                                             const directory::directory_actor& directory,
                                                             const capacity_config& config);
 
-/// Receives the ID and the encoded restrictions of another API server.
+/// Receives the ID and the encoded limits of another API server.
 using capacity_peer = caf::typed_actor<caf::reacts_to<changed_atom, std::uint64_t, std::string>>;
 
 } // namespace troupe::actors::cluster

@@ -4,6 +4,7 @@
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
+#include <atomic>
 #include <cstddef>
 #include <filesystem>
 #include <fmt/format.h>
@@ -17,9 +18,16 @@ constexpr auto pressure_file = "memory-pressure";
 
 std::string read_kernel_file(const std::string& path) { return net::user_files::read_or_empty(path); }
 
+unsigned read_pauses(const std::filesystem::path& path) {
+  std::error_code error;
+  if (!std::filesystem::exists(path, error)) return 0;
+  return text::leading_number<std::uint16_t>(net::user_files::read_or_empty(path.string()), 1);
+}
+
 class local_capacity final : public capacity_probe {
 public:
-  explicit local_capacity(const std::string& data_dir) : data_dir_(data_dir) {}
+  explicit local_capacity(const std::string& data_dir)
+      : data_dir_(data_dir), pauses_(read_pauses(data_dir_ / pressure_file)) {}
 
   policies::capacity::memory_limit memory_limit() override {
     return policies::capacity::detect_memory_limit(read_kernel_file);
@@ -39,15 +47,11 @@ public:
     return failure(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
   }
 
-  unsigned saved_pauses() override {
-    const auto path = data_dir_ / pressure_file;
-    std::error_code error;
-    if (!std::filesystem::exists(path, error)) return 0;
-    return text::leading_number<std::uint16_t>(net::user_files::read_or_empty(path.string()), 1);
-  }
+  unsigned saved_pauses() override { return pauses_; }
 
   error_or<> save_pauses(unsigned count) override {
     namespace files = storage::files;
+    pauses_ = count;
     if (count == 0) return net::owned::directory(data_dir_).remove(pressure_file);
     return files::with_message(
         files::replace(data_dir_ / pressure_file, fmt::format("{}\n", count), files::durability::process_crash));
@@ -55,6 +59,7 @@ public:
 
 private:
   std::filesystem::path data_dir_;
+  std::atomic<unsigned> pauses_;
 };
 
 } // namespace

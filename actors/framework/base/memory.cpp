@@ -85,6 +85,48 @@ void memory_budget::count_growth(std::int64_t bytes) {
   if (wake) wake();
 }
 
+std::vector<std::string> memory_budget::suspended_types() const {
+  const std::scoped_lock lock(mutex_);
+  return {suspended_.begin(), suspended_.end()};
+}
+
+bool memory_budget::is_suspended(const std::string& type) const {
+  const std::scoped_lock lock(mutex_);
+  return suspended_.contains(type);
+}
+
+void cache_guard::attach(std::shared_ptr<memory_budget> budget, std::string type) {
+  budget_ = std::move(budget);
+  type_ = std::move(type);
+}
+
+bool cache_guard::admits(std::size_t bytes) { return !budget_ || allowance_.admits(budget_->reading(), bytes); }
+
+void cache_guard::begin_load(std::size_t held_bytes, instant now) {
+  load_began_ = now;
+  if (budget_) allowance_.begin_load(budget_->reading(), held_bytes, is_suspended_);
+}
+
+bool cache_guard::admits_load(std::size_t loaded_bytes) {
+  return !budget_ || allowance_.admits_load(budget_->reading(), loaded_bytes);
+}
+
+std::chrono::nanoseconds cache_guard::suspend(instant now) {
+  constexpr std::chrono::nanoseconds shortest = std::chrono::seconds(10), longest = std::chrono::minutes(10);
+  // Failed loads should take only a tenth of the time of a slow disk or link.
+  if (std::exchange(is_suspended_, true))
+    return std::clamp<std::chrono::nanoseconds>(10 * (now - load_began_), shortest, longest);
+  const std::scoped_lock lock(budget_->mutex_);
+  budget_->suspended_.insert(type_);
+  return shortest;
+}
+
+void cache_guard::resume() {
+  if (!std::exchange(is_suspended_, false)) return;
+  const std::scoped_lock lock(budget_->mutex_);
+  budget_->suspended_.erase(budget_->suspended_.find(type_));
+}
+
 type_usage::type_usage(std::shared_ptr<memory_budget> budget, std::string type)
     : budget_(std::move(budget)), type_(std::move(type)) {
   const std::scoped_lock lock(budget_->mutex_);

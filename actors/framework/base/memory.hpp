@@ -1,10 +1,12 @@
 #pragma once
 #include "policies/framework/capacity/pressure.hpp"
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,10 @@ public:
   [[nodiscard]] bool controllers_paused() const noexcept { return paused_; }
   /// The limits that this host or another API server is close to. Null if there are none.
   [[nodiscard]] restriction_list restrictions() const;
+  [[nodiscard]] policies::capacity::memory_reading reading() const noexcept { return {limit_, used_, cache_limit_}; }
+  /// The resource types that this host does not follow, because they do not fit. See `cache_guard`.
+  [[nodiscard]] std::vector<std::string> suspended_types() const;
+  [[nodiscard]] bool is_suspended(const std::string& type) const;
 
   /// The sums over all `type_usage` objects.
   [[nodiscard]] policies::capacity::data_size data() const;
@@ -44,15 +50,17 @@ public:
   void set_limit(std::uint64_t bytes, std::string source);
   void set_used(std::uint64_t bytes, pressure_level level) noexcept;
   void set_controllers_paused(bool paused) noexcept { paused_ = paused; }
+  void set_cache_limit(std::uint64_t bytes) noexcept { cache_limit_ = bytes; }
   void set_restrictions(restriction_list list);
   /// Calls `wake` once, on any thread, after objects of about `bytes` were added. It replaces the previous callback.
   void on_growth(std::int64_t bytes, std::function<void()> wake);
+  void count_growth(std::int64_t bytes);
 
 private:
   friend class type_usage;
-  void count_growth(std::int64_t bytes);
+  friend class cache_guard;
 
-  std::atomic<std::uint64_t> limit_{default_limit}, used_{0};
+  std::atomic<std::uint64_t> limit_{default_limit}, used_{0}, cache_limit_{default_limit};
   std::atomic<pressure_level> pressure_{pressure_level::none};
   std::atomic<bool> paused_{false}, restricted_{false};
   std::atomic<std::int64_t> until_wake_{0};
@@ -61,6 +69,37 @@ private:
   restriction_list restrictions_;
   std::function<void()> wake_;
   std::vector<const type_usage*> types_;
+  std::multiset<std::string> suspended_;
+};
+
+/// Keeps a watch cache or an informer within the budget. If its objects are not admitted, the owner suspends the type:
+/// it stops following changes, and later tries to load the type again.
+class cache_guard {
+public:
+  using instant = std::chrono::steady_clock::time_point;
+
+  cache_guard() = default;
+  ~cache_guard() { resume(); }
+  cache_guard(const cache_guard&) = delete;
+  cache_guard& operator=(const cache_guard&) = delete;
+
+  /// Without a budget, everything is admitted.
+  void attach(std::shared_ptr<memory_budget> budget, std::string type);
+  /// See `cache_allowance` for these three.
+  [[nodiscard]] bool admits(std::size_t bytes);
+  void begin_load(std::size_t held_bytes, instant now);
+  [[nodiscard]] bool admits_load(std::size_t loaded_bytes);
+  /// Call it only after a rejection. Returns the delay until the next load.
+  [[nodiscard]] std::chrono::nanoseconds suspend(instant now);
+  void resume();
+  [[nodiscard]] bool is_suspended() const { return is_suspended_; }
+
+private:
+  std::shared_ptr<memory_budget> budget_;
+  std::string type_;
+  policies::capacity::cache_allowance allowance_;
+  instant load_began_{};
+  bool is_suspended_ = false;
 };
 
 /// Counts the current objects of one resource type by namespace, for admission. The type's watch cache owns it.

@@ -39,6 +39,14 @@ void index_by_node(tables_by_node& tables, const change& c) {
   if (left->second.empty()) tables.erase(left);
 }
 
+constexpr caf::timespan refill_interval = std::chrono::seconds(10);
+
+std::size_t held_bytes(const object_handle& object) { return object ? object->memory_bytes() : 0; }
+
+bool has_same_fields(const object_handle& a, const object_handle& b) {
+  return a && b && a->is_partial() == b->is_partial() && text::equal_json(a->resident_fields(), b->resident_fields());
+}
+
 /// Whether the event follows the known version of its object. Events from another host lack the previous version.
 bool follows(const watch_cache::cached_event& event, const object_handle& known) {
   if (event.type == watch_cache::event_type::added) return !known;
@@ -69,6 +77,7 @@ task<> informer_state::list_and_watch() {
       auto listing = list();
       listing.cancel_if([this, number] { return number != watch; });
       const auto fresh = co_await listing;
+      if (number != watch) co_return;
       if (!fresh) co_return retry();
       replace(*fresh);
     } catch (const request_error& error) {
@@ -136,6 +145,8 @@ task<shared<watch_cache::list_result>> informer_state::list() {
   }
   const auto paged = caf::actor_cast<watch_cache::paged_cache_actor>(cache);
   watch_cache::list_result all;
+  std::size_t listed_bytes = 0;
+  guard.begin_load(object_bytes, self->clock().now());
   while (true) {
     const std::uint64_t position = all.items.size();
     const auto page = co_await self->request(paged, config.timeout, list_atom::value, position);
@@ -144,20 +155,56 @@ task<shared<watch_cache::list_result>> informer_state::list() {
     if (page->items.empty()) co_return share(std::move(all));
     for (const auto& item : page->items) {
       // Unchanged objects are shared, so that a relist does not hold the type twice.
-      const auto kept = to_keep(item);
-      const object_handle known{kept ? objects.find(kept->key()) : nullptr};
-      const bool unchanged =
-          known && known->is_partial() == kept->is_partial() &&
-              text::equal_json(known->resident_fields(), kept->resident_fields());
-      all.items.push_back(unchanged ? known : kept);
+      const object_handle known{item ? objects.find(item->key()) : nullptr};
+      auto kept = has_same_fields(known, item) ? known : to_keep(item);
+      if (kept && kept->is_partial() && has_same_fields(known, kept)) kept = known;
+      listed_bytes += held_bytes(kept);
+      if (config.budget) config.budget->count_growth(static_cast<std::int64_t>(held_bytes(kept)));
+      all.items.push_back(std::move(kept));
     }
+    if (guard.admits_load(listed_bytes)) continue;
+    suspend();
+    co_return shared<watch_cache::list_result>();
   }
 }
 
 object_handle informer_state::to_keep(const object_handle& received) const {
   namespace residency = policies::residency;
-  if (!config.drops_bodies || !received || !residency::is_large(received->text_bytes(), true)) return received;
-  return residency::is_pinned(config.type, *received) ? received : object_handle(api::partial_copy(*received));
+  const bool is_short = config.budget && config.budget->pressure() != memory_budget::pressure_level::none &&
+                        (config.type.text() == "configmaps" || config.type.text() == "secrets");
+  if ((!config.drops_bodies && !is_short) || !received) return received;
+  if (!residency::is_large(received->text_bytes(), true) || residency::is_pinned(config.type, *received))
+    return received;
+  return api::partial_copy(*received);
+}
+
+void informer_state::count(const change& made) {
+  if (!config.budget) return;
+  const auto added = held_bytes(made.after), removed = held_bytes(made.before);
+  object_bytes += added - removed;
+  if (added > removed) config.budget->count_growth(static_cast<std::int64_t>(added - removed));
+  if (made.after && made.after->is_partial() && !config.drops_bodies) refill_timer.start(refill_interval);
+}
+
+void informer_state::refill() {
+  namespace capacity = policies::capacity;
+  std::size_t missing = 0;
+  for (const auto& object : objects)
+    if (object->is_partial()) missing += object->text_bytes();
+  if (missing == 0) return;
+  const auto memory = config.budget->reading();
+  const auto high = capacity::threshold(capacity::resource::memory, memory.limit, capacity::pressure::high);
+  // A list that has begun starts the timer again when it ends.
+  if (cache && memory.used + missing + (missing / 4) + (memory.limit / 12) < high) return relist();
+  refill_timer.start(refill_interval);
+}
+
+void informer_state::suspend() {
+  resumable = false;
+  fail_readers(make_error(errc::unavailable, config.type.text()));
+  self->after("retry_list", guard.suspend(self->clock().now()), [this, number = next_watch()] {
+    if (number == watch && cache) relist();
+  });
 }
 
 void informer_state::list_failed(const caf::error& e) {
@@ -183,6 +230,10 @@ void informer_state::replace(const watch_cache::list_result& fresh) {
   resumable = config.resumes;
   revision = fresh.revision;
   objects = std::move(next);
+  guard.resume();
+  object_bytes = 0;
+  for (const auto& object : fresh.items)
+    count({{}, object});
   pods_by_node.reset();
   if (first) {
     send_all_objects();
@@ -195,6 +246,9 @@ void informer_state::replace(const watch_cache::list_result& fresh) {
 void informer_state::restore(const update& saved) {
   if (synced || !saved.all) return;
   objects = *saved.all;
+  object_bytes = 0;
+  for (const auto& object : objects)
+    count({{}, object});
   pods_by_node.reset();
   revision = restored_revision;
   send_all_objects();
@@ -236,9 +290,12 @@ void informer_state::events(const watch_cache::event_batch& batch) {
     }
     if (pods_by_node) index_by_node(*pods_by_node, changes.back());
   }
+  for (const auto& each : changes)
+    count(each);
   if (auto credit = taken.taken()) cache_client().grant(watch, credit);
   publish(std::move(changes));
   answer_readers();
+  if (!guard.admits(object_bytes)) suspend();
 }
 
 caf::result<std::int64_t> informer_state::read(std::int64_t at_least) {
@@ -405,6 +462,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
+  self->state.guard.attach(settings.budget, type);
   if (settings.resumes) self->state.schedule_bookmark();
   auto role = roles::watch_cache_of(type);
   if (!settings.cache_role.empty()) role = typed_role<watch_cache::watch_cache_actor>(settings.cache_role);

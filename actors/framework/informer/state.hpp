@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/credit.hpp"
+#include "actors/framework/base/memory.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
@@ -30,6 +31,8 @@ struct informer_config {
   bool accepts_partial = true; ///< From the cache. One on another host always sends complete objects.
   /// Makes large objects from another host partial. No subscriber may need their bodies, because it cannot load them.
   bool drops_bodies = false;
+  /// Limits the objects from another host. While memory is short, large ConfigMaps and Secrets become partial.
+  std::shared_ptr<memory_budget> budget = nullptr;
 };
 
 using tables_by_node = std::map<std::string, api::object_table, std::less<>>;
@@ -44,7 +47,7 @@ struct informer_state {
   /// Opens a new watch. Lists first, unless the previous watch can be resumed.
   task<> list_and_watch();
   void relist();
-  /// Returns null if another list has replaced this one between two pages.
+  /// Returns null if another list has replaced this one between two pages, or if the objects do not fit.
   task<shared<watch_cache::list_result>> list();
   void list_failed(const caf::error& e);
   /// Throws `request_error` if an object is unreadable.
@@ -61,6 +64,12 @@ struct informer_state {
   void flush(bool even_if_busy);
   [[nodiscard]] bool withholds() const;
   [[nodiscard]] object_handle to_keep(const object_handle& received) const;
+  /// Updates `object_bytes`.
+  void count(const change& made);
+  /// Lists again once the bodies that were dropped for lack of memory fit.
+  void refill();
+  /// Stops following a type that does not fit into memory. Subscribers keep their objects.
+  void suspend();
   void retry();
   void report_failure(const caf::error& e);
   /// Records that the objects differ from those of the cache, and lists again.
@@ -83,6 +92,9 @@ struct informer_state {
   informer_config config;
   watch_cache::watch_cache_actor cache;
   api::object_table objects;
+  std::size_t object_bytes = 0; ///< Only with a budget
+  cache_guard guard;
+  actor_timer refill_timer{self->core(), "refill", [this] { refill(); }};
   std::int64_t revision = 0;
   credit_portions taken{16};
   std::uint64_t watch = 0;             ///< number of the current watch; batches of older ones are dropped

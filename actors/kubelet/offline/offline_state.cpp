@@ -36,6 +36,16 @@ bool same_objects(const api::object_table& a, const api::object_table& b) {
          });
 }
 
+bool has_partial_objects(const offline::tables& state) {
+  for (const auto* resource : {"configmaps", "secrets"})
+    for (const auto& object : offline::table_of(state, {"", resource}))
+      if (object->is_partial()) return true;
+  return false;
+}
+
+/// Whether a file is too large to have its objects in memory beside the live ones.
+bool is_large_state(std::size_t bytes, const memory_budget& budget) { return bytes > budget.limit() / 32; }
+
 /// Keeps the offline state file equal to a set of tables. It appends the differences, and rewrites the file when that
 /// has doubled in size. All calls block.
 class state_log {
@@ -46,9 +56,11 @@ public:
   state_log(std::shared_ptr<state_disk> disk, std::string owner) : disk_(std::move(disk)), owner_(std::move(owner)) {}
 
   /// Returns the saved objects of `types`. A file that cannot be used is reported, and the next write replaces it.
-  [[nodiscard]] tables load(const std::vector<api::group_resource>& types, const health::reporter& problems);
+  [[nodiscard]] tables load(const std::vector<api::group_resource>& types, memory_budget& budget,
+                            const health::reporter& problems);
   /// After a failure, removes the file if it is outdated, because it could start pods that were deleted.
   [[nodiscard]] error_or<> save(tables state);
+  [[nodiscard]] error_or<> discard_file();
   /// Makes the next `save` rewrite the file.
   void request_rewrite() { appendable_ = false; }
 
@@ -66,46 +78,62 @@ private:
 
 /// A file of up to this size is not worth a rewrite.
 constexpr std::size_t rewrite_min_bytes = std::size_t{256} << 10;
-state_log::tables state_log::load(const std::vector<api::group_resource>& types, const health::reporter& problems) {
-  const auto bytes = disk_->read();
-  if (bytes && bytes->empty()) return {};
-  auto file = bytes.and_then([&](const std::string& content) { return offline::decode_file(owner_, content); });
+state_log::tables state_log::load(const std::vector<api::group_resource>& types, memory_budget& budget,
+                                  const health::reporter& problems) {
+  if (disk_->size() == 0) return {};
+  std::size_t bytes = 0;
+  offline::file_decoder decoder(owner_, [&types](const auto& type) { return std::ranges::count(types, type) > 0; });
+  const auto done = disk_->read([&](std::string_view piece) -> error_or<> {
+    bytes += piece.size();
+    budget.count_growth(static_cast<std::int64_t>(piece.size()));
+    if (is_large_state(bytes, budget) && budget.pressure() >= memory_budget::pressure_level::full)
+      return failure("it does not fit into the memory budget");
+    decoder.add(piece);
+    return {};
+  });
+  auto file = done.and_then([&decoder] { return decoder.finish(); });
   if (!file) {
     problems.record(health::offline_state_ignored, offline_state_file, file.error().message());
     return {};
   }
   if (file->torn) spdlog::warn("offline: incomplete_write_skipped file={}", offline_state_file);
   written_ = std::move(file->state);
-  const auto dropped =
-      std::erase_if(written_, [&](const auto& each) { return std::ranges::find(types, each.first) == types.end(); });
-  bytes_ = bytes->size();
+  bytes_ = bytes;
   bytes_after_rewrite_ = file->first_batch_bytes;
-  appendable_ = !file->torn && dropped == 0;
+  appendable_ = !file->torn && !file->has_skipped_types;
   obsolete_secret_ = file->obsolete_secret;
   return written_;
 }
 
 error_or<> state_log::save(tables state) {
-  auto bytes = appendable_ ? offline::encode_changes(written_, state) : std::string();
-  const bool rewrite = !appendable_ || bytes_ + bytes.size() > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes);
-  if (rewrite) bytes = offline::encode_file(owner_, state);
+  const auto added = appendable_ ? offline::size_of_changes(written_, state) : 0;
+  const bool rewrite = !appendable_ || bytes_ + added > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes);
   error_or<> done;
-  if (!bytes.empty()) done = rewrite ? disk_->replace(bytes) : disk_->append(bytes);
+  if (rewrite)
+    done = disk_->replace([&](const state_disk::byte_sink& sink) { offline::encode_file(owner_, state, sink); });
+  else if (added > 0)
+    done = disk_->append([&](const state_disk::byte_sink& sink) { offline::encode_changes(written_, state, sink); });
   appendable_ = done.has_value();
   if (done) {
-    bytes_ = rewrite ? bytes.size() : bytes_ + bytes.size();
+    bytes_ = rewrite ? disk_->size() : bytes_ + added;
     if (rewrite) bytes_after_rewrite_ = bytes_;
     obsolete_secret_ = !rewrite && (obsolete_secret_ || offline::has_obsolete_secret(written_, state));
     written_ = std::move(state);
   } else if (!offline::may_keep_saved(written_, std::move(state))) {
-    if (const auto removed = disk_->remove(); !removed)
+    if (const auto removed = discard_file(); !removed)
       return tl::unexpected(done.error().message() +
                             "; the outdated file cannot be removed: " + removed.error().message());
-    written_.clear();
-    bytes_ = 0;
-    obsolete_secret_ = false;
   }
   return done;
+}
+
+error_or<> state_log::discard_file() {
+  appendable_ = false;
+  if (auto removed = disk_->remove(); !removed) return removed;
+  written_.clear();
+  bytes_ = 0;
+  obsolete_secret_ = false;
+  return {};
 }
 
 using offline_state_inside = checkpoint_store_actor::extend<
@@ -118,6 +146,8 @@ struct offline_state_state {
   explicit offline_state_state(self_pointer s) : self(s) {}
 
   void start(const directory::directory_actor& directory);
+  /// Adds the saved objects of the types that `known` lacks.
+  void load_saved(bool only_pods);
   void on_update(const informer::update& update);
   bool apply_nodes(const informer::update& update);
   void on_checkpoint(const object_handle& checkpoint);
@@ -141,6 +171,7 @@ struct offline_state_state {
   caf::timespan waited{0};
   std::string write_error;
   bool restoring = false, dirty = false;
+  bool is_load_deferred = false; ///< The file has types that are read only if they cannot be listed.
   actor_timer write_timer{self->core(), "write", [this] { write(); }};
   actor_timer erase_timer{self->core(), "erase", [this] { erase_obsolete_secrets(); }};
   actor_timer publish_timer{self->core(), "publish", [this] { publish(); }};
@@ -149,12 +180,10 @@ struct offline_state_state {
 
 void offline_state_state::start(const directory::directory_actor& directory) {
   directory::offer(directory, roles::checkpoint_store, self);
-  auto saved_types = config.types;
-  saved_types.push_back(offline::checkpoints_type);
   log = state_log(config.parts.disk, config.owner);
-  known = log.load(saved_types, health::reporter(*self));
+  load_saved(is_large_state(config.parts.disk->size(), *config.budget));
   known.try_emplace(offline::checkpoints_type);
-  if (known.size() > 1) restore_timer.start(config.restore_delay);
+  if (known.size() > 1 || is_load_deferred) restore_timer.start(config.restore_delay);
   schedule_erase();
   const auto check_damage = [this] {
     if (log.is_damaged()) schedule_write();
@@ -172,10 +201,19 @@ void offline_state_state::start(const directory::directory_actor& directory) {
                  });
 }
 
+void offline_state_state::load_saved(bool only_pods) {
+  std::vector<api::group_resource> wanted(1, offline::checkpoints_type);
+  for (const auto& type : config.types)
+    if (type == offline::pods_type || (!only_pods && !known.contains(type))) wanted.push_back(type);
+  known.merge(log.load(wanted, *config.budget, health::reporter(*self)));
+  is_load_deferred = only_pods && log.bytes() > 0;
+}
+
 void offline_state_state::on_update(const informer::update& update) {
   if (update.restored()) return;
   live.insert(update.type);
   published.erase(update.type);
+  if (live.size() == config.types.size()) is_load_deferred = false;
   if (restoring && live.size() == config.types.size()) {
     restoring = false;
     spdlog::info("offline: reconnected");
@@ -194,6 +232,7 @@ void offline_state_state::on_update(const informer::update& update) {
 
 /// Writes at once, so that the pod does not start again after a power failure. Only a file that exists can start it.
 void offline_state_state::record_ended_pod() {
+  is_load_deferred = false;
   if (write_error.empty() || log.bytes() > 0) write();
 }
 
@@ -228,7 +267,8 @@ void offline_state_state::schedule_write() {
 }
 
 void offline_state_state::write() {
-  if (!std::exchange(dirty, false)) return;
+  // A write would lose the types that are neither read nor listed yet.
+  if (is_load_deferred || !std::exchange(dirty, false)) return;
   if (log.is_damaged()) {
     health::reporter(*self).record(health::file_repaired, offline_state_file,
                                    "the file was changed or deleted, so the node rewrites it");
@@ -236,7 +276,12 @@ void offline_state_state::write() {
   }
   auto state = offline::objects_to_save(known);
   known[offline::checkpoints_type] = state[offline::checkpoints_type];
-  const auto done = log.save(std::move(state));
+  // A file without some objects would start pods without their optional ConfigMaps and Secrets.
+  const bool is_incomplete = has_partial_objects(state);
+  constexpr auto cause = "the ConfigMaps and Secrets of the node's pods do not fit into its memory budget, so it "
+                         "cannot start pods without the control plane";
+  health::reporter(*self).set(health::near_memory_budget, offline_state_file, is_incomplete ? cause : "");
+  const auto done = is_incomplete ? log.discard_file() : log.save(std::move(state));
   write_error = done ? std::string() : done.error().message();
   health::reporter(*self).set(health::offline_state_not_saved, offline_state_file, write_error);
   done ? schedule_erase() : schedule_write();
@@ -256,6 +301,10 @@ void offline_state_state::on_restore_timer() {
   if (live.size() == config.types.size()) return;
   waited += config.restore_delay;
   if (api_server && waited < config.linked_restore_delay) return restore_timer.start(config.restore_delay);
+  if (is_load_deferred) {
+    load_saved(false);
+    schedule_write();
+  }
   restoring = true;
   spdlog::warn("offline: using_saved_state reason=\"the control plane is unreachable\"");
   publish();
@@ -326,6 +375,7 @@ supervisor::child_spec offline_state(const environment_ptr& env, const directory
   supervisor::child_spec out{.name = roles::checkpoint_store.name(), .make = nullptr};
   for (const auto& type : config.types)
     out.variant += type.text() + " ";
+  config.budget = env->memory();
   out.make = [env, directory, config = std::move(config)](caf::event_based_actor* parent) {
     return spawn_blocking(*parent, *env, offline_state_actor, directory, config);
   };

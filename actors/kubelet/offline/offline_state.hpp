@@ -27,6 +27,7 @@ struct offline_config {
   caf::timespan erase_delay = std::chrono::minutes(5);  ///< How long an obsolete Secret may stay in the file
   /// How long the host waits for live objects after its start, without and with a link to an API server.
   caf::timespan restore_delay = std::chrono::seconds(2), linked_restore_delay = std::chrono::seconds(10);
+  std::shared_ptr<memory_budget> budget = nullptr; ///< `offline_state` sets it.
 };
 
 /// Returns the actor that saves the objects of the local informers. If they cannot list after a start, it gives them

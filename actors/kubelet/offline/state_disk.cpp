@@ -3,8 +3,8 @@
 #include "net/owned/directory.hpp"
 #include "storage/files/replace.hpp"
 #include <array>
+#include <cerrno>
 #include <fcntl.h>
-#include <limits>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,38 +14,45 @@ namespace files = runtime::files;
 
 namespace {
 
+constexpr std::size_t state_buffer_bytes = std::size_t{64} << 10;
+
 class state_file final : public state_disk {
 public:
   explicit state_file(const std::string& data_dir)
       : directory_(data_dir), path_(data_dir + "/" + std::string(offline_state_file)) {}
 
-  error_or<std::string> read() override {
+  std::size_t size() override { return static_cast<std::size_t>(stamp()[1]); }
+
+  error_or<> read(const byte_reader& reader) override {
     known_ = stamp();
-    if (!files::exists(path_)) return std::string();
-    auto bytes = files::read(path_, std::numeric_limits<std::size_t>::max());
-    if (!bytes) return files::errno_failure("read " + path_);
-    return std::move(*bytes);
+    const net::process::fd file(::open(path_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    if (!file) return files::errno_failure("read " + path_);
+    for (std::string buffer(state_buffer_bytes, '\0');;) {
+      const auto count = ::read(file.number(), buffer.data(), buffer.size());
+      if (count < 0) return files::errno_failure("read " + path_);
+      if (count == 0) return {};
+      if (auto taken = reader({buffer.data(), static_cast<std::size_t>(count)}); !taken) return taken;
+    }
   }
 
   bool is_damaged() override { return stamp() != known_; }
 
-  error_or<> replace(std::string_view bytes) override {
-    const auto replaced = storage::files::replace(path_, bytes, storage::files::durability::power_failure);
+  error_or<> replace(const byte_source& bytes) override {
+    const auto draft = path_ + ".new";
+    auto done = remove_draft();
+    if (done) done = write_to(draft, O_CREAT | O_EXCL, bytes);
+    constexpr auto survives = storage::files::durability::power_failure;
+    if (done) done = storage::files::with_message(storage::files::move(draft, path_, survives));
     known_ = stamp();
-    return storage::files::with_message(replaced);
+    if (done) return done;
+    const auto removed = remove_draft();
+    return removed ? done : removed;
   }
 
-  error_or<> append(std::string_view bytes) override {
-    const net::process::fd file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC));
-    if (!file) return files::errno_failure("open " + path_);
-    while (!bytes.empty()) {
-      const auto written = ::write(file.number(), bytes.data(), bytes.size());
-      if (written < 0) return files::errno_failure("write " + path_);
-      bytes.remove_prefix(static_cast<std::size_t>(written));
-    }
-    if (::fdatasync(file.number()) != 0) return files::errno_failure("sync " + path_);
+  error_or<> append(const byte_source& bytes) override {
+    auto done = write_to(path_, O_APPEND, bytes);
     known_ = stamp();
-    return {};
+    return done;
   }
 
   error_or<> remove() override {
@@ -61,6 +68,38 @@ public:
   }
 
 private:
+  [[nodiscard]] error_or<> remove_draft() const {
+    if (!files::exists(path_ + ".new")) return {};
+    return net::owned::directory(directory_).remove(std::string(offline_state_file) + ".new");
+  }
+
+  static error_or<> write_to(const std::string& path, int flags, const byte_source& bytes) {
+    // Unsynced pages count against the memory limit of the cgroup.
+    constexpr std::size_t unsynced_max = std::size_t{8} << 20;
+    const net::process::fd file(::open(path.c_str(), flags | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0600));
+    if (!file) return files::errno_failure("open " + path);
+    std::size_t unsynced = 0;
+    const auto sync_data = [&]() -> error_or<> {
+      unsynced = 0;
+      if (::fdatasync(file.number()) != 0) return files::errno_failure("sync " + path);
+      return {};
+    };
+    const auto write_piece = [&](std::string_view piece) -> error_or<> {
+      unsynced += piece.size();
+      while (!piece.empty()) {
+        const auto written = ::write(file.number(), piece.data(), piece.size());
+        if (written < 0 && errno != EINTR) return files::errno_failure("write " + path);
+        if (written > 0) piece.remove_prefix(static_cast<std::size_t>(written));
+      }
+      return unsynced < unsynced_max ? error_or<>() : sync_data();
+    };
+    error_or<> done;
+    bytes([&](std::string_view piece) {
+      if (done) done = write_piece(piece);
+    });
+    return done ? sync_data() : done;
+  }
+
   using file_stamp = std::array<std::int64_t, 4>;
   [[nodiscard]] file_stamp stamp() const {
     struct stat status{};

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/text/error.hpp"
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,14 +13,21 @@ inline constexpr std::string_view offline_state_file = "offline-state";
 /// Stores the bytes of the offline state. All calls block, and a write is durable when it returns.
 class state_disk {
 public:
+  using byte_sink = std::function<void(std::string_view)>;
+  /// Passes content to the sink in pieces.
+  using byte_source = std::function<void(const byte_sink&)>;
+  /// An error ends the read.
+  using byte_reader = std::function<error_or<>(std::string_view)>;
+
   virtual ~state_disk() = default;
 
-  /// Returns an empty string if nothing is stored.
-  [[nodiscard]] virtual error_or<std::string> read() = 0;
+  /// Returns 0 if nothing is stored.
+  [[nodiscard]] virtual std::size_t size() = 0;
+  [[nodiscard]] virtual error_or<> read(const byte_reader& reader) = 0;
   /// After a crash, either the old or the new content is stored.
-  [[nodiscard]] virtual error_or<> replace(std::string_view bytes) = 0;
+  [[nodiscard]] virtual error_or<> replace(const byte_source& bytes) = 0;
   /// After a crash, any part of `bytes` may be stored.
-  [[nodiscard]] virtual error_or<> append(std::string_view bytes) = 0;
+  [[nodiscard]] virtual error_or<> append(const byte_source& bytes) = 0;
   [[nodiscard]] virtual error_or<> remove() = 0;
   /// Whether another process has changed or deleted the file since this object last read or wrote it.
   [[nodiscard]] virtual bool is_damaged() = 0;
@@ -37,15 +45,16 @@ struct memory_state_disk final : state_disk {
   bool damaged = false;
 
   bool is_damaged() override { return damaged; }
-  error_or<std::string> read() override { return content; }
-  error_or<> replace(std::string_view bytes) override {
+  std::size_t size() override { return content.size(); }
+  error_or<> read(const byte_reader& reader) override { return reader(content); }
+  error_or<> replace(const byte_source& bytes) override {
     if (!full) content.clear();
     damaged = damaged && full;
     return append(bytes);
   }
-  error_or<> append(std::string_view bytes) override {
+  error_or<> append(const byte_source& bytes) override {
     if (full) return failure("No space left on device");
-    content += bytes;
+    bytes([this](std::string_view piece) { content += piece; });
     ++writes;
     return {};
   }

@@ -25,13 +25,41 @@ task<shared<found_objects>> pod_sources::read() {
   if (!config.sources) co_return shared<found_objects>();
   auto references = referenced();
   references.at_once = policies::node::is_static(*context_.pod);
+  references.loads_bodies = context_.ctx->env->memory()->pressure() == memory_budget::pressure_level::none;
   const auto wanted = share(std::move(references));
   const auto cached = co_await context_.request(config.sources, config.call_timeout, read_atom::value, wanted);
-  if (wanted->at_once) co_return cached;
   auto found = *cached;
+  co_await fetch_bodies("configmaps", found.config_maps);
+  co_await fetch_bodies("secrets", found.secrets);
+  if (wanted->at_once) co_return share(std::move(found));
   co_await fetch_missing("configmaps", wanted->config_maps, found.config_maps);
   co_await fetch_missing("secrets", wanted->secrets, found.secrets);
   co_return share(std::move(found));
+}
+
+void pod_sources::require_memory(const api::object& object) const {
+  constexpr std::size_t negligible_bytes = 64 << 10;
+  auto& budget = *context_.ctx->env->memory();
+  if (object.text_bytes() <= negligible_bytes) return;
+  budget.count_growth(static_cast<std::int64_t>(object.text_bytes()));
+  if (budget.pressure() < memory_budget::pressure_level::full) return;
+  throw request_error(make_error(errc::overloaded, fmt::format("{} {} does not fit into the memory budget of the node",
+                                                               object.kind(), object.name())));
+}
+
+// A node that is short of memory keeps only the metadata of large objects, so each pod reads them when it needs them.
+task<> pod_sources::fetch_bodies(const char* resource, object_map& found) {
+  for (auto& each : found) {
+    if (!each.second->is_partial()) continue;
+    require_memory(*each.second);
+    const auto call = apiserver::get(context_.node_user(), {"", "v1", resource}, each.second->key());
+    const auto reply = co_await context_.call_api(call);
+    if (!reply->ok() || !reply->object)
+      throw request_error(
+          make_error(errc::unavailable, fmt::format("cannot read {}/{}: {}", resource, each.first, reply->message())));
+    require_memory(*reply->object);
+    each.second = reply->object;
+  }
 }
 
 // A worker's informers show an object only after the pod that uses it. A container would then start without an optional
@@ -52,7 +80,10 @@ task<> pod_sources::fetch_missing(const char* resource, const std::vector<std::s
     }
     // Informers omit an unreadable object. It exists, so even an optional volume must keep its files.
     if (unreadable) throw request_error(std::move(unreadable));
-    if (!found.contains(name)) not_in_api_.insert(key);
+    if (found.contains(name))
+      require_memory(*found.at(name));
+    else
+      not_in_api_.insert(key);
   }
 }
 

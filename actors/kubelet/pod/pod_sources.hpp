@@ -26,6 +26,9 @@ private:
 
   [[nodiscard]] wanted_objects referenced() const;
   task<> fetch_missing(const char* resource, const std::vector<std::string>& names, object_map& found);
+  task<> fetch_bodies(const char* resource, object_map& found);
+  /// Throws `request_error` if the node has no room for a pod's own copy of the object.
+  void require_memory(const api::object& object) const;
 
   pod_context& context_;
   std::set<std::string> not_in_api_; ///< As "secrets/NAME". Only the informers can still bring these.

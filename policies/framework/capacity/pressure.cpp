@@ -17,6 +17,8 @@ std::uint64_t number_after(std::string_view content, std::string_view key) {
   return 0;
 }
 
+std::uint64_t negligible_growth(const memory_reading& memory) { return memory.limit / 128; }
+
 } // namespace
 
 std::uint64_t threshold(resource kind, std::uint64_t limit, pressure level) {
@@ -56,6 +58,45 @@ std::vector<std::string> large_namespaces(const restriction& state, const namesp
   return out;
 }
 
+bool can_outgrow(const server_limits& host, const restriction& limit, const std::vector<server_limits>& servers,
+                 std::size_t store_hosts) {
+  const bool is_memory = limit.kind == resource::memory;
+  if (host.is_irreplaceable || (!is_memory && !limit.follows_disk)) return false;
+  std::size_t larger = 0;
+  for (const auto& server : servers) {
+    const auto other = std::ranges::find(server.limits, limit.kind, &restriction::kind);
+    if (other == server.limits.end() || (!is_memory && !server.has_store)) continue;
+    if (other->limit >= limit.limit + (limit.limit / 4)) ++larger;
+  }
+  // A host that is short of memory keeps its vote in the store. One with a full disk does not.
+  return is_memory ? 2 * larger >= servers.size() : 2 * larger > store_hosts;
+}
+
+bool cache_allowance::admits(const memory_reading& memory, std::uint64_t bytes) {
+  if (memory.used < memory.cache_limit || bytes < baseline_) baseline_ = bytes;
+  return bytes <= baseline_ + negligible_growth(memory);
+}
+
+void cache_allowance::begin_load(const memory_reading& memory, std::uint64_t held_bytes, bool is_retry) {
+  held_ = held_bytes;
+  used_before_load_ = memory.used;
+  retry_max_.reset();
+  if (!is_retry) return;
+  const auto available = held_bytes + memory.cache_limit, taken = memory.used + (memory.limit / 16);
+  // A much smaller type also frees memory in its subscribers, which cannot be measured in advance.
+  retry_max_ = std::max(held_bytes / 2, available - std::min(available, taken));
+}
+
+bool cache_allowance::admits_load(const memory_reading& memory, std::uint64_t loaded_bytes) {
+  if (loaded_bytes <= negligible_growth(memory)) return true;
+  // Objects that have changed are in memory twice until the load ends.
+  const auto critical = threshold(resource::memory, memory.limit, pressure::critical);
+  if (memory.used > std::max(critical, used_before_load_) + (memory.limit / 32)) return false;
+  if (!retry_max_) return admits(memory, std::max(loaded_bytes, held_));
+  baseline_ = loaded_bytes;
+  return loaded_bytes <= *retry_max_;
+}
+
 std::string usage_text(const restriction& state) {
   return fmt::format("node {} uses {} MiB of its {} of {} MiB", state.node, state.used >> 20,
                      state.kind == resource::memory ? "memory budget" : "storage quota", state.limit >> 20);
@@ -73,6 +114,7 @@ std::string encode_restrictions(const std::vector<restriction>& list) {
                                     {"level", static_cast<int>(each.level)},
                                     {"used", each.used},
                                     {"limit", each.limit},
+                                    {"followsDisk", each.follows_disk ? 1 : 0},
                                     {"namespaces", text::join(each.namespaces, ",")}});
   return api::json::serialize(out);
 }
@@ -91,6 +133,7 @@ std::optional<std::vector<restriction>> decode_restrictions(std::string_view enc
     if (number("kind") > 1 || number("level") > 3) return std::nullopt;
     out.push_back({std::string(api::string_at(*fields, {"node"})), static_cast<resource>(number("kind")),
                    static_cast<pressure>(number("level")), number("used"), number("limit")});
+    out.back().follows_disk = number("followsDisk") != 0;
     for (auto names = api::string_at(*fields, {"namespaces"}); !names.empty();)
       out.back().namespaces.emplace_back(text::take_until(names, ','));
   }

@@ -44,13 +44,14 @@ struct restriction;
 
 enum class resource : std::uint8_t { memory, storage };
 
-/// A limit that one host is close to.
+/// A limit of one host. It restricts nothing at the level `none`.
 struct restriction {
   std::string node;
   resource kind = resource::memory;
   pressure level = pressure::none;
   std::uint64_t used = 0, limit = 0;
   std::vector<std::string> namespaces{}; ///< Those that cannot grow even at `high`, largest first
+  bool follows_disk = false;             ///< The quota comes from the free space, and not from a setting.
 
   bool operator==(const restriction&) const = default;
 };
@@ -64,6 +65,36 @@ struct restriction {
 [[nodiscard]] std::vector<std::string> large_namespaces(const restriction& state, const namespace_sizes& sizes);
 /// Estimates the memory that objects take in caches and controllers.
 [[nodiscard]] std::int64_t memory_weight(const data_size& size);
+
+/// This host, or an API server that it is linked to.
+struct server_limits {
+  std::vector<restriction> limits;
+  bool has_store = false;
+  bool is_irreplaceable = false; ///< No other host can run one of its elected components.
+};
+/// Whether enough servers are clearly larger than `host`, so that its `limit` need not restrict writes. It compares
+/// limits and not usage, because equal hosts fill up together. `store_hosts` includes the hosts that are down.
+[[nodiscard]] bool can_outgrow(const server_limits& host, const restriction& limit,
+                               const std::vector<server_limits>& servers, std::size_t store_hosts);
+
+struct memory_reading {
+  std::uint64_t limit = 0, used = 0;
+  std::uint64_t cache_limit = 0; ///< The usage at which caches must stop growing
+};
+
+/// Decides how large the cache of one type may be. While memory is short, only a type that keeps growing is stopped.
+class cache_allowance {
+public:
+  [[nodiscard]] bool admits(const memory_reading& memory, std::uint64_t bytes);
+  /// The load replaces objects of `held_bytes`, and shares those that are unchanged. `is_retry` is set if the type did
+  /// not fit before. It must then fit with room to spare.
+  void begin_load(const memory_reading& memory, std::uint64_t held_bytes, bool is_retry);
+  [[nodiscard]] bool admits_load(const memory_reading& memory, std::uint64_t loaded_bytes);
+
+private:
+  std::uint64_t baseline_ = 0, held_ = 0, used_before_load_ = 0;
+  std::optional<std::uint64_t> retry_max_;
+};
 
 /// Returns, for example, "node a uses 180 MiB of its memory budget of 256 MiB".
 [[nodiscard]] std::string usage_text(const restriction& state);

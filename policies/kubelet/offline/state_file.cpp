@@ -7,37 +7,24 @@
 #include <boost/crc.hpp>
 #include <fmt/format.h>
 #include <set>
+#include <utility>
 
 namespace troupe::policies::offline {
 
 namespace {
 
-constexpr std::string_view magic = "troupe-offline-state", commit_mark = "\ncommit ";
+constexpr std::string_view magic = "troupe-offline-state";
 constexpr int format_version = 1;
 
-std::string commit_line(std::string_view batch) {
-  boost::crc_32_type crc;
-  crc.process_bytes(batch.data(), batch.size());
-  return fmt::format("commit {:08x}\n", crc.checksum());
-}
-
-/// Whether an intact batch follows the start of `bytes`. A damaged commit line would otherwise join two batches.
-bool ends_with_intact_batch(std::string_view bytes) {
-  constexpr std::string_view type_mark = "\ntype ";
-  const auto end = bytes.rfind(commit_mark);
-  if (end == bytes.npos) return false;
-  for (auto start = bytes.find(type_mark); start < end; start = bytes.find(type_mark, start + 1))
-    if (bytes.substr(end + 1) == commit_line(bytes.substr(start + 1, end - start))) return true;
-  return false;
-}
+std::string commit_line(const boost::crc_32_type& crc) { return fmt::format("commit {:08x}\n", crc.checksum()); }
 
 auto position(const api::object_ptr& object) { return std::pair(object->ns(), object->name()); }
 
 /// Walks both tables in key order. Unchanged objects usually have the same address, so they are not compared.
-void add_differences(std::string& out, const api::object_table& before, const api::object_table& after) {
+void add_differences(const record_sink& out, const api::object_table& before, const api::object_table& after) {
   auto old = before.begin();
   const auto delete_old = [&] {
-    out += fmt::format("delete {}/{}\n", (*old)->ns(), (*old)->name());
+    out(fmt::format("delete {}/{}\n", (*old)->ns(), (*old)->name()));
     ++old;
   };
   for (const auto& object : after) {
@@ -48,40 +35,32 @@ void add_differences(std::string& out, const api::object_table& before, const ap
       ++old;
       if (same) continue;
     }
-    out.append("put ").append(api::json::serialize(object->body())).push_back('\n');
+    out("put " + api::json::serialize(object->body()) + '\n');
   }
   while (old != before.end())
     delete_old();
 }
 
-std::string records_between(const tables& before, const tables& after) {
-  std::string out;
+void encode_batch(std::string_view header, const tables& before, const tables& after, const record_sink& sink) {
+  boost::crc_32_type crc;
+  bool is_empty = true;
+  const auto emit = [&](std::string_view record) {
+    if (record.empty()) return;
+    is_empty = false;
+    crc.process_bytes(record.data(), record.size());
+    sink(record);
+  };
+  emit(header);
   for (const auto& [type, objects] : after) {
-    const auto old = before.find(type);
-    std::string records;
-    add_differences(records, old == before.end() ? api::object_table() : old->second, objects);
-    if (old == before.end() || !records.empty()) out.append("type ").append(type.text()).append("\n").append(records);
+    auto type_record = fmt::format("type {}\n", type.text());
+    const auto emit_typed = [&](std::string_view record) {
+      emit(std::exchange(type_record, {}));
+      emit(record);
+    };
+    if (!before.contains(type)) emit_typed({});
+    add_differences(emit_typed, table_of(before, type), objects);
   }
-  return out;
-}
-
-bool apply_records(tables& state, std::string_view records) {
-  api::object_table* table = nullptr;
-  while (!records.empty()) {
-    auto argument = text::take_until(records, '\n');
-    const auto verb = text::take_until(argument, ' ');
-    if (verb == "type") {
-      table = &state[api::parse_group_resource(argument)];
-    } else if (table && verb == "delete") {
-      const auto ns = text::take_until(argument, '/');
-      table->erase({std::string(ns), std::string(argument)});
-    } else if (auto object = table && verb == "put" ? api::object::parse(argument) : nullptr) {
-      table->put(std::move(object));
-    } else {
-      return false;
-    }
-  }
-  return true;
+  if (!is_empty) sink(commit_line(crc));
 }
 
 } // namespace
@@ -99,45 +78,106 @@ bool has_obsolete_secret(const tables& before, const tables& after) {
   });
 }
 
-std::string encode_file(std::string_view owner, const tables& state) {
-  const auto batch = fmt::format("{} {} {}\n{}", magic, format_version, owner, records_between({}, state));
-  return batch + commit_line(batch);
+void encode_file(std::string_view owner, const tables& state, const record_sink& sink) {
+  encode_batch(fmt::format("{} {} {}\n", magic, format_version, owner), {}, state, sink);
 }
 
-std::string encode_changes(const tables& before, const tables& after) {
-  const auto batch = records_between(before, after);
-  return batch.empty() ? batch : batch + commit_line(batch);
+void encode_changes(const tables& before, const tables& after, const record_sink& sink) {
+  encode_batch({}, before, after, sink);
 }
 
-error_or<decoded_file> decode_file(std::string_view owner, std::string_view bytes) {
-  const auto damaged = [](std::size_t offset) { return failure(fmt::format("it is damaged at byte {}", offset)); };
-  auto header = bytes.substr(0, bytes.find('\n'));
-  const auto header_bytes = header.size() + 1;
-  if (text::take_until(header, ' ') != magic) return damaged(0);
-  if (const auto version = text::take_until(header, ' '); text::parse_integer<int>(version) != format_version)
-    return failure(fmt::format("it has format {:.8}, and this release reads format {}", version, format_version));
-  if (header != owner) return failure("it belongs to another node or cluster");
+std::size_t size_of_changes(const tables& before, const tables& after) {
+  std::size_t bytes = 0;
+  encode_changes(before, after, [&bytes](std::string_view record) { bytes += record.size(); });
+  return bytes;
+}
 
-  decoded_file out;
-  for (std::size_t offset = 0; offset < bytes.size();) {
-    const auto rest = bytes.substr(offset);
-    const auto mark = rest.find(commit_mark);
-    const auto batch = mark == rest.npos ? rest : rest.substr(0, mark + 1);
-    const auto commit = commit_line(batch);
-    if (!rest.substr(batch.size()).starts_with(commit)) {
-      // Each batch is synced before the next one is written, so a crash can affect only the last.
-      if (offset == 0 || rest.size() > batch.size() + commit.size() || ends_with_intact_batch(rest))
-        return damaged(offset);
-      out.torn = true;
-      break;
-    }
-    const auto before = out.state;
-    if (!apply_records(out.state, batch.substr(offset == 0 ? header_bytes : 0))) return damaged(offset);
-    out.obsolete_secret = out.obsolete_secret || has_obsolete_secret(before, out.state);
-    if (offset == 0) out.first_batch_bytes = batch.size() + commit.size();
-    offset += batch.size() + commit.size();
+void file_decoder::add(std::string_view bytes) {
+  constexpr std::size_t record_max = std::size_t{16} << 20;
+  while (!bytes.empty() && error_.empty()) {
+    // Each batch is synced before the next one is written, so a crash can affect only the last.
+    if (file_.torn) return reject_batch();
+    const auto piece = bytes.substr(0, std::min(bytes.find('\n'), bytes.size() - 1) + 1);
+    // A truncated record fails the checksum.
+    if (line_.size() + piece.size() > record_max) line_.clear();
+    line_ += piece;
+    offset_ += piece.size();
+    bytes.remove_prefix(piece.size());
+    if (piece.ends_with('\n')) end_line();
   }
-  return out;
+}
+
+void file_decoder::end_line() {
+  constexpr std::size_t later_checksums_max = 64;
+  const auto record = std::string_view(line_).substr(0, line_.size() - 1);
+  if (has_header_ && record.starts_with("commit ")) {
+    commit();
+  } else {
+    if (!std::exchange(has_header_, true))
+      check_header(record);
+    else if (!apply(record))
+      is_batch_valid_ = false;
+    if (batch_offset_ > 0 && record.starts_with("type ") && later_checksums_.size() < later_checksums_max)
+      later_checksums_.emplace_back();
+    checksum_.process_bytes(line_.data(), line_.size());
+    for (auto& each : later_checksums_)
+      each.process_bytes(line_.data(), line_.size());
+  }
+  line_.clear();
+}
+
+void file_decoder::check_header(std::string_view header) {
+  if (text::take_until(header, ' ') != magic) return reject_batch();
+  if (const auto version = text::take_until(header, ' '); text::parse_integer<int>(version) != format_version)
+    error_ = fmt::format("it has format {:.8}, and this release reads format {}", version, format_version);
+  else if (header != owner_)
+    error_ = "it belongs to another node or cluster";
+}
+
+bool file_decoder::apply(std::string_view record) {
+  const auto verb = text::take_until(record, ' ');
+  if (verb == "type") type_ = api::parse_group_resource(record);
+  if (type_.resource.empty()) return false;
+  if (is_wanted_ && !is_wanted_(type_)) {
+    file_.has_skipped_types = true;
+    return true;
+  }
+  auto& objects = pending_[type_];
+  if (verb == "delete") {
+    const auto ns = text::take_until(record, '/');
+    objects.erase({std::string(ns), std::string(record)});
+    return true;
+  }
+  auto object = verb == "put" ? api::object::parse(record) : nullptr;
+  if (!object) return verb == "type";
+  objects.put(std::move(object));
+  return true;
+}
+
+void file_decoder::commit() {
+  if (const auto expected = commit_line(checksum_); line_ != expected) {
+    const auto matches = [this](const boost::crc_32_type& each) { return line_ == commit_line(each); };
+    if (line_.size() > expected.size() || std::ranges::any_of(later_checksums_, matches)) reject_batch();
+    file_.torn = true;
+    return;
+  }
+  if (!is_batch_valid_) return reject_batch();
+  file_.obsolete_secret = file_.obsolete_secret || has_obsolete_secret(file_.state, pending_);
+  file_.state = pending_;
+  if (std::exchange(batch_offset_, offset_) == 0) file_.first_batch_bytes = offset_;
+  checksum_.reset();
+  later_checksums_.clear();
+  type_ = {};
+}
+
+void file_decoder::reject_batch() { error_ = fmt::format("it is damaged at byte {}", batch_offset_); }
+
+error_or<decoded_file> file_decoder::finish() {
+  if (error_.empty() && line_.starts_with("commit ")) commit();
+  if (error_.empty() && batch_offset_ == 0) reject_batch();
+  if (!error_.empty()) return failure(error_);
+  file_.torn = offset_ > batch_offset_;
+  return file_;
 }
 
 namespace {
@@ -199,7 +239,7 @@ bool may_keep_saved(tables saved, tables current) {
   }
   saved.erase(checkpoints_type);
   current.erase(checkpoints_type);
-  return encode_changes(saved, current).empty();
+  return size_of_changes(saved, current) == 0;
 }
 
 } // namespace troupe::policies::offline

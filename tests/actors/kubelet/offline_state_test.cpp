@@ -97,7 +97,9 @@ struct offline_state_test : actor_fixture {
   }
   [[nodiscard]] bool on_disk(std::string_view text) const { return disk->content.find(text) != std::string::npos; }
   [[nodiscard]] std::size_t saved_pods() const {
-    return policies::offline::decode_file("me", disk->content).value().state.at(pods_type).size();
+    policies::offline::file_decoder decoder("me");
+    decoder.add(disk->content);
+    return decoder.finish().value().state.at(pods_type).size();
   }
 
   std::vector<api::group_resource> types{pods_type, secrets_type, nodes_type};
@@ -246,6 +248,18 @@ TEST_F(offline_state_test, reports_and_retries_the_removal_of_an_outdated_file) 
   disk->read_only = false;
   pass(3100ms);
   EXPECT_EQ(disk->content, "");
+}
+
+TEST_F(offline_state_test, a_large_file_is_read_late_and_loses_nothing) {
+  put(secrets_type, "a", "used", R"({"data":{"a":"c2F2ZWQ="}})");
+  run_online();
+  stop_host_and_link();
+  env->memory()->set_limit(1024, "setting");
+  start_host();
+  checkpoint({});
+  pass(4s);
+  EXPECT_EQ(restores, 1);
+  EXPECT_TRUE(on_disk("c2F2ZWQ="));
 }
 
 } // namespace

@@ -276,5 +276,21 @@ TEST_F(watch_cache_test, a_watch_receives_all_of_a_batch_that_is_longer_than_the
   EXPECT_EQ(ended, event_batch::end::open);
 }
 
+TEST_F(watch_cache_test, a_type_that_does_not_fit_is_read_from_the_store_until_it_shrinks) {
+  start_store();
+  put(pods, "a", "large", R"({"spec":{"a":")" + std::string(100'000, 'x') + R"("}})");
+  env->memory()->set_limit(1 << 20, "setting");
+  env->memory()->set_cache_limit(0);
+  cache = own(sys.spawn(watch_cache, watch_cache_config{.type = pods, .env = env}, dir));
+  pass(11s);
+  EXPECT_TRUE(env->memory()->is_suspended("pods"));
+  const auto found =
+      ask<object_handle>(cache, read_atom::value, std::string("a"), std::string("large"), std::int64_t{-1});
+  EXPECT_TRUE(found && *found);
+  erase(pods, "a", "large");
+  pass(11s);
+  EXPECT_FALSE(env->memory()->is_suspended("pods"));
+}
+
 } // namespace
 } // namespace troupe::actors::watch_cache

@@ -62,7 +62,7 @@ TEST_F(capacity_monitor_test, growth_is_noticed_without_a_timer_and_a_larger_lim
   EXPECT_EQ(local->pauses, 0U);
 }
 
-TEST_F(capacity_monitor_test, the_smallest_api_server_restricts_the_others_while_it_runs) {
+TEST_F(capacity_monitor_test, an_equal_api_server_restricts_the_others_while_it_runs) {
   start_api();
   start_monitor(1, env, local);
   const auto small = std::make_shared<fake_capacity>();
@@ -111,6 +111,21 @@ TEST_F(capacity_monitor_test, a_host_that_was_killed_under_pressure_starts_pause
   pass(std::chrono::seconds(11));
   EXPECT_FALSE(env->memory()->controllers_paused());
   EXPECT_FALSE(lists_problem(sys, "ControllersPaused"));
+}
+
+TEST_F(capacity_monitor_test, a_smaller_api_server_steps_aside_and_returns) {
+  start_api();
+  start_monitor(1, env, local);
+  const auto small = std::make_shared<fake_capacity>();
+  small->limit_mebibytes = small->live_mebibytes = 160;
+  const auto other_env = environment::simulated(2, sys, env->now());
+  start_monitor(2, other_env, small);
+  EXPECT_EQ(create_map("a", "x").code, 201);
+  EXPECT_TRUE(other_env->fitness()->has(impairment::low_memory));
+  EXPECT_TRUE(lists_problem(sys, "NearMemoryBudget"));
+  small->live_mebibytes = 20;
+  pass(std::chrono::seconds(1));
+  EXPECT_FALSE(other_env->fitness()->has(impairment::low_memory));
 }
 
 } // namespace

@@ -189,5 +189,21 @@ TEST_F(informer_test, a_node_that_subscribes_later_gets_the_current_pods) {
   EXPECT_EQ(api::string_at(table.find({"a", "new"})->status(), {"phase"}), "Running");
 }
 
+TEST_F(informer_test, keeps_only_the_metadata_of_large_config_maps_while_memory_is_short) {
+  const api::group_resource maps{"", "configmaps"};
+  start_store();
+  own(sys.spawn(watch_cache::watch_cache, watch_cache::watch_cache_config{.type = maps}, dir));
+  m = own(sys.spawn(informer, informer_config{.type = maps, .accepts_partial = false, .budget = env->memory()}, dir));
+  subscribe();
+  env->memory()->set_used(1, memory_budget::pressure_level::high);
+  put(maps, "a", "x", R"({"data":{"a":")" + std::string(2000, 'x') + R"("}})");
+  receive_all();
+  EXPECT_TRUE(table.find({"a", "x"})->is_partial());
+  env->memory()->set_used(1, memory_budget::pressure_level::none);
+  pass(11s);
+  receive_all();
+  EXPECT_FALSE(table.find({"a", "x"})->is_partial());
+}
+
 } // namespace
 } // namespace troupe::actors::informer

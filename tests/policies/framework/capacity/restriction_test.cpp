@@ -66,5 +66,32 @@ TEST(capacity_level, restrictions_survive_their_encoding) {
     EXPECT_FALSE(decode_restrictions(bad)) << bad;
 }
 
+TEST(outgrowing, needs_enough_servers_that_are_clearly_larger) {
+  const auto outgrows_first = [](resource kind, std::initializer_list<std::uint64_t> sizes, bool follows_disk) {
+    std::vector<server_limits> servers;
+    servers.reserve(sizes.size());
+    for (const auto size : sizes)
+      servers.push_back({{restriction{"n", kind, pressure::none, 0, size, {}, follows_disk}}, true});
+    return can_outgrow(servers.front(), servers.front().limits.front(), servers, 3);
+  };
+  EXPECT_TRUE(outgrows_first(resource::memory, {100, 200, 200}, false));
+  EXPECT_TRUE(outgrows_first(resource::memory, {100, 200}, false));
+  EXPECT_FALSE(outgrows_first(resource::memory, {100, 110, 200}, false));
+  EXPECT_FALSE(outgrows_first(resource::memory, {100}, false));
+  EXPECT_TRUE(outgrows_first(resource::storage, {100, 200, 200}, true));
+  EXPECT_FALSE(outgrows_first(resource::storage, {100, 200}, true));
+  EXPECT_FALSE(outgrows_first(resource::storage, {100, 200, 200}, false));
+}
+
+TEST(outgrowing, stops_only_a_growing_cache_and_resumes_it_with_room_to_spare) {
+  cache_allowance cache;
+  EXPECT_TRUE(cache.admits({1280, 700, 800}, 500));
+  EXPECT_TRUE(cache.admits({1280, 800, 800}, 510));
+  EXPECT_FALSE(cache.admits({1280, 800, 800}, 511));
+  cache.begin_load({1280, 800, 800}, 511, true);
+  EXPECT_TRUE(cache.admits_load({1280, 800, 800}, 400));
+  EXPECT_FALSE(cache.admits_load({1280, 800, 800}, 500));
+}
+
 } // namespace
 } // namespace troupe::policies::capacity
