@@ -17,6 +17,7 @@
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/proxy/wireguard/mesh_actor.hpp"
 #include "net/cni/plugin.hpp"
+#include "net/netlink/address.hpp"
 #include "policies/api/hardening.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/hosts/host_table.hpp"
@@ -159,6 +160,11 @@ child_list service_children(const process_config& host, const environment_ptr& e
   config.answers_health_checks = true;
   config.has_node = host.worker;
   config.health_address = host.link_address;
+  if (host.runs(component::apiserver)) config.api_port = host.api_port;
+  config.is_host_address = [](const text::ip_address& ip) {
+    const auto all = net::netlink::addresses();
+    return !ip.loopback() && (!all || std::ranges::count(*all, ip, &net::netlink::address::ip) > 0);
+  };
   if (host.runs(component::proxy))
     return {{.name = "proxy", .make = [=](auto* parent) { return spawn_proxy(*parent, env, directory, config); }}};
   child_list out{cleanup_child("proxy", env, [instance = host.instance] { return remove_rules(instance); })};

@@ -3,6 +3,7 @@
 #include "net/certificates/files.hpp"
 #include "net/discovery/message.hpp"
 #include "policies/cluster/join/discovery.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/troupe/confidential.hpp"
 #include <algorithm>
 #include <cstdlib>
@@ -71,21 +72,24 @@ std::string summary(const joining::cluster_sighting& found, const joining::searc
 
 } // namespace
 
+error_or<std::string> discovery_secret(const actors::cluster::cluster_config& config) {
+  const auto& options = config.options.get<actors::cluster::discovery_options>();
+  if (!options.given_secret.empty()) return options.given_secret;
+  const auto& file = options.secret_file;
+  const char* inherited = std::getenv(variable);
+  error_or<std::string> secret = std::string(inherited ? inherited : "");
+  if (!file.empty()) secret = read_secret_file("--discovery-secret-file", file, "use it to join the cluster");
+  if (!secret || (file.empty() && secret->empty())) return secret;
+  if (const auto keys = discovery::parse_secret(*secret); !keys)
+    return failure(file.empty() ? std::string(variable) : file, keys.error());
+  return std::string(text::trim(*secret));
+}
+
 error_or<std::optional<discovery::keys>> discovery_keys(const start_settings& s) {
-  std::string text, where = variable;
-  if (!s.discovery_secret_file.empty()) {
-    auto there = read_secret_file("--discovery-secret-file", s.discovery_secret_file, "use it to join the cluster");
-    if (!there) return tl::make_unexpected(there.error());
-    text = std::move(*there);
-    where = s.discovery_secret_file;
-  } else if (auto* said = std::getenv(variable); said && *said) {
-    text = said;
-  } else {
-    return std::nullopt;
-  }
-  auto keys = discovery::parse_secret(text);
-  if (!keys) return failure(fmt::format("{}", where), keys.error());
-  return std::move(*keys);
+  const auto secret = discovery_secret(s.cluster);
+  if (!secret) return tl::make_unexpected(secret.error());
+  if (secret->empty()) return std::nullopt;
+  return discovery::parse_secret(*secret).value();
 }
 
 void forget_discovery_secret() { forget_variable(variable); }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/settings/discovery.hpp"
 #include "net/discovery/multicast.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/text/error.hpp"
@@ -9,6 +10,9 @@
 
 /// `troupe node --discover`, and the control-plane nodes that it finds (docs/internals/decisions/0007).
 namespace troupe::tools {
+
+/// Returns the valid secret from the configuration or the environment, or an empty string if neither has one.
+[[nodiscard]] error_or<std::string> discovery_secret(const actors::cluster::cluster_config& config);
 
 /// What `settings` and the environment say of the secret; nothing if they do not. The error is a sentence: the file
 /// cannot be read, may be read by everybody, or has no secret in it.

@@ -23,6 +23,7 @@
 #include "actors/runtime/component.hpp"
 #include "actors/runtime/program_settings.hpp"
 #include "net/process/process.hpp"
+#include "net/process/queued_log.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -41,7 +42,6 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -282,6 +282,7 @@ sigset_t block_signals(std::initializer_list<int> numbers) {
 }
 
 int complain(const std::string& what) {
+  net::process::flush_process_log();
   fmt::print(stderr, "troupe: {}\n", text::escape_controls(what));
   return 1;
 }
@@ -325,10 +326,8 @@ std::string placement_lines(const cluster_config& c) {
 }
 
 void set_up_logging(const start_settings& s) {
-  auto logger = spdlog::stderr_color_mt("troupe");
-  spdlog::set_default_logger(logger);
+  net::process::log_to_standard_error();
   spdlog::set_level(spdlog::level::from_str(s.log_level));
-  spdlog::flush_on(spdlog::level::warn);
 }
 
 process_options process_options_of(const start_settings& s) {
@@ -349,6 +348,14 @@ int turned_away(const start_settings& s, const std::string& why) {
   return lock ? leave(*config) : complain(why);
 }
 
+/// Reads this host's own secret before the start, so that it can seed the cluster's setting.
+static error_or<> keep_discovery_secret(cluster_config& config) {
+  if (!serves_api(config)) return {};
+  return discovery_secret(config).map([&](const std::string& secret) {
+    config.options.edit<actors::cluster::discovery_options>().given_secret = secret;
+  });
+}
+
 int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock::time_point began) {
   const process_owner owner;
   actors::runtime::apply_program_settings(saved);
@@ -357,6 +364,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   if (!lock) return fail(s, lock.error().message());
   storage::engine::disk_reserve reserve(saved.data_dir + "/store");
   saved.disabled = s.disabled.value_or(saved.disabled);
+  if (const auto kept = keep_discovery_secret(saved); !kept) return fail(s, kept.error().message());
   const auto node = run_blocking(prepare_start({local_host()}, saved, s.cluster));
   if (!node && node.error().code() == error_code::cloned) return exit_as_clone(saved, s.ready_fd);
   if (!node && noted_removal(saved.data_dir)) {
@@ -365,7 +373,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   }
   if (!node) return fail(s, node.error().message());
   const auto& config = node->config;
-  auto secret = serves_api(config) ? discovery_keys(s) : std::nullopt;
+  const auto secret = serves_api(config) ? discovery_secret(config) : error_or<std::string>();
   if (!secret) return fail(s, secret.error().message());
   forget_discovery_secret();
   const auto import_errors =
@@ -382,7 +390,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   options.control = owner.control;
   options.reserve = &reserve;
   options.lock = &*lock;
-  options.discovery = *secret;
+  if (!secret->empty()) options.discovery = net::discovery::parse_secret(*secret).value();
   options.notify_socket = manager.socket_name();
   auto cluster = cluster_process::start(*node, std::move(options));
   if (!cluster && revert_settings(config, local_host(), cluster.error().message()))
@@ -396,6 +404,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   auto text = ready_text((*cluster)->config(), kubeconfig, (*cluster)->admin_context(), took.count());
   for (const auto& list : {import_errors, *warnings, address_warnings(config, s.cluster, local_host())})
     for (const auto& warning : list) text += "\nWarning: " + warning;
+  net::process::flush_process_log();
   if (starter to(s.ready_fd); to.listens()) {
     to.ready(text);
   } else {

@@ -176,10 +176,6 @@ actors::settings::table settings_table(start_settings& s) {
            "Components to leave to a replacement: scheduler, metrics, dns, proxy, ingress, network, load-balancer, "
            "local-storage. On a control-plane node it applies to the cluster. Saved for later starts; \"\" clears it")
       .persist(settings::persistence::saved);
-  table.section(settings::help_group::ports, settings::scope::host);
-  table.add("discovery-secret-file", "FILE", &s.discovery_secret_file,
-            "File with the output of 'troupe token discovery-secret', which enables discovery on the LAN. "
-            "Alternatively, put the secret in TROUPE_DISCOVERY_SECRET");
   return table;
 }
 

@@ -24,8 +24,6 @@ struct start_settings {
   std::string unit;  ///< of systemd, in which this program runs; empty: none
   int ready_fd = -1; ///< where a detached program reports to the one that started it
 
-  /// File with the secret by which nodes on the same LAN find the cluster; empty: none, or the environment has it.
-  std::string discovery_secret_file;
   bool discover = false;         ///< of a node that joins: find the cluster on the LAN
   std::uint32_t discover_s = 30; ///< how long to search; 1 to 86,400
 

@@ -5,6 +5,7 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/settings/discovery.hpp"
 #include "policies/api/documents/document.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -24,7 +25,17 @@ api::result<void> validate_settings_object(const api::json::object& object, bool
 
 void read_flags(host_settings& state, const cluster_config& config) {
   std::size_t bytes = 0;
-  for (const auto& [name, argument] : overriding_flags(config)) {
+  auto arguments = overriding_flags(config);
+  const auto& secret = config.options.get<discovery_options>().given_secret;
+  // Other hosts use the secret only to join.
+  const bool has_api = config.components().has(component::apiserver);
+  if (!has_api || !secret.empty()) arguments.erase(stored_settings::discovery_setting);
+  if (has_api && !secret.empty()) {
+    state.flags[stored_settings::discovery_setting] = secret;
+    state.overrides[stored_settings::discovery_setting] = stored_settings::digest_of(secret);
+  }
+  state.host_bound = host_bound_flags(config);
+  for (const auto& [name, argument] : arguments) {
     auto value = read_setting(name, argument);
     if (value && bytes + value->size() > stored_settings::value_bytes_max)
       value = troupe::failure("the files of this host's flags are too large");
@@ -147,7 +158,8 @@ void save_settings(cluster_config& config, node_host& host, stored_settings::loc
 stored_settings::sync_request settings_request(const cluster_config& config) {
   const auto& state = settings_state(config);
   const auto running = stored_settings::digest_of(stored_settings::without(state.current().values, state.overrides));
-  return {.report = {running, state.overrides, config.flags_only & config.components(), state.failure},
+  return {.report = {running, state.overrides, config.flags_only & config.components(), state.failure,
+                     /*knows_extensions=*/true, state.host_bound},
           .flags = state.flags,
           .is_degraded = withheld_components(config).has(component::apiserver)};
 }
@@ -232,7 +244,8 @@ stored_settings::value_map ongoing_problems(const running_node& node) {
     if (each.ongoing && !each.warning && !each.reason.starts_with("Settings")) out[each.reason] = each.cause;
   // These do not depend on this host's settings, so they must not fail a trial.
   for (const auto* reason :
-       {health::node_unreachable.reason, health::component_unavailable.reason, health::clock_implausible.reason})
+       {health::node_unreachable.reason, health::node_isolated.reason, health::node_restarting.reason,
+        health::component_unavailable.reason, health::clock_implausible.reason})
     out.erase(reason);
   return out;
 }

@@ -4,6 +4,7 @@
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/cluster/manifests/applier.hpp"
+#include "actors/cluster/manifests/transfer.hpp"
 #include "actors/cluster/process/backup_placement.hpp"
 #include "actors/cluster/process/data_directory.hpp"
 #include "actors/cluster/process/store_drill.hpp"
@@ -145,8 +146,9 @@ maintenance_maker prepare_maintenance(const cluster_config& config, const std::s
   };
   applier_config manifests{config.node_name, nullptr};
   const auto& static_pods = config.options.get<kubelet::kubelet_options>().pod_manifest_path;
-  if (const auto path = config.data_dir + "/manifests"; !holds_static_pods(path, static_pods))
-    manifests.source = manifest_directory(path);
+  const auto path = config.data_dir + "/manifests";
+  const auto node = config.node_id;
+  if (!holds_static_pods(path, static_pods)) manifests.source = manifest_directory(path);
 
   return [=](const environment_ptr& env, const directory::directory_actor& directory) {
     const auto on_demand = [=](caf::event_based_actor* parent) {
@@ -161,6 +163,10 @@ maintenance_maker prepare_maintenance(const cluster_config& config, const std::s
     out.push_back({.name = "backup", .make = on_demand, .restart_on = keys->reloads()});
     if (backups.interval.count() > 0)
       out.push_back({.name = "backup_schedule", .make = scheduled, .restart_on = keys->reloads()});
+    if (manifests.source)
+      out.push_back({.name = "manifest_transfer", .make = [=](caf::event_based_actor* parent) {
+                       return spawn_manifest_transfer(*parent, env, directory, node, path);
+                     }});
     if (manifests.source)
       out.push_back({.name = "manifest_applier", .make = [=](caf::event_based_actor* parent) {
                        return spawn_manifest_applier(*parent, env, directory, manifests);

@@ -42,6 +42,8 @@ stored_settings::catalog make_settings_catalog() {
   for (const auto& row : table.rows())
     if (!row.needed_by.empty())
       out.definitions[std::string(row.name)] = {row.needed_by, row.value(), row.format != nullptr, row.is_credential};
+  for (const auto& row : table.rows())
+    if (!row.bound_components.empty()) out.host_bound.emplace(row.name, row.bound_components);
   out.parse = parse_setting;
   out.check_constraints = [](const stored_settings::value_map& values) {
     process_config scratch;
@@ -71,6 +73,16 @@ stored_settings::value_map overriding_flags(process_config config) {
   for (const auto& row : table.rows())
     if (!row.needed_by.empty() && !stored.contains(row.name) &&
         (*row.given || row.value() != settings_catalog().of(row.name).default_value))
+      out.emplace(row.name, row.value());
+  return out;
+}
+
+stored_settings::value_map host_bound_flags(process_config config) {
+  process_config defaults;
+  const auto table = bind_settings(config), unset = bind_settings(defaults);
+  stored_settings::value_map out;
+  for (std::size_t i = 0; i < table.rows().size(); ++i)
+    if (const auto& row = table.rows()[i]; !row.bound_components.empty() && row.value() != unset.rows()[i].value())
       out.emplace(row.name, row.value());
   return out;
 }

@@ -14,6 +14,8 @@ namespace stored_settings = policies::stored_settings;
 [[nodiscard]] error_or<std::string> read_setting(const std::string& name, const std::string& argument);
 /// Returns the arguments of the flags with which a host overrides stored settings.
 [[nodiscard]] stored_settings::value_map overriding_flags(process_config config);
+/// Returns the values of the settings in `catalog::host_bound` that differ from their defaults.
+[[nodiscard]] stored_settings::value_map host_bound_flags(process_config config);
 
 /// The files that hold stored values, by their path below `settings_directory`. The values must be valid.
 [[nodiscard]] stored_settings::value_map settings_files(const stored_settings::value_map& values);

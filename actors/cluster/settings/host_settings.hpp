@@ -16,6 +16,7 @@ public:
   // These are constant after the start.
   stored_settings::value_map flags;       ///< The values of this host's flags, with the contents of files
   stored_settings::value_map overrides;   ///< As in `host_report`
+  stored_settings::value_map host_bound;  ///< As in `host_report`
   stored_settings::value_map flag_errors; ///< Says why a flag's file cannot be shared
 
   // Only the lifecycle uses these.

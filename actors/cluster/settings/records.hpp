@@ -24,6 +24,9 @@ task<settings_records> read_settings_records(const join::registrar_context& cont
 /// Saves the changes in `next`. Returns false if another operation has changed the records first.
 task<bool> save_settings_records(const join::registrar_context& context, const settings_records& before,
                                  const policies::stored_settings::rollout& next);
+/// Rejects the removal of components from the last host that has one of their host settings.
+task<> require_no_lost_settings(const join::registrar_context& context, std::uint64_t node,
+                                policies::cluster::component_set removed);
 /// Rejects the placement of components on a host whose release would run them without their settings.
 task<> require_settings_support(const join::registrar_context& context, std::string node,
                                 policies::cluster::component_set added);

@@ -88,6 +88,11 @@ setting& setting::stored_for(policies::cluster::component_set components) {
   return *this;
 }
 
+setting& setting::bound_to(policies::cluster::component_set components) {
+  bound_components = components;
+  return *this;
+}
+
 setting& setting::file(const file_format& content) {
   format = &content;
   return *this;

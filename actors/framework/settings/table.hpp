@@ -99,6 +99,9 @@ struct setting {
   setting& save_empty();
   /// Replaces the section's list of the components that need a stored setting. If it is empty, the row is not stored.
   setting& stored_for(policies::cluster::component_set components);
+  /// Marks a host setting on which the cluster depends. It takes effect on a host with all of these components, and
+  /// they cannot be removed from the last host that has it.
+  setting& bound_to(policies::cluster::component_set components);
   /// The value names a file, whose content the cluster stores.
   setting& file(const file_format& content);
   /// The value belongs in the Secret, and is never shown.
@@ -122,7 +125,7 @@ struct setting {
   std::vector<std::string> choices{};
   bool ignores_case = false, file_must_exist = false, saves_empty = false;
   bool* given = nullptr;
-  policies::cluster::component_set needed_by{};
+  policies::cluster::component_set needed_by{}, bound_components{};
   const file_format* format = nullptr;
   bool is_credential = false;
 };

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "net/nftables/ruleset.hpp"
+#include "policies/text/ip.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/timespan.hpp>
 #include <caf/typed_actor.hpp>
@@ -46,6 +47,9 @@ struct proxy_config {
   caf::timespan check = std::chrono::seconds(5);        ///< how often it looks whether the tables are still there
   caf::timespan kernel_timeout = std::chrono::seconds(60);
   caf::timespan retry_min = std::chrono::milliseconds(200), retry_max = std::chrono::seconds(30);
+  std::uint16_t api_port = 0; ///< Of the API server in this process, or 0
+  /// Returns whether pods can reach the host at an address. If it is null, they always can.
+  bool (*is_host_address)(const text::ip_address&) = nullptr;
 };
 
 } // namespace troupe::actors::proxy

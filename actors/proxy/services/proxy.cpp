@@ -8,6 +8,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include "policies/proxy/services/proxy_health.hpp"
 #include <algorithm>
 #include <charconv>
@@ -166,6 +167,7 @@ void proxy_state::dns_port_changed(std::uint16_t port) {
   if (!address) return settle();
   // No Service has an empty namespace.
   local_dns = port != 0;
+  update_fallback_address();
   routes.replace({"", "dns"},
                  local_dns ? services_policy::dns_routes(*address, port) : services_policy::service_routes{});
   for (auto& service : services)
@@ -186,6 +188,22 @@ void proxy_state::changed(const informer::update& u) {
     touch(c);
   if (!is_services && !u.replace) status->endpoints_changed();
   (is_services ? services_synced : slices_synced) = true;
+  settle();
+}
+
+/// The DNS address and the pods' gateway stay on the host when its network is down.
+void proxy_state::update_fallback_address() {
+  std::optional<text::ip_address> next;
+  if (config.is_host_address && !config.is_host_address(address_at(config.node_ip, 0))) {
+    if (local_dns)
+      next = address_at(config.dns_address, 0);
+    else if (const auto pods = policies::network::parse_subnets(config.pod_cidr); !pods.empty())
+      next = pods.front().first_host();
+  }
+  if (std::exchange(fallback_address, next) == next) return;
+  spdlog::info("proxy: node_address_changed usable={}", !next.has_value());
+  for (auto& service : services)
+    dirty.insert(service->key());
   settle();
 }
 
@@ -226,7 +244,8 @@ void proxy_state::update_reserved() {
 /// Returns the number of kernel entries that the Service needs.
 std::size_t proxy_state::plan_service(const api::object_key& key) {
   const services_policy::routes_view view{local_node, address_at(config.dns_address, 0), address_at(config.node_ip, 0),
-                                          &reserved, local_dns, local_zone, address_at(config.node_ip, 1)};
+                                          &reserved, local_dns, local_zone, address_at(config.node_ip, 1),
+                                          fallback_address, config.api_port};
   services_policy::service_routes next;
   std::optional<services_policy::health_check> check;
   auto service = services.find(key);
@@ -297,6 +316,7 @@ void proxy_state::write(bool replace) {
 void proxy_state::check() {
   check_timer.start(config.check);
   if (std::exchange(config.awaits_dns, false)) settle();
+  update_fallback_address();
   const auto opened = health.open_missing();
   health::reporter(*self).set(health::health_check_port_closed, config.node_name,
                               opened ? "" : opened.error().message());

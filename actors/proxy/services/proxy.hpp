@@ -34,6 +34,7 @@ struct proxy_state {
   void write(bool replace);
   void failed(const caf::error& e);
   void check();
+  void update_fallback_address();
 
   self_pointer self;
   environment_ptr env;
@@ -45,6 +46,7 @@ struct proxy_state {
   std::string local_node; ///< the Node whose pods run on this machine; empty if there is none
   std::string local_zone;
   bool local_dns = false; ///< this process has a DNS server
+  std::optional<text::ip_address> fallback_address; ///< See `routes_view`.
   node_list members; ///< includes control-plane nodes that have no Node object
   policies::services::reserved_addresses reserved;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed

@@ -11,6 +11,13 @@ namespace troupe::policies::stored_settings {
 using cluster::component;
 using cluster::component_set;
 
+/// Its seed outlasts the flag, so that a restart does not turn discovery off.
+inline constexpr const char* discovery_setting = "discovery-secret-file";
+
+/// Earlier releases fail on a setting that they do not know. They must not receive such an extension, and it is saved
+/// under keys that they ignore.
+[[nodiscard]] inline bool is_extension(std::string_view name) { return name == discovery_setting; }
+
 struct definition {
   component_set needed_by{};
   std::string default_value{};
@@ -24,6 +31,9 @@ struct catalog {
   std::function<error_or<std::string>(const std::string& name, const std::string& value)> parse{};
   /// Fails if valid values cannot be used together.
   std::function<error_or<>(const value_map&)> check_constraints{};
+
+  /// The host settings on which the cluster depends, with the components that use them.
+  std::map<std::string, component_set, std::less<>> host_bound{};
 
   /// No component needs an unknown setting.
   [[nodiscard]] const definition& of(std::string_view name) const;

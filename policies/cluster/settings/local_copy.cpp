@@ -14,11 +14,25 @@ constexpr auto host_values_fields = [](auto& host, auto field) {
   field.custom("components", host.components, components_codec());
 };
 
+api::json::object encode_host_values(host_values host) {
+  const auto all = host.values;
+  std::erase_if(host.values, [](const auto& each) { return is_extension(each.first); });
+  auto out = api::encode_fields(host, host_values_fields);
+  if (all != host.values) out["extensions"] = to_json(without(all, host.values));
+  return out;
+}
+
+host_values decode_host_values(const api::json::object& document) {
+  auto out = api::decode_fields<host_values>(document, host_values_fields);
+  out.values.merge(values_at(document, "extensions"));
+  return out;
+}
+
 constexpr auto local_copy_fields = [](auto& copy, auto field) {
   field.write_only("version", 1);
   field("clusterID", copy.cluster_id);
   field("serial", copy.serial);
-  field.nested("applied", copy.applied, host_values_fields);
+  field.write_only("applied", 0); // `encode` replaces this, which keeps the order of the keys.
   field("trialStarts", copy.trial_starts);
   field.custom("knownProblems", copy.known_problems, values_codec());
   field("failed", copy.failure.digest);
@@ -51,7 +65,8 @@ bool local_copy::note_failure(const value_map& overrides, std::string cause) {
 
 std::string encode(const local_copy& copy) {
   auto out = api::encode_fields(copy, local_copy_fields);
-  if (copy.trial) out["trial"] = api::encode_fields(*copy.trial, host_values_fields);
+  out["applied"] = encode_host_values(copy.applied);
+  if (copy.trial) out["trial"] = encode_host_values(*copy.trial);
   const auto checksum = digest_of(api::json::serialize(out));
   out["checksum"] = checksum;
   return api::json::serialize(out) + "\n";
@@ -69,8 +84,8 @@ error_or<local_copy> decode_local_copy(std::string_view content, std::string_vie
   auto copy = api::decode_fields<local_copy>(document, local_copy_fields);
   if (copy.cluster_id != cluster_id) return failure("it belongs to another cluster");
   if (copy.serial < serial) return failure("it is an outdated copy");
-  if (const auto* trial = api::object_at(document, {"trial"}))
-    copy.trial = api::decode_fields<host_values>(*trial, host_values_fields);
+  if (const auto* applied = api::object_at(document, {"applied"})) copy.applied = decode_host_values(*applied);
+  if (const auto* trial = api::object_at(document, {"trial"})) copy.trial = decode_host_values(*trial);
   return copy;
 }
 

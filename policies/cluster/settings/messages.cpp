@@ -15,6 +15,8 @@ constexpr auto host_report_fields = [](auto& report, auto field) {
   field.custom("flagsOnly", report.flags_only, components_codec());
   field("failed", report.failure.digest);
   field("cause", report.failure.cause);
+  field("extensions", report.knows_extensions);
+  field.custom("hostBound", report.host_bound, values_codec());
 };
 
 constexpr auto sync_request_fields = [](auto& request, auto field) {
@@ -44,18 +46,19 @@ constexpr auto rollout_state_fields = [](auto& state, auto field) {
 };
 
 api::json::object version_to_json(const settings_version& version) {
-  api::json::object seeds;
+  api::json::object seeds, extensions;
   for (const auto& [name, seed] : version.seeds)
-    seeds[name] = api::json::object{{"value", seed.value}, {"owner", seed.owner}};
-  return {{"requested", to_json(version.requested)}, {"seeds", std::move(seeds)}};
+    (is_extension(name) ? extensions : seeds)[name] = api::json::object{{"value", seed.value}, {"owner", seed.owner}};
+  return {{"requested", to_json(version.requested)}, {"seeds", std::move(seeds)}, {"extensions", extensions}};
 }
 
 settings_version read_version(const api::json::object& document) {
   settings_version out{values_at(document, "requested")};
-  if (const auto* seeds = api::object_at(document, {"seeds"}))
-    for (const auto& each : *seeds)
-      out.seeds[std::string(each.key())] = {std::string(api::string_at(each.value(), {"value"})),
-                                            static_cast<std::uint64_t>(api::int_at(each.value(), {"owner"}))};
+  for (const std::string_view key : {"seeds", "extensions"})
+    if (const auto* seeds = api::object_at(document, {key}))
+      for (const auto& each : *seeds)
+        out.seeds[std::string(each.key())] = {std::string(api::string_at(each.value(), {"value"})),
+                                              static_cast<std::uint64_t>(api::int_at(each.value(), {"owner"}))};
   return out;
 }
 

@@ -18,6 +18,8 @@ struct host_report {
   value_map overrides{};      ///< The digest of each flag's value, or an empty string if its file cannot be shared
   component_set flags_only{}; ///< The host ran these before it supported stored settings, so they ignore seeds.
   failed_values failure{};
+  bool knows_extensions = false;
+  value_map host_bound{}; ///< The host's values of the settings in `catalog::host_bound`
   bool operator==(const host_report&) const = default;
 };
 

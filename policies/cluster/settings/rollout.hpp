@@ -50,6 +50,10 @@ public:
   [[nodiscard]] value_map differences(const member_host& host) const;
   /// Returns the unreachable members of the store that keep `host` from restarting, or an empty string.
   [[nodiscard]] std::string blockers(const member_host& host) const;
+  /// Whether all API servers can store the settings for which `is_extension` is true.
+  [[nodiscard]] bool supports_extensions() const;
+  /// Fails if the cluster would lose a host setting because no other host with the `removed` components has it.
+  [[nodiscard]] error_or<> check_removal(std::uint64_t node, component_set removed) const;
   [[nodiscard]] const member_host* find(std::uint64_t node) const;
   [[nodiscard]] const catalog& known() const { return *known_; }
 

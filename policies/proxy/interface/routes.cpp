@@ -160,6 +160,18 @@ private:
   std::optional<std::vector<std::pair<ip_address, ip_address>>> sources_;
 };
 
+void use_fallback_address(backends& targets, const api::object& service, const routes_view& view) {
+  const auto fallback = view.fallback_address.value();
+  // An EndpointSlice cannot list an API server that has only a loopback address.
+  if (targets.cluster.empty() && view.api_port != 0 && service.ns() == "default" && service.name() == "kubernetes")
+    targets.cluster.push_back({fallback, view.api_port});
+  for (auto* list : {&targets.cluster, &targets.local}) {
+    for (auto& each : *list)
+      if (each.address == view.node_address) each.address = fallback;
+    std::sort(list->begin(), list->end());
+  }
+}
+
 /// Adds the rules for the family of `vip`, which is one of the Service's cluster IPs.
 void add_routes(service_routes& out, const api::object& service, const ip_address& vip,
                 const std::vector<api::object_ptr>& slices, const routes_view& view) {
@@ -183,6 +195,7 @@ void add_routes(service_routes& out, const api::object& service, const ip_addres
     if (is_dns) prefer_machine(p.to.cluster, node_address);
     if (service.labels().contains(node_proxy_label) && p.node_port != 0 && !node_address.unspecified())
       p.to.cluster = p.to.local = {{node_address, p.node_port}};
+    if (view.fallback_address && view.fallback_address->family() == family) use_fallback_address(p.to, service, view);
     auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
     if (!is_dns || !inner.endpoints.empty())
       out.routes.emplace(frontend{p.proto, client::any, vip, p.port}, std::move(inner));

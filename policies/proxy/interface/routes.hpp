@@ -56,6 +56,9 @@ struct routes_view {
   bool local_dns = false; ///< `dns_routes` apply, so the built-in DNS servers of other hosts are not used
   std::string_view zone{}; ///< The node's label topology.kubernetes.io/zone.
   ip_address secondary_node_address{};
+  /// Set while pods cannot reach the host at `node_address`. This local address then replaces it in endpoints.
+  std::optional<ip_address> fallback_address{};
+  std::uint16_t api_port = 0; ///< Of the API server in this process, or 0
 };
 
 /// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,

@@ -182,7 +182,9 @@ layout_plan plan_layout(const cluster_view& c, const machine_view& machine) {
   layout_plan out;
   const auto under = underlay_of(machine, c.self.address);
   const auto second = c.self.secondary ? underlay_of(machine, c.self.secondary->address) : underlay{};
-  add_service_routes(out.wanted, c, {c.cluster, c.services}, machine, under);
+  // Without the node's address, the host still needs a route to reach Services.
+  add_service_routes(out.wanted, c, {c.cluster, c.services}, machine,
+                     under.device ? under : underlay_of(machine, c.self.pods.first_host()));
   if (c.secondary) add_service_routes(out.wanted, c, *c.secondary, machine, second.device ? second : under);
   if (c.wireguard) {
     // The route of the WireGuard device takes precedence. Without that device, the default route must not apply.

@@ -119,10 +119,11 @@ struct discovery_secret_test : testing::Test {
   }
   start_settings with_file(const std::string& text, fs::perms mode = fs::perms::owner_read) const {
     start_settings s;
-    s.discovery_secret_file = (dir / "secret").string();
-    fs::remove(s.discovery_secret_file);
-    std::ofstream(s.discovery_secret_file) << text;
-    fs::permissions(s.discovery_secret_file, mode);
+    const auto path = (dir / "secret").string();
+    s.cluster.options.edit<actors::cluster::discovery_options>().secret_file = path;
+    fs::remove(path);
+    std::ofstream(path) << text;
+    fs::permissions(path, mode);
     return s;
   }
 };
@@ -148,7 +149,7 @@ TEST_F(discovery_secret_test, what_cannot_be_one_is_refused_with_its_place) {
   setenv("TROUPE_DISCOVERY_SECRET", "geheim", 1);
   EXPECT_THAT(discovery_keys({}).error().message(), HasSubstr("TROUPE_DISCOVERY_SECRET: "));
   start_settings none;
-  none.discovery_secret_file = (dir / "none").string();
+  none.cluster.options.edit<actors::cluster::discovery_options>().secret_file = (dir / "none").string();
   EXPECT_THAT(discovery_keys(none).error().message(), HasSubstr("none"));
 }
 

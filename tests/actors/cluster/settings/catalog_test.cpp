@@ -1,5 +1,8 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "net/discovery/secret.hpp"
+#include "policies/cluster/settings/local_copy.hpp"
+#include "policies/cluster/settings/rollout.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include <fstream>
 #include <gtest/gtest.h>
@@ -27,6 +30,52 @@ TEST(stored_rows, every_cluster_row_is_stored_and_accepts_its_default) {
     EXPECT_FALSE(row.format && settings_catalog().parse(name, "not\nvalid").has_value()) << name;
   }
   EXPECT_TRUE(overriding_flags(config).empty());
+}
+
+TEST(stored_rows, every_host_row_is_bound_to_components_or_affects_only_its_host) {
+  const std::set<std::string_view> local{
+      "api-port", "api-address", "node-name", "node-ip", "node-interface", "link-port", "link-silence-ms",
+      "memory-budget", "pod-manifest-path", "offline-autonomy", "allowed-unsafe-sysctls", "eviction-hard",
+      "swap-behavior", "shutdown-grace-period", "shutdown-grace-period-critical-pods", "image-gc-high-threshold",
+      "image-gc-low-threshold", "max-parallel-image-pulls", "image-credential-provider-config",
+      "image-credential-provider-bin-dir", "node-external-ip", "node-label", "node-taint", "max-pods",
+      "system-reserved", "kube-reserved", "hollow-nodes", "prefer-programs", "runtime", "cni-conf-dir", "cni-bin-dir",
+      "runtime-handlers", "hollow-delay-ms"};
+  process_config config;
+  settings::table table(config);
+  declare_settings(table);
+  for (const auto& row : table.rows()) {
+    if (row.applies_to != settings::scope::host) continue;
+    EXPECT_EQ(row.bound_components.empty(), local.contains(row.name)) << row.name << ": use bound_to, or list it here";
+  }
+  EXPECT_TRUE(host_bound_flags(config).empty());
+}
+
+TEST(stored_rows, the_last_host_with_a_bound_setting_keeps_its_components) {
+  const stored_settings::host_report with_etcd{.host_bound = {{"etcd-listen", "0.0.0.0:2379"}}};
+  stored_settings::rollout plan(settings_catalog());
+  plan.hosts.push_back({1, "n1", policies::cluster::control_plane_components, false, with_etcd});
+  plan.hosts.push_back({2, "n2", policies::cluster::control_plane_components});
+  EXPECT_TRUE(plan.check_removal(1, {component::scheduler}).has_value());
+  EXPECT_FALSE(plan.check_removal(1, {component::store}).has_value());
+  plan.hosts[1].report = with_etcd;
+  EXPECT_TRUE(plan.check_removal(1, {component::store}).has_value());
+}
+
+TEST(stored_rows, the_discovery_secret_outlasts_its_flag_and_reaches_only_upgraded_api_servers) {
+  const stored_settings::value_map secret{
+      {stored_settings::discovery_setting, net::discovery::make_secret(net::certificates::system_random())}};
+  stored_settings::rollout plan(settings_catalog());
+  plan.hosts.push_back({1, "n1", policies::cluster::control_plane_components});
+  plan.hosts.push_back({2, "n2", policies::cluster::worker_components});
+  const stored_settings::host_report upgraded{.knows_extensions = true};
+  EXPECT_EQ(plan.sync(1, {upgraded, secret}).values, secret);
+  plan.state = stored_settings::read_rollout(to_json(plan.state)).value();
+  EXPECT_EQ(plan.sync(1, {upgraded}).values, secret);
+  EXPECT_TRUE(plan.sync(2, {upgraded}).values.empty());
+  EXPECT_TRUE(plan.sync(1, {}).values.empty());
+  const stored_settings::local_copy copy{.applied = {secret}};
+  EXPECT_TRUE(stored_settings::decode_local_copy(encode(copy), "", 0).value() == copy);
 }
 
 TEST(stored_rows, values_are_validated_like_flags) {

@@ -40,6 +40,13 @@ TEST(routes_test, a_service_that_the_nodes_serve_goes_to_this_one_at_its_node_po
             "tcp node:30080 -> 192.0.2.1:30080 masquerade\ntcp 10.96.0.9:80 -> 192.0.2.1:30080\n");
 }
 
+TEST(routes_test, a_node_without_an_address_serves_the_api_at_its_fallback_address) {
+  auto service = object_of(R"({"metadata": {"namespace": "default", "name": "kubernetes"},
+    "spec": {"clusterIP": "10.96.0.1", "ports": [{"port": 443}]}})");
+  const routes_view view{.node = "n1", .fallback_address = parse_address("10.96.0.10"), .api_port = 6443};
+  EXPECT_EQ(text_of(routes_of(*service, {}, view)), "tcp 10.96.0.1:443 -> 10.96.0.10:6443\n");
+}
+
 TEST(routes_test, each_kind_of_service_has_its_rules) {
   const row rows[] = {
       {.name = "a cluster IP goes to all endpoints",
