@@ -11,8 +11,10 @@ namespace troupe::actors::store {
 
 void declare_settings(settings::table& table) {
   table.section(settings::help_group::ports, settings::scope::host);
-  table.add("etcd-listen", "ADDRESS", &table.edit<etcd_options>().listen,
-            "HOST:PORT to serve the etcd API on (default: disabled)");
+  table
+      .add("etcd-listen", "ADDRESS", &table.edit<etcd_options>().listen,
+           "HOST:PORT to serve the etcd API on (default: disabled)")
+      .bound_to(policies::cluster::trusted_components);
 }
 
 child_list make_children(const process_config& host, const environment_ptr& env,

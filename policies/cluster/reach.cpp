@@ -30,7 +30,8 @@ bool may_reach(const node_identity& self, const node_identity& peer, std::string
 bool is_needed_by(component_set peer, std::string_view role) {
   if (!peer.has(component::apiserver)) return false;
   const bool is_shard = role.starts_with("store/") && role.rfind('/') == role.find('/');
-  return is_shard || role == "metrics" || role.starts_with("placement/") || role.starts_with("capacity/");
+  return is_shard || role == "metrics" || role.starts_with("placement/") || role.starts_with("capacity/") ||
+         role.starts_with("manifests/");
 }
 
 std::optional<component> component_providing(std::string_view role) {

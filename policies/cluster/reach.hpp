@@ -17,7 +17,7 @@ namespace troupe::policies::cluster {
 [[nodiscard]] std::optional<component> component_providing(std::string_view role);
 /// True if `peer` may play the role for this node.
 [[nodiscard]] bool may_offer(const node_identity& peer, std::string_view role);
-/// Who opens the connection: workers to control-plane nodes, and among these the higher id to the lower. Two workers
+/// Which side dials first: workers to control-plane nodes, and among these the higher id to the lower. Two workers
 /// have none.
 [[nodiscard]] bool dials(const node_identity& self, const node_identity& peer);
 

@@ -57,7 +57,7 @@ struct node_record {
   std::optional<key_status> keys{}; ///< Unset while the node runs a release without key rotation
   /// An API server host changes its stamp to make all hosts request their settings.
   std::int64_t settings_stamp = 0;
-  /// From `troupe node readdress`. Rosters keep it until the cluster records a new address.
+  /// From an authenticated link or `troupe node readdress`. Rosters keep it until the cluster records a new address.
   std::string address_hint{};
   /// Identifies the last restore or recovery that the node is known to have followed. The store has it for the restored
   /// node. Each control-plane node sets it in its own roster for the peers that it has had a link to since.

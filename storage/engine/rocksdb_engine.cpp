@@ -10,6 +10,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/flush_block_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/perf_level.h>
 #include <rocksdb/slice_transform.h>
@@ -84,6 +85,29 @@ private:
   std::string name_;
 };
 
+/// Starts a new block for each large value, so that a read of the small keys before it does not load it.
+class separate_large_values final : public rocksdb::FlushBlockBySizePolicyFactory {
+public:
+  rocksdb::FlushBlockPolicy* NewFlushBlockPolicy(const rocksdb::BlockBasedTableOptions& table,
+                                                 const rocksdb::BlockBuilder& block) const override {
+    auto out = std::make_unique<policy>();
+    out->by_size.reset(FlushBlockBySizePolicyFactory::NewFlushBlockPolicy(table, block));
+    return out.release();
+  }
+
+private:
+  struct policy final : rocksdb::FlushBlockPolicy {
+    bool Update(const rocksdb::Slice& key, const rocksdb::Slice& value) override {
+      constexpr std::size_t large_bytes = 64 << 10;
+      const bool is_separate = has_entries && value.size() >= large_bytes; // RocksDB cannot end an empty block.
+      has_entries = true;
+      return is_separate || by_size->Update(key, value);
+    }
+    std::unique_ptr<rocksdb::FlushBlockPolicy> by_size;
+    bool has_entries = false;
+  };
+};
+
 rocksdb::Options make_options(const options& o) {
   rocksdb::Options r;
   r.env = environment(o.forgetful);
@@ -117,7 +141,7 @@ rocksdb::Options make_options(const options& o) {
   return r;
 }
 
-/// Filters and the places of blocks stay in memory, about a hundredth of the data: in the cache they would drive each
+/// Filters and the places of blocks stay in memory, about a fiftieth of the data: in the cache they would drive each
 /// other out, and a search for one key would read several from the disk. Only a family whose keys have versions is
 /// searched for what may not be there.
 rocksdb::ColumnFamilyOptions make_family_options(const rocksdb::Options& base, const family_options& f,
@@ -134,6 +158,10 @@ rocksdb::ColumnFamilyOptions make_family_options(const rocksdb::Options& base, c
     r.level0_file_num_compaction_trigger = 8; // Each of these compactions rewrites all of level 1.
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
     table.whole_key_filtering = false;
+    // Otherwise, each page of a range reads one value from every overlapping table only to learn its key.
+    table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
+    table.index_shortening = rocksdb::BlockBasedTableOptions::IndexShorteningMode::kNoShortening;
+    table.flush_block_policy_factory = std::make_shared<separate_large_values>();
   } else {
     // These families are small, so a table with many deletions is compacted at once. See also `space_reclaimer`.
     constexpr std::size_t window_entries = 4096, removals = 2048;

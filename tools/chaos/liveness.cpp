@@ -81,7 +81,8 @@ void liveness_checker::begin_lasting_faults(fault_injector& injector) {
   lasting_ = unreported_ = policies::chaos::plan_lasting_faults(
       run_.scenario(), {components_, members_.current().voters, leaders}, run_.results().seed);
   if (lasting_.empty()) run_.results().skipped.emplace_back("lasting faults: the cluster needs each of its hosts");
-  for (const auto& each : lasting_) injector.begin_lasting(each);
+  for (const auto& each : lasting_)
+    injector.begin_lasting(each);
   start_probe(0);
   check_problems();
 }
@@ -193,8 +194,10 @@ std::string liveness_checker::uncleared_problems() const {
 void liveness_checker::report_violation(const std::string& check, const std::string& verdict) {
   if (verdict.empty()) return;
   std::set<std::string> faults, leaders;
-  for (const auto& each : lasting_) faults.insert(policies::chaos::describe(each, run_.scenario().cluster));
-  for (const auto& [name, holder] : current_leaders()) leaders.insert(name + "=" + holder.first);
+  for (const auto& each : lasting_)
+    faults.insert(policies::chaos::describe(each, run_.scenario().cluster));
+  for (const auto& [name, holder] : current_leaders())
+    leaders.insert(name + "=" + holder.first);
   run_.hold(check, fmt::format("after {} of lasting faults, {}. Faults: {}. Leaders: {}. Problems: {}",
                                policies::chaos::duration_text(run_.now_ms() - begin_ms_), verdict,
                                troupe::text::join(faults, ", "), troupe::text::join(leaders, ", "),

@@ -162,7 +162,8 @@ command_runner declare_node_members(CLI::App& node) {
   auto* readdressing = node.add_subcommand("readdress", "Tell this node the new addresses of the control-plane nodes");
   readdressing->add_option("addresses", s->names, "Nodes and their addresses, as NAME=ADDRESS")->required();
   readdressing->add_option("--data-dir", s->data_dir, "Data directory of this node")->envname("TROUPE_DATA_DIR");
-  readdressing->footer("Use this command on each node if all control-plane nodes have changed their addresses.\n\n"
+  readdressing->footer("Nodes on one LAN find each other after their addresses change. Without multicast, run this\n"
+                       "command on each node, and then restart the node.\n\n"
                        "Examples:\n  troupe node readdress host1=10.1.0.1 host2=10.1.0.2 host3=10.1.0.3");
   return [=]() -> std::optional<int> {
     if (*readdressing) return readdress_nodes(s->data_dir.empty() ? local_data_dir() : s->data_dir, s->names);

@@ -267,8 +267,9 @@ void api_proxy_state::forward(const shared<call>& c, answer promise) {
       .then([=, this](const shared<reply>& r) mutable { finish(*c, promise, fit_for_link(*c, r)); },
             [=, this](caf::error& e) mutable {
               bool late = e == caf::sec::request_timeout;
-              finish(*c, promise, failed(late ? api::timeout("request did not complete within the allotted timeout")
-                                              : api::service_unavailable("the API server is starting")));
+              finish(*c, promise,
+                     failed(late ? api::timeout("request did not complete within the allotted timeout")
+                                 : api::service_unavailable("the API server is starting")));
             });
 }
 

@@ -38,7 +38,7 @@ struct cache_proxy_state {
   std::size_t page_bytes = 0;
   node_api_config limits;
   caf::node_id process;
-  std::size_t delayed = 0; ///< Responses that wait for the link
+  std::size_t delayed = 0;                ///< Responses that wait for the link
   shared<watch_cache::list_result> paged; ///< The list that the node is reading
 };
 

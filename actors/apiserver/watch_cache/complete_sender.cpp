@@ -1,4 +1,5 @@
 #include "actors/apiserver/watch_cache/complete_sender.hpp"
+#include "actors/apiserver/watch_cache/link_pacing.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include <algorithm>
@@ -44,7 +45,8 @@ task<shared<list_result>> complete_list(body_client bodies, shared<list_result> 
 void complete_sender::send(const body_client& bodies, const caf::actor& subscriber, event_batch batch) {
   if (queue_ && queue_->failed) return;
   const bool idle = !queue_ || queue_->batches.empty();
-  if (idle && std::ranges::none_of(batch.events, [](const auto& event) { return has_partial(*event); }))
+  if (idle && !has_link_backlog(bodies.caller_core(), subscriber.node()) &&
+      std::ranges::none_of(batch.events, [](const auto& event) { return has_partial(*event); }))
     return actors::notify(subscriber, event_atom::value, share(std::move(batch)));
   if (!queue_) queue_ = std::make_shared<backlog>();
   queue_->batches.push_back(std::move(batch));
@@ -53,9 +55,17 @@ void complete_sender::send(const body_client& bodies, const caf::actor& subscrib
 
 task<> complete_sender::drain(std::shared_ptr<backlog> queue, body_client bodies, caf::actor subscriber) {
   for (; !queue->batches.empty() && !queue->failed; queue->batches.pop_front()) {
+    // Batches of an ended watch, or beyond any real credit, go to the link, which enforces its own limit.
+    constexpr std::size_t delayed_batches_max = 256;
+    while (has_link_backlog(bodies.caller_core(), subscriber.node()) && queue.use_count() > 1 &&
+           queue->batches.size() <= delayed_batches_max) {
+      auto pacing = wait_for_link(bodies.caller_core(), subscriber.node(), std::chrono::seconds(1));
+      co_await pacing;
+    }
     auto batch = std::move(queue->batches.front());
     try {
-      if (!batch.events.empty()) co_await complete_batch(bodies, batch);
+      const bool needs_bodies = std::ranges::any_of(batch.events, [](const auto& each) { return has_partial(*each); });
+      if (needs_bodies) co_await complete_batch(bodies, batch);
     } catch (const request_error& error) {
       spdlog::warn("watch_cache: watch_expired error=\"{}\"", error.what());
       queue->failed = true;

@@ -25,7 +25,7 @@ private:
   };
   static task<> drain(std::shared_ptr<backlog> queue, body_client bodies, caf::actor subscriber);
 
-  std::shared_ptr<backlog> queue_; ///< Null until the first partial object.
+  std::shared_ptr<backlog> queue_; ///< Null until the first partial object or backlog of the link.
 };
 
 } // namespace troupe::actors::watch_cache

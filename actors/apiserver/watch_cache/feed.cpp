@@ -153,6 +153,9 @@ task<> watch_cache_state::begin_watch() {
   watch.id = ++store_watch;
   watch.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   watch.from = data.revision() + 1;
+  // A batch from another host has up to 1 MiB, which it does not share with the store.
+  if (config.env && store && store.node() != self->node())
+    watch.credit = static_cast<std::uint32_t>(config.env->memory()->share(128, 4 << 20, 16 << 20) >> 20);
   watch.credit = tunable("watch_cache.credit", watch.credit, 2);
   taken = credit_portions(watch.credit / 2);
   const auto attempt = ++feed;

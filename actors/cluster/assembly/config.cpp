@@ -2,6 +2,7 @@
 #include "actors/cloud_controller/component.hpp"
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/cluster/capacity/monitor.hpp"
+#include "actors/cluster/settings/discovery.hpp"
 #include "actors/controller_manager/component.hpp"
 #include "actors/dns/component.hpp"
 #include "actors/framework/settings/stored.hpp"
@@ -164,6 +165,7 @@ void declare_settings(settings::table& table) {
         cloud::declare_settings, scheduler::declare_settings, metrics::declare_settings, dns::declare_settings})
     declare(table);
   declare_capacity_settings(table);
+  declare_discovery_setting(table);
 }
 
 } // namespace troupe::actors::cluster

@@ -173,11 +173,16 @@ publisher_actor::behavior_type type_mirror(type_mirror_state::self_pointer self,
 }
 
 child_spec informer_for(const policies::cluster::cache_grant& grant, const policies::schema::registry& types,
-                        bool has_kubelet, const directory::directory_actor& directory) {
+                        const std::shared_ptr<memory_budget>& budget, bool has_kubelet,
+                        const directory::directory_actor& directory) {
   informer::informer_config config{.type = api::parse_group_resource(grant.type)};
   config.retry_delay = std::chrono::milliseconds(50);
   config.cache_role = grant.role();
   config.paged = true;
+  config.budget = budget;
+  config.credit = 16;
+  // The largest object takes over 10 s at 1 Mbit/s. A lost link fails a request at once.
+  config.timeout = std::chrono::seconds(30);
   if (policies::residency::allows_partial(config.type, types)) {
     config.credit = 8; // Each batch can have an object of the maximum size.
     // A kubelet needs Secrets and ConfigMaps while the control plane is unreachable.
@@ -199,7 +204,7 @@ std::vector<child_spec> remote_api(const cluster_config& config, const environme
   std::vector<child_spec> out;
   if (config.runs(component::controller_manager)) out.push_back(child_of("types", type_mirror, env, directory));
   for (const auto& grant : policies::cluster::cache_grants(config.running(), *env->types()))
-    out.push_back(informer_for(grant, *env->types(), config.runs(component::kubelet), directory));
+    out.push_back(informer_for(grant, *env->types(), env->memory(), config.runs(component::kubelet), directory));
   return out;
 }
 
@@ -301,6 +306,8 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   auto out = config.control_plane ? control_plane(config, parts) : std::vector<child_spec>{};
   if (parts.machine_capacity) out.push_back(capacity_child(config, parts));
   out.push_back(fitness_child(config, parts.node));
+  const disk_monitor_config monitored_disk{config.node_name, config.runs(component::store), parts.data_disk};
+  if (parts.data_disk) out.push_back(disk_monitor_child(parts.node.env, monitored_disk));
   out.push_back(event_recorder(parts.node));
   if (!config.runs(component::apiserver)) {
     // An API server may be waiting for this host's store.
@@ -318,13 +325,15 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   return out;
 }
 
-link::links_config links_of(const cluster_config& config, const directory::directory_actor& directory) {
+link::links_config links_of(const cluster_config& config, const directory::directory_actor& directory,
+                            const memory_budget& budget) {
+  const node_api::node_api_config limits{.call_bytes_max = budget.share(128, 2 << 20, 64 << 20)};
   link::links_config out;
   out.self = {config.node_id, config.node_name, config.control_plane};
   if (config.runs(component::apiserver))
-    out.make_node_api = [directory](caf::actor_system& system, const policies::cluster::node_identity& peer,
-                                    node_api::offer_function offer) {
-      return node_api::spawn_node_api(system, directory, peer.name, std::move(offer));
+    out.make_node_api = [directory, limits](caf::actor_system& system, const policies::cluster::node_identity& peer,
+                                            node_api::offer_function offer) {
+      return node_api::spawn_node_api(system, directory, peer.name, std::move(offer), limits);
     };
   return out;
 }

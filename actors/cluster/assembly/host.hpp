@@ -2,6 +2,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/assembly/control_plane.hpp"
 #include "actors/cluster/assembly/node.hpp"
+#include "actors/cluster/capacity/disk_monitor.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/kubelet/offline/offline_state.hpp"
@@ -29,13 +30,15 @@ struct host_parts {
   kubelet::offline_parts offline{};
   /// If it is null, the host has a fixed memory budget and never runs short.
   std::shared_ptr<capacity_probe> machine_capacity{};
+  disk_probe data_disk{}; ///< If it is null, the data directory is not monitored.
 };
 
 /// Returns the children of a process's main supervisor, in start order.
 [[nodiscard]] std::vector<supervisor::child_spec> assemble(const cluster_config& config, host_parts parts);
 
 /// Returns the settings of the process's links that depend on its components.
-[[nodiscard]] link::links_config links_of(const cluster_config& config, const directory::directory_actor& directory);
+[[nodiscard]] link::links_config links_of(const cluster_config& config, const directory::directory_actor& directory,
+                                          const memory_budget& budget);
 
 /// Returns `config` with the placement in the node's own record, unless that is older, and with what the other
 /// control-plane nodes have disabled.

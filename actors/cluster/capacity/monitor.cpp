@@ -405,8 +405,10 @@ void declare_capacity_settings(settings::table& table) {
   table.section(settings::help_group::general, settings::scope::host);
   table.add("memory-budget", "SIZE", size_field(options.memory, 64),
             "Memory that Troupe itself may use, such as 512Mi (default: the limit of its cgroup or host)");
-  table.add("storage-quota", "SIZE", size_field(options.storage, 4),
-            "Total size of all API objects, such as 8Gi (default: what fits on the disk)");
+  table
+      .add("storage-quota", "SIZE", size_field(options.storage, 4),
+           "Total size of all API objects, such as 8Gi (default: what fits on the disk)")
+      .bound_to({policies::cluster::component::apiserver});
 }
 
 void initialize_budget(memory_budget& budget, const capacity_options& options, capacity_probe& probe) {

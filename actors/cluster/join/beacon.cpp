@@ -5,6 +5,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
 #include "net/asio/guard.hpp"
+#include "policies/cluster/member_search.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -125,6 +126,7 @@ void answerer::publish(std::vector<std::string> addresses) {
 
 std::optional<std::string> answerer::answer(std::string_view datagram, const std::string& from,
                                             policies::queueing::instant now) {
+  if (datagram.starts_with(policies::cluster::announcement_marker)) return std::nullopt;
   auto nonce = discovery::read_query(datagram, keys_.query);
   if (!nonce) {
     refused(nonce.error(), from, now);

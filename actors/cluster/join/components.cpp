@@ -1,6 +1,7 @@
 #include "actors/cluster/interface/placement.hpp"
 #include "actors/cluster/join/handover.hpp"
 #include "actors/cluster/join/services.hpp"
+#include "actors/cluster/manifests/transfer.hpp"
 #include "actors/cluster/settings/records.hpp"
 #include "policies/cluster/join/placement_change.hpp"
 #include <spdlog/spdlog.h>
@@ -113,6 +114,11 @@ task<answer> component_service::change(const question& request) const {
     const auto* current = all.node(planned.id);
     if (planned == current->value) break;
     co_await actors::cluster::require_settings_support(context_, planned.name, wanted.add);
+    if (!releases_store) {
+      const auto removed = current->value.components() - planned.components();
+      co_await actors::cluster::require_no_lost_settings(context_, planned.id, removed);
+      if (removed.has(component::apiserver)) co_await actors::cluster::hand_over_manifests(context_, all, planned.id);
+    }
     if (!releases_store && current->value.has(component::store) != planned.has(component::store)) {
       releases_store = !planned.has(component::store);
       if (releases_store) continue;

@@ -156,7 +156,7 @@ void running_node::restart(std::string_view reason) const {
 supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shared_ptr<link::transport>& transport,
                                    std::shared_ptr<link::channels> channels) {
   const auto& node = *parts.node;
-  auto config = links_of(node.config, node.directory);
+  auto config = links_of(node.config, node.directory, *parts.env->memory());
   config.nodes_file = node.config.data_dir + "/roster.json";
   config.disk = &node.context.host.disk();
   const auto listener = text::parse_strict_ip(node.config.link_address);

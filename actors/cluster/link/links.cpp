@@ -104,10 +104,13 @@ void links_state::set_nodes(node_list fresh) {
 }
 
 void links_state::save_roster() {
-  const auto saved = save_nodes(config.nodes_file, *nodes, *config.disk);
-  if (saved) return health::reporter(*self).clear(health::roster_not_saved);
-  health::reporter(*self).raise(health::roster_not_saved, {}, saved.error().message());
-  save_timer.start(std::chrono::seconds(2));
+  roster_saver.submit(*self, *env, [this, file = config.nodes_file, records = nodes, disk = config.disk] {
+    return [this, saved = save_nodes(file, *records, *disk)] {
+      if (saved) return health::reporter(*self).clear(health::roster_not_saved);
+      health::reporter(*self).raise(health::roster_not_saved, {}, saved.error().message());
+      save_timer.start(std::chrono::seconds(2));
+    };
+  });
 }
 
 /// A control-plane node follows the store, but may have left it before it saw its own new placement.
@@ -340,6 +343,7 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   auto& l = found->second;
   l.other = other;
   l.connection->settled();
+  monitor.add(l.peer, other.node(), l.gateway, l.connection);
   self->monitor(other);
   auto& d = dials[l.peer.id];
   d.under_way = std::exchange(d, dialing{}).under_way;
@@ -380,7 +384,8 @@ void links_state::check_members() {
   if (!nodes) return;
   const health::reporter problems(*self);
   const auto before = std::exchange(missing, {});
-  for (auto& problem : policies::cluster::missing_members(config.self, *nodes, linked_nodes())) {
+  const bool has_quorum = env->fitness()->rank_of(config.self.id) != host_rank::unavailable;
+  for (auto& problem : policies::cluster::missing_members(config.self, *nodes, linked_nodes(), has_quorum)) {
     missing.emplace(std::pair(problem.reason, problem.subject), problem.kind);
     problems.raise(std::move(problem), restart_time);
   }
@@ -401,6 +406,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
   links.erase(found);
   spdlog::info("link: down node={} name={} why=\"{}\"", l.peer.id, l.peer.name, why);
   l.connection->close();
+  if (l.other) monitor.remove(l.peer.id);
   if (l.other) self->demonitor(l.other.address());
   if (l.other && has_channel(l.peer)) config.channels->left(l.other.node());
   self->send(directory, remove_atom::value, l.peer.id);
@@ -460,6 +466,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.outside = std::move(outside);
   s.config = std::move(config);
   s.random = s.env->random();
+  s.monitor.start(s.config.self, s.config.channels, *s.env->memory());
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
   s.presence = any_actor(self->spawn(presence)).handle();

@@ -1,10 +1,12 @@
 #pragma once
 #include "actors/cluster/link/channels.hpp"
+#include "actors/cluster/link/link_monitor.hpp"
 #include "actors/cluster/link/messages.hpp"
 #include "actors/cluster/link/reachable.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/blocking/background_job.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
@@ -139,6 +141,7 @@ struct links_state {
   /// The problems that `check_members` has raised, by reason and subject
   std::map<std::pair<std::string, std::string>, health::problem_kind> missing;
   actor_timer member_timer{self->core(), "check_members", [this] { check_members(); }};
+  link_monitor monitor{self->core()};
   std::uint64_t last = 0;
   std::uint64_t last_retry = 0;
   std::int64_t lineage = 0; ///< Of `nodes`
@@ -146,6 +149,7 @@ struct links_state {
   lan_sender lan; ///< Null unless a link is missing
   actor_timer search_timer{self->core(), "search_lan", [this] { search_lan(); }};
   bool paces_nodes = false; ///< `pace_nodes` is running.
+  background_job roster_saver;
   actor_timer save_timer{self->core(), "save_roster", [this] { save_roster(); }};
 };
 

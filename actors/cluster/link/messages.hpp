@@ -57,7 +57,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::link::channel_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::link::credential)
 
 namespace troupe::actors::roles {
-/// Publishes `(nodes_atom, shared<node_list>)` with the nodes that this host has saved.
+/// Publishes `(nodes_atom, shared<node_list>)` with the nodes that this host has saved or is saving.
 /// The links actor has this role. Without a store or an API server, it also provides "membership".
 inline const typed_role<publisher_actor> saved_roster{"roster"};
 } // namespace troupe::actors::roles

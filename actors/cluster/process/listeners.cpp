@@ -20,10 +20,12 @@ bool drops_token_key(const pki& before, const pki& next) {
 }
 
 std::shared_ptr<link::transport> open_link_port(const cluster_config& config, const pki& keys,
-                                                const std::shared_ptr<inspector::window>& debug_endpoint) {
+                                                const std::shared_ptr<inspector::window>& debug_endpoint,
+                                                const memory_budget& budget) {
   net::link::endpoint_config e;
   e.address = config.link_address;
   e.port = config.link_port;
+  e.queue_bytes = budget.share(8, 32 << 20, 256 << 20);
   e.silence = std::chrono::milliseconds(config.link_listener().silence_ms);
   e.own = {keys.node.certificate_pem, keys.node.key.private_pem(), keys.authority_pem};
   auto on_visitor = [to = debug_endpoint](const net::link::connection_ptr& visitor) { to->receive(visitor); };
@@ -65,7 +67,7 @@ void node_listeners::open(cluster_config& node, const pki& keys, const process_o
   }
   const policies::cluster::node_identity identity{node.node_id, node.node_name, node.control_plane};
   debug_endpoint = std::make_shared<inspector::window>(identity);
-  transport = open_link_port(node, keys, debug_endpoint);
+  transport = open_link_port(node, keys, debug_endpoint, budget);
   node.link_port = transport->port();
   kubelet_server = serve_kubelet(node, keys, kubelet_entrance);
   config = node;

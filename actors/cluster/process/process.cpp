@@ -16,6 +16,7 @@
 #include "actors/cluster/process/api_vip.hpp"
 #include "actors/cluster/process/audit_log.hpp"
 #include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/data_disk.hpp"
 #include "actors/cluster/process/listeners.hpp"
 #include "actors/cluster/process/local_capacity.hpp"
 #include "actors/cluster/process/local_host.hpp"
@@ -214,6 +215,7 @@ supervisor::supervisor_config root_supervisor_of(const process_resources& r,
     return traffic_children(now, env, directory);
   };
   parts.ready = r.options.ready;
+  if (r.options.lock != nullptr) parts.data_disk = [path = config.data_dir] { return probe_data_disk(path); };
   parts.machine_capacity = r.machine_capacity;
   parts.restart = [control = r.options.control](const node_list&) { control->set_reassigned(); };
   parts.offline = {kubelet::state_file_in(config.data_dir), [offline = r.started_offline] { offline.set(true); }};
@@ -301,6 +303,7 @@ void cluster_process::stop(const std::function<void()>& on_timeout) {
   if (!system_) return;
   auto& listeners = *resources_->listeners;
   watchdog_.reset();
+  if (!failed()) resources_->env->fitness()->announce_stop();
   // Clients move to another API server before this one drains.
   if (const auto vip = resources_->vip_speaker->get()) caf::anon_send_exit(vip, caf::exit_reason::user_shutdown);
   if (resources_->replicas.storages) hand_over(*system_, directory_);

@@ -81,6 +81,12 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   if (next.state != before.current.state || !before.unreadable.empty())
     put(std::string(stored_settings::rollout_key), to_json(next.state));
   bool notifies = next.state.revision != before.current.state.revision;
+  // After the last upgrade, hosts must send the flags again that could not be stored before.
+  if (next.supports_extensions() && !before.current.supports_extensions())
+    notifies |= std::ranges::any_of(next.hosts, [](const stored_settings::member_host& host) {
+      return host.components.has(stored_settings::component::apiserver) && host.report &&
+             host.report->overrides.contains(stored_settings::discovery_setting);
+    });
   for (std::size_t i = 0; i < next.hosts.size(); ++i) {
     const auto& host = next.hosts[i];
     const auto& known = before.current.hosts[i].report;
@@ -140,6 +146,15 @@ task<bool> save_settings_records(const join::registrar_context& context, const s
   if (txn.success.empty()) co_return true;
   const join::registry_session session(context);
   co_return co_await session.commit(std::move(txn));
+}
+
+task<> require_no_lost_settings(const join::registrar_context& context, std::uint64_t node,
+                                policies::cluster::component_set removed) {
+  const auto is_affected = [removed](const auto& each) { return removed.has_any(each.second); };
+  if (std::ranges::none_of(settings_catalog().host_bound, is_affected)) co_return;
+  const auto records = co_await read_settings_records(context);
+  if (const auto allowed = records.current.check_removal(node, removed); !allowed)
+    join::reject(api::bad_request(allowed.error().message()));
 }
 
 task<> require_settings_support(const join::registrar_context& context, std::string node,

@@ -58,7 +58,7 @@ store::store_config with_simulated_limits(store::store_config c) {
   c.page_events_max = tunable("store.page_events", 16U, 2);
   c.flush_entries = tunable("store.flush_entries", 100U, 4);
   c.trim_entries = tunable("store.trim_entries", 20U);
-  c.keep_entries = tunable("store.keep_entries", 20U, 4);
+  c.keep_time = std::chrono::milliseconds(tunable("store.keep_milliseconds", 500U, 50));
   c.log_cache_bytes = tunable("store.log_cache_bytes", 4'096U, 64);
   c.waiting_max = tunable("store.waiting_requests", c.waiting_max, 8);
   c.subscriber_lag_max = tunable("store.subscriber_lag", c.subscriber_lag_max, 16);
@@ -95,7 +95,6 @@ host::host(network& wires, machine& hardware, host_config config)
   port_ = std::make_shared<process_port>();
   node_host_ = node_host_of(machine_, wires, port_, [this] { return now_; });
   port_->node = id();
-  port_->address = fmt::format("192.0.2.{}", id());
   port_->now = [this] { return node_host_->clock()->now(); };
   env_ = std::make_shared<environment>(
       environment::config{config_.seed, port_->now, false, [this] { return node_host_->clock()->problem(); }});
@@ -203,6 +202,7 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
 void host::stop() {
   if (!root_ || std::exchange(stopping_, true)) return;
   if (requested_exit() == cluster::process_exit::removed) cluster::leave_cluster(machine_.config, *node_host_);
+  env_->fitness()->announce_stop();
   const auto stop_components = [this] {
     port_->serve = nullptr;
     actors::notify(root_, stop_atom::value);

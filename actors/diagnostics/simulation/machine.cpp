@@ -142,6 +142,7 @@ public:
   policies::cluster::host_network network(const std::vector<text::ip_address>&) override {
     return {.addresses = {{text::parse_strict_ip(port_->address).value(), 24, "eth0"}}};
   }
+  bool network_changed() override { return std::exchange(seen_address_, port_->address) != port_->address; }
   bool port_is_free(const std::string&, std::uint16_t) override { return true; }
   std::vector<policies::network::used_network> networks() override { return {}; }
   std::uint64_t free_bytes(const std::string&) override { return simulated_disk_bytes; }
@@ -165,6 +166,7 @@ private:
   machine& machine_;
   simulation::network& wires_;
   process_ptr port_;
+  std::string seen_address_;
   cluster::guarded_disk files_;
   guarded_clock clock_;
 };

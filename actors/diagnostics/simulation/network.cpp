@@ -230,7 +230,9 @@ void network::call(const process_ptr& from, const cluster::cluster_request& requ
 void network::send(wire& w, int to, std::vector<char> bytes) {
   auto& target = w.ends[to];
   auto late = sent_again(w.ends[1 - to].process->node, target.process->node, resend_min);
-  target.last = std::max(target.last, now_ + delay() + late);
+  constexpr std::int64_t window_bytes = 256 << 10;
+  const auto lag = std::max(link_delays_[w.ends[0].process->node], link_delays_[w.ends[1].process->node]);
+  target.last = std::max(target.last, now_ + delay() + late + lag) + (lag / window_bytes * std::ssize(bytes));
   if (lost_ > 0 && !bytes.empty() && chance_.below(1'000) < lost_) {
     // TLS closes a connection with a gap, and links rely on that because they offer each role once. The delay still
     // exposes both ends to the loss.

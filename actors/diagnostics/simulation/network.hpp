@@ -97,6 +97,8 @@ public:
   [[nodiscard]] bool is_cut(std::uint64_t from, std::uint64_t to) const { return cut_.contains({from, to}); }
   /// Breaks the connections between two nodes, as a router that forgets them would.
   void reset(std::uint64_t a, std::uint64_t b);
+  /// Delays the links of a node in both directions. As with TCP, that also limits their bandwidth.
+  void slow_down(std::uint64_t node, moment by) { link_delays_[node] = by; }
   void quality(network_quality q) noexcept { quality_ = q; }
   /// What no TCP does, to prove that the checks notice: permille of the packets that get lost, or change places.
   void spoil(std::uint64_t lost, std::uint64_t swapped) noexcept { lost_ = lost, swapped_ = swapped; }
@@ -163,6 +165,7 @@ private:
   policies::chaos::chance chance_;
   tls_verifier tls_;
   network_quality quality_;
+  std::map<std::uint64_t, moment> link_delays_; ///< By node
   moment now_{0};
   std::uint64_t lost_ = 0, swapped_ = 0, connections_ = 0;
   int handles_ = 0;

@@ -10,6 +10,8 @@ public:
   basic_client(actor_core& caller, Handle target, caf::timespan timeout)
       : caller_(&caller), target_(std::move(target)), timeout_(timeout) {}
 
+  [[nodiscard]] actor_core& caller_core() const { return *caller_; }
+
 protected:
   template <class... Ts> auto request(Ts&&... fields) const {
     return send_request(*caller_, target_, timeout_, std::forward<Ts>(fields)...);

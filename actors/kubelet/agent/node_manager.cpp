@@ -183,7 +183,7 @@ task<> node_manager::read_runtime() {
 rules::node_health node_manager::current_health() const {
   rules::node_health health;
   health.problem = host_.shutting_down ? "node is shutting down" : runtime_problem_;
-  health.memory_pressure = host_.pressure.memory();
+  health.memory_pressure = host_.pressure.memory() || !context_.ctx->env->memory()->suspended_types().empty();
   health.disk_pressure = host_.pressure.disk() || host_.disk_hung || host_.disk_full;
   health.pid_pressure = host_.pressure.processes();
   health.network_reason = host_.network_reason;

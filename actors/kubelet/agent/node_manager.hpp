@@ -62,7 +62,7 @@ private:
   std::string runtime_problem_;
   std::vector<policies::node::node_image> images_;
   std::uint64_t status_round_ = 0; ///< A status update ends early when a newer one has started.
-  api::json::object reported_; ///< The status that was written last, with the conditions that others have changed
+  api::json::object reported_;     ///< The status that was written last, with the conditions that others have changed
   api::time_point reported_at_{};
   bool registering_ = false, labels_written_ = false, has_lease_ = false, lease_busy_ = false, status_busy_ = false;
 };

@@ -66,11 +66,8 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
 
 void read_queue::respond(const read& pending) {
   if (!pending.request) return pending.caller.deliver(member_.kv().current());
-  auto& kv = member_.kv();
-  auto found = pending.is_remote_page ? kv.range(remote_page(*pending.request, config_)) : kv.range(*pending.request);
-  if (found) return pending.caller.deliver(share(std::move(*found)));
-  pending.caller.deliver(to_error(found.error()));
-  if (found.error().code == mvcc::errc::storage) member_.fail("read", found.error().detail);
+  if (pending.is_remote_page) return ranges_.read(remote_page(*pending.request, config_), pending.caller);
+  ranges_.read(*pending.request, pending.caller);
 }
 
 /// A read is safe to repeat, so it waits for the next leader as long as a write would.
@@ -102,6 +99,7 @@ void read_queue::fail_unapplied() {
 
 void read_queue::stop() {
   const auto error = store_stopped(errc::unavailable);
+  ranges_.fail_all(error);
   for (const auto& pending : std::exchange(queued_, {})) pending.caller.deliver(error);
   for (const auto& [id, request] : std::exchange(requested_, {}))
     for (const auto& pending : request.reads) pending.caller.deliver(error);

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/store/member/asker.hpp"
-#include "actors/store/member/replica.hpp"
+#include "actors/store/member/queries.hpp"
 
 namespace troupe::actors::store {
 
@@ -41,6 +41,7 @@ private:
 
   replica& member_;
   const store_config& config_;
+  range_reader ranges_{member_, config_};
   std::vector<read> queued_;
   std::map<raft::read_id, index_request> requested_;
   std::multimap<raft::log_index, read> unapplied_;

@@ -120,6 +120,8 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
     if (shard == 0) s.map.shard_0_changed();
   });
   s.host.members.follow(shard_map{});
+  const shards_shell handle(self);
+  s.fitness_subscription = s.host.env->fitness()->subscribe(any_actor(handle).handle());
   dependencies(self, directory).subscribe(roles::membership);
   directory::offer(directory, roles::shard_manager, self);
   s.router.route();
@@ -130,6 +132,7 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
   });
   return {
       [&s](watch_atom, const caf::actor& subscriber) { s.map.subscribe(subscriber); },
+      [&s](fitness_changed_atom) { s.router.route(); },
       [&s](read_atom) { return s.map.confirm(); },
       [self](status_atom) { return self->respond_with(self->state.gather(false)); },
       [&s](nodes_atom, const shared<node_list>& nodes) {

@@ -8,15 +8,24 @@ namespace troupe::actors::shards {
 
 using policies::cluster::member_fitness;
 
+bool member_router::has_impaired_disk() const {
+  const auto& fitness = *host_.env->fitness();
+  return fitness.has(impairment::disk_hung) || fitness.has(impairment::disk_full);
+}
+
+bool member_router::is_withdrawn(std::uint32_t shard, const candidate& local) const {
+  return local.member.node == 0 && withdrawn_.contains(shard) && withdrawn_.at(shard) == local.handle.id();
+}
+
 /// Returns the shards that have no settled member on this host. Only these need checks and a timer.
 std::vector<std::uint32_t> member_router::unsettled_shards() const {
   std::vector<std::uint32_t> out;
-  if (!host_.config.has_store) out.push_back(0);
+  if (!host_.config.has_store || has_impaired_disk() || withdrawn_.contains(0)) out.push_back(0);
   if (!map_.current()) return out;
   for (const auto& s : map_.current()->shards) {
     const auto local = local_.find(s.id);
     const bool is_settled = local && settled_.contains(s.id) && settled_.at(s.id) == local.id() && host_.is_local(s);
-    if (s.id != 0 && !is_settled) out.push_back(s.id);
+    if (s.id != 0 && (!is_settled || has_impaired_disk())) out.push_back(s.id);
   }
   return out;
 }
@@ -31,11 +40,17 @@ task<> member_router::check_fitness(std::uint32_t shard, candidate& checked) con
   const bool is_leaving = host_.nodes && std::ranges::any_of(*host_.nodes, [node](const auto& n) {
                             return n.id == node && (n.leaving != 0 || !n.has(policies::cluster::component::store));
                           });
+  bool stays = !is_leaving && (!known || host_.is_host(*known, node));
+  if (checked.member.node == 0 ? has_impaired_disk() : host_.env->fitness()->is_peer_impaired(node)) stays = false;
+  if (stays && is_withdrawn(shard, checked)) {
+    const auto current = co_await member.committed_revision().or_error(); // It succeeds once the member has caught up.
+    stays = bool(current);
+  }
   checked.fitness = policies::cluster::fitness_of(
       {.has_data = s.applied_index > 0,
        .has_leader = s.leader != 0,
        .in_group = std::ranges::find(s.members, s.self, &store::store_member::id) != s.members.end(),
-       .stays = !is_leaving && (!known || host_.is_host(*known, node))});
+       .stays = stays});
 }
 
 void member_router::route() {
@@ -60,6 +75,8 @@ task<> member_router::choose_members() {
     for (const auto& member : providers->items)
       if (member.role.starts_with(prefix))
         found.push_back({member, caf::actor_cast<store::store_actor>(member.handle)});
+    if (std::ranges::none_of(found, [&](const candidate& each) { return is_withdrawn(shard, each); }))
+      withdrawn_.erase(shard);
     for (auto& each : found)
       checks.push_back(check_fitness(shard, each));
   }
@@ -81,6 +98,13 @@ void member_router::offer_best(std::uint32_t shard, const std::vector<candidate>
       const bool is_offered = std::ranges::any_of(
           providers.items, [&](const auto& p) { return p.role == role && p.handle == member.handle; });
       if ((each.fitness == best) != offering || is_offered == offering) continue;
+      if (member.node == 0 && offering) {
+        // Only the replica manager knows when a repaired replica of shard 0 may serve for the first time.
+        if (shard == 0 && !is_withdrawn(shard, each)) continue;
+        withdrawn_.erase(shard);
+      } else if (member.node == 0) {
+        withdrawn_[shard] = each.handle.id();
+      }
       const auto handle = offering ? member.handle : caf::strong_actor_ptr();
       if (member.node == 0)
         host_.self->send(host_.directory, offer_atom::value, role, handle);

@@ -37,6 +37,8 @@ struct opened_files {
 };
 
 using shards_shell = shards_actor::extend_with<store::ballots_actor>::extend<
+    /// From the host's fitness.
+    caf::reacts_to<fitness_changed_atom>,
     /// From the membership.
     caf::reacts_to<nodes_atom, shared<node_list>>,
     /// From shard 0.
@@ -174,6 +176,8 @@ private:
   };
 
   [[nodiscard]] std::vector<std::uint32_t> unsettled_shards() const;
+  [[nodiscard]] bool has_impaired_disk() const;
+  [[nodiscard]] bool is_withdrawn(std::uint32_t shard, const candidate& local) const;
   task<> choose_members();
   task<> check_fitness(std::uint32_t shard, candidate& checked) const;
   void offer_best(std::uint32_t shard, const std::vector<candidate>& found, const directory::provider_list& providers);
@@ -182,8 +186,9 @@ private:
   const host_context& host_;
   const map_tracker& map_;
   const local_members& local_;
-  /// Local members that have been healthy. Each serves this host until it stops or its shard moves away.
+  /// Local members that have been healthy. Each serves this host until it stops, its shard moves or its disk fails.
   std::map<std::uint32_t, caf::actor_id> settled_;
+  std::map<std::uint32_t, caf::actor_id> withdrawn_; ///< Local members that served this host, and may do so again
   actor_timer timer_;
   bool routing_ = false, route_again_ = false;
 };
@@ -209,6 +214,7 @@ struct shards_state {
   local_members local{host, map, [this] { router.route(); }};
   member_router router;
   actor_timer leader_timer;
+  std::shared_ptr<void> fitness_subscription;
   std::map<std::uint32_t, policies::cluster::lag_window> lag; ///< By shard
 };
 

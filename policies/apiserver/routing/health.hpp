@@ -9,7 +9,7 @@ namespace troupe::policies::routing {
 struct server_health {
   bool store_connected = false;
   bool roles_loaded = false;
-  bool objects_loaded = false; ///< The resource types, webhooks, caches and initial namespaces.
+  bool objects_loaded = false;   ///< The resource types, webhooks, caches and initial namespaces.
   std::string_view impairment{}; ///< Why clients should use another API server, if they should
 };
 

@@ -51,11 +51,37 @@ value_map rollout::merged(const settings_version& version) const {
   return out;
 }
 
+bool rollout::supports_extensions() const {
+  return std::ranges::all_of(hosts, [](const member_host& host) {
+    return !host.components.has(component::apiserver) || (host.report && host.report->knows_extensions);
+  });
+}
+
+error_or<> rollout::check_removal(std::uint64_t node, component_set removed) const {
+  const auto* leaving = find(node);
+  if (!leaving || !leaving->report) return {};
+  std::vector<std::string> lost;
+  for (const auto& setting : known_->host_bound) {
+    const auto uses = [&](const member_host& host) {
+      return host.components.has_all(setting.second) && host.report && host.report->host_bound.contains(setting.first);
+    };
+    if (removed.has_any(setting.second) && uses(*leaving) && std::ranges::count_if(hosts, uses) == 1)
+      lost.push_back(fmt::format("--{}={} (needs {})", setting.first, leaving->report->host_bound.at(setting.first),
+                                 cluster::to_text(setting.second)));
+  }
+  if (lost.empty()) return {};
+  return troupe::failure(fmt::format("the cluster would lose flags that only {0} has: {1}; restart another host with "
+                                     "them, or restart {0} without them, and then run this command again",
+                                     leaving->name, text::join(lost, ", ")));
+}
+
 bool rollout::takes_seed(const member_host& host, std::string_view name) const {
+  if (is_extension(name)) return host.report && host.components.has_any(known_->of(name).needed_by);
   return host.report && (host.components - host.report->flags_only).has_any(known_->of(name).needed_by);
 }
 
 bool rollout::is_shared(std::string_view name, std::uint64_t owner) const {
+  if (name == discovery_setting) return true;
   return std::ranges::any_of(hosts, [&](const auto& host) { return host.id != owner && takes_seed(host, name); });
 }
 
@@ -63,6 +89,7 @@ value_map rollout::values_for(const member_host& host, const settings_version& v
   auto out = merged(version);
   std::erase_if(out, [&](const auto& each) {
     const auto& name = each.first;
+    if (is_extension(name) && !(host.report && host.report->knows_extensions)) return true;
     if (version.requested.contains(name)) return !host.components.has_any(known_->of(name).needed_by);
     // A seed that only its owner uses must end with the flag, so the owner keeps no copy of it.
     return !takes_seed(host, name) || (version.seeds.at(name).owner == host.id && !is_shared(name, host.id));
@@ -85,7 +112,7 @@ value_map rollout::differences(const member_host& host) const {
   const auto& overrides = host.report->overrides;
   const auto values = merged(state.target());
   for (const auto& [name, setting] : known_->definitions) {
-    if (!host.components.has_any(setting.needed_by)) continue;
+    if (!host.components.has_any(setting.needed_by) || (is_extension(name) && !supports_extensions())) continue;
     const auto& value = values.contains(name) ? values.at(name) : setting.default_value;
     if (const auto flag = overrides.find(name); flag != overrides.end()) {
       if (flag->second != digest_of(value))
@@ -132,8 +159,11 @@ void rollout::import_objects(value_map requested) {
 
 error_or<settings_version> rollout::edited(value_map requested, const value_map& set, const value_map& unset) const {
   settings_version out{std::move(requested), state.desired.seeds};
-  for (const auto& [name, value] : set)
+  for (const auto& [name, value] : set) {
+    if (is_extension(name) && !supports_extensions())
+      return troupe::failure(fmt::format("{}: first upgrade all hosts that have an API server", name));
     out.requested[name] = value;
+  }
   for (const auto& each : unset) {
     const auto& name = each.first;
     const bool was_requested = out.requested.erase(name) > 0;
@@ -163,6 +193,7 @@ std::string rollout::update_seeds(const member_host& host, const sync_request& r
   auto next = state.desired;
   std::string error;
   for (const auto& [name, setting] : known_->definitions) {
+    if (is_extension(name) && !supports_extensions()) continue;
     const auto flag = request.flags.find(name);
     if (flag == request.flags.end() && request.report.overrides.contains(name)) continue; // Its file is unreadable.
     const auto seed = next.seeds.find(name);

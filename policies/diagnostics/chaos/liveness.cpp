@@ -74,7 +74,8 @@ std::set<std::uint64_t> choose_faulty(const lasting_faults& phase, const cluster
 std::vector<fault_kind> lasting_kinds() {
   std::vector<fault_kind> out;
   out.reserve(reasons_by_fault().size());
-  for (const auto& row : reasons_by_fault()) out.push_back(row.first);
+  for (const auto& row : reasons_by_fault())
+    out.push_back(row.first);
   return out;
 }
 

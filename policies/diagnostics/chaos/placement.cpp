@@ -125,7 +125,7 @@ bool is_granted(component_set components, std::string_view role, bool remote) {
   if (kind == "type_set") return components.has(component::controller_manager);
   if (kind == "store") return components.has(component::store);
   if (!remote) return kind != "apiserver" && kind != "references" && kind != "registrar";
-  if (kind == "apiserver" || kind == "node" || components.has(component::store)) return true;
+  if (kind == "apiserver" || kind == "node" || kind == "fitness" || components.has(component::store)) return true;
   return kind == "kubelet" && components.has_any({component::controller_manager, component::metrics});
 }
 

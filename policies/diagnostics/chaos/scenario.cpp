@@ -170,7 +170,8 @@ void read_lasting(reader& r, const std::string& path, const json::value& v, last
     if (std::ranges::find(possible, each.first) == possible.end())
       r.fail(fmt::format("{}.kinds.{}", path, text(each.first)), "cannot be a lasting fault");
   if (out.weights.empty())
-    for (const auto kind : possible) out.weights[kind] = 1;
+    for (const auto kind : possible)
+      out.weights[kind] = 1;
   if (out.progress_ms < 1'000) r.fail(path + ".progress", "is less than 1s");
   if (out.for_ms < std::max(out.progress_ms, out.detection_ms))
     r.fail(path, "ends before the deadline for progress or detection", "increase 'for'");
@@ -269,10 +270,10 @@ bool needs_store(fault_kind k) noexcept {
 }
 
 const std::set<std::string>& known_checks() {
-  static const std::set<std::string> all{"writes",     "watches",   "leaders", "members",  "bindings",    "identities",
-                                         "finalizers", "owners",    "surge",   "leaks",    "convergence", "autoscaling",
-                                         "placement",  "informers", "jobs",    "capacity", "access",      "clocks",
-                                         "progress",   "detection"};
+  static const std::set<std::string> all{"writes",      "watches",     "leaders",   "members",   "bindings",
+                                         "identities",  "finalizers",  "owners",    "surge",     "leaks",
+                                         "convergence", "autoscaling", "placement", "informers", "jobs",
+                                         "capacity",    "access",      "clocks",    "progress",  "detection"};
   return all;
 }
 

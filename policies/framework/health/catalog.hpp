@@ -35,12 +35,18 @@ inline constexpr const char* report_crash =
 
 /// An operation on the node's data directory has not returned. See docs/guide/high-availability.md.
 inline constexpr problem_kind disk_unresponsive{
-    "DiskUnresponsive", "Check the disk of NAME and its kernel log. The node returns by itself when the disk responds."};
+    "DiskUnresponsive",
+    "Check the disk of NAME and its kernel log. The node returns by itself when the disk responds."};
+/// The data directory of a node without the store has no free space or inodes. The node gets no new pods.
+inline constexpr problem_kind data_disk_full{"DiskFull", "Free space on the disk of the data directory of NAME."};
 /// Writes to the node's data directory take so long that they delay the cluster.
 inline constexpr problem_kind disk_slow{
     "DiskSlow", "Reduce the load on the disk of NAME, or move its data directory to a faster disk.", {}, true};
 /// Messages to a node take so long that they delay the cluster.
 inline constexpr problem_kind link_slow{"LinkSlow", "Check the network connection of NAME.", {}, true};
+/// A queue between two nodes reached its share of the memory budget. The nodes reconnect and retry by themselves.
+inline constexpr problem_kind link_overflow{
+    "LinkOverflow", "Check the network connection, the load and the memory budget of NAME.", {}, true};
 /// The node's process has ended unexpectedly several times in a row.
 inline constexpr problem_kind node_restarting{
     "NodeRestarting", "Look for the cause in the log of NAME, and for out-of-memory kills in its kernel log."};
@@ -178,11 +184,18 @@ inline constexpr problem_kind volume_cleanup_unreadable{volume_cleanup_failed.re
 
 // -- Cluster membership
 
-/// The node has had no link to a member for ten seconds.
+/// The node reaches neither a quorum of the store nor most control-plane nodes.
+inline constexpr problem_kind node_isolated{
+    "NodeIsolated", "Check the network of NAME, and start Troupe on the control-plane nodes that are down."};
+/// The node has had no link to a member, or no response from it, for ten seconds.
 inline constexpr problem_kind node_unreachable{
     "NodeUnreachable",
-    "Start Troupe on that host and check the network. If the host is permanently lost, run 'troupe node remove "
-    "NAME'."};
+    "Start Troupe on that host and check the network. If addresses have changed, allow UDP port 6442 on the LAN, or "
+    "see 'troupe node readdress --help'. If the host is permanently lost, run 'troupe node remove NAME', or without a "
+    "quorum see 'troupe store recover --help'."};
+/// A link is missing, and the node cannot search the LAN for members with new addresses.
+inline constexpr problem_kind member_search_unavailable{"MemberSearchUnavailable", "Free UDP port 6442 on that host.",
+                                                        seconds(10), true};
 /// The node has had no link to any host of a component for ten seconds.
 inline constexpr problem_kind component_unavailable{"ComponentUnavailable",
                                                     "Start its host, or run 'troupe component add NAME --to HOST'."};

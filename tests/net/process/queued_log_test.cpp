@@ -16,7 +16,8 @@ std::string log_to_stalled_pipe(int lines) {
   EXPECT_EQ(::pipe2(ends.data(), O_CLOEXEC), 0);
   fd reading(ends[0]), writing(ends[1]);
   auto logger = std::make_unique<spdlog::logger>("test", queued_log_sink(writing.number(), 16 << 10));
-  for (int i = 0; i < lines; ++i) logger->warn("#{:<1000}", i);
+  for (int i = 0; i < lines; ++i)
+    logger->warn("#{:<1000}", i);
   auto output = std::async(std::launch::async, [&reading] {
     std::string all;
     std::array<char, 4096> block{};

@@ -157,6 +157,23 @@ TEST_F(bounded_work_test, a_page_is_bounded_by_the_deleted_values_that_it_reads)
   }
 }
 
+TEST_F(bounded_work_test, a_page_reads_no_large_values_of_other_tables_or_ranges) {
+  constexpr std::size_t large_bytes = 100'000;
+  for (int table = 0; table < 6; ++table) {
+    put("lease", "");
+    for (int i = 0; i < 3; ++i)
+      put("secret" + std::to_string(i) + std::to_string(table), std::string(large_bytes, 'v'));
+    ASSERT_TRUE(engine_->flush(true));
+  }
+  range_request request{
+      .keys = key_range::prefix("secret"), .skip_count = true, .bytes_max = large_bytes, .bounded_scan = true};
+  EXPECT_EQ(read_pages(request).size(), 18U);
+  EXPECT_LT(largest_step.bytes, 5 * large_bytes) << "one value and the next, each counted as a block and as a value";
+  request.keys = key_range::prefix("pod");
+  EXPECT_TRUE(read_pages(request).empty());
+  EXPECT_LT(largest_step.bytes, large_bytes);
+}
+
 TEST_F(bounded_work_test, bounded_pages_equal_one_scan) {
   std::mt19937 random(1);
   for (int round = 0; round < 30; ++round) {

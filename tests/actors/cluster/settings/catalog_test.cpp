@@ -33,14 +33,39 @@ TEST(stored_rows, every_cluster_row_is_stored_and_accepts_its_default) {
 }
 
 TEST(stored_rows, every_host_row_is_bound_to_components_or_affects_only_its_host) {
-  const std::set<std::string_view> local{
-      "api-port", "api-address", "node-name", "node-ip", "node-interface", "link-port", "link-silence-ms",
-      "memory-budget", "pod-manifest-path", "offline-autonomy", "allowed-unsafe-sysctls", "eviction-hard",
-      "swap-behavior", "shutdown-grace-period", "shutdown-grace-period-critical-pods", "image-gc-high-threshold",
-      "image-gc-low-threshold", "max-parallel-image-pulls", "image-credential-provider-config",
-      "image-credential-provider-bin-dir", "node-external-ip", "node-label", "node-taint", "max-pods",
-      "system-reserved", "kube-reserved", "hollow-nodes", "prefer-programs", "runtime", "cni-conf-dir", "cni-bin-dir",
-      "runtime-handlers", "hollow-delay-ms"};
+  const std::set<std::string_view> local{"api-port",
+                                         "api-address",
+                                         "node-name",
+                                         "node-ip",
+                                         "node-interface",
+                                         "link-port",
+                                         "link-silence-ms",
+                                         "memory-budget",
+                                         "pod-manifest-path",
+                                         "offline-autonomy",
+                                         "allowed-unsafe-sysctls",
+                                         "eviction-hard",
+                                         "swap-behavior",
+                                         "shutdown-grace-period",
+                                         "shutdown-grace-period-critical-pods",
+                                         "image-gc-high-threshold",
+                                         "image-gc-low-threshold",
+                                         "max-parallel-image-pulls",
+                                         "image-credential-provider-config",
+                                         "image-credential-provider-bin-dir",
+                                         "node-external-ip",
+                                         "node-label",
+                                         "node-taint",
+                                         "max-pods",
+                                         "system-reserved",
+                                         "kube-reserved",
+                                         "hollow-nodes",
+                                         "prefer-programs",
+                                         "runtime",
+                                         "cni-conf-dir",
+                                         "cni-bin-dir",
+                                         "runtime-handlers",
+                                         "hollow-delay-ms"};
   process_config config;
   settings::table table(config);
   declare_settings(table);

@@ -6,7 +6,8 @@ namespace {
 
 TEST(disk_health, a_hang_begins_after_six_ticks_and_ends_with_a_timely_response) {
   disk_health disk;
-  for (int i = 0; i < 5; ++i) disk.waited();
+  for (int i = 0; i < 5; ++i)
+    disk.waited();
   EXPECT_FALSE(disk.is_hung());
   disk.waited();
   EXPECT_TRUE(disk.is_hung());
