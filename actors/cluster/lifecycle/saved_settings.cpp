@@ -240,12 +240,18 @@ constexpr std::chrono::seconds settings_backoff_max{4}, settings_file_check_inte
 /// Returns the cause of one problem for each reason.
 stored_settings::value_map ongoing_problems(const running_node& node) {
   stored_settings::value_map out;
+  const auto is_fault_of_peer = [own = "nodes/" + node.config.node_name](const health::listed_problem& problem) {
+    // This host's settings can make a peer's address unreachable.
+    return problem.subject.starts_with("nodes/") && problem.subject != own &&
+           problem.reason != health::node_address_unreachable.reason;
+  };
   for (const auto& each : health::problems_of(node.context.actor->self().system()))
-    if (each.ongoing && !each.warning && !each.reason.starts_with("Settings")) out[each.reason] = each.cause;
+    if (each.ongoing && !each.warning && !each.reason.starts_with("Settings") && !is_fault_of_peer(each))
+      out[each.reason] = each.cause;
   // These do not depend on this host's settings, so they must not fail a trial.
   for (const auto* reason :
        {health::node_unreachable.reason, health::node_isolated.reason, health::node_restarting.reason,
-        health::component_unavailable.reason, health::clock_implausible.reason})
+        health::component_unavailable.reason, health::clock_implausible.reason, health::shard_degraded.reason})
     out.erase(reason);
   return out;
 }

@@ -60,9 +60,8 @@ private:
   std::chrono::milliseconds timeout_;
 };
 
-void hand_over_shard(caf::actor_system& system, blocking_client& client, std::uint32_t shard) {
-  const auto member = client.look_up(roles::store_shard(shard));
-  if (!member || member.node() != system.node()) return;
+void hand_over_shard(blocking_client& client, std::uint64_t member_id, std::uint32_t shard) {
+  const auto member = client.look_up(roles::store_member(shard, member_id));
   const auto status = client.status_of(member);
   if (!status || !status->leading) return;
   if (std::ranges::count_if(status->members, [](const auto& each) { return each.voter; }) <= 1) return;
@@ -154,14 +153,14 @@ std::string awaited_by(caf::actor_system& system, const directory::directory_act
   return policies::cluster::awaited_nodes(config.node_id, voters, peers);
 }
 
-void hand_over(caf::actor_system& system, const directory::directory_actor& directory) {
+void hand_over(caf::actor_system& system, const directory::directory_actor& directory, std::uint64_t node) {
   blocking_client client(system, directory, std::chrono::milliseconds(1'200));
-  hand_over_shard(system, client, 0);
+  hand_over_shard(client, node, 0);
   const auto all =
       client.request<shared<shards::shards_status>>(client.look_up(roles::shard_manager), status_atom::value);
   if (!all || !*all) return;
   for (const auto& [shard, status] : (*all)->members)
-    if (shard != 0 && status.leading) hand_over_shard(system, client, shard);
+    if (shard != 0 && status.leading) hand_over_shard(client, status.self, shard);
 }
 
 void await_actor_exits(caf::actor_system& system, const std::function<void()>& on_timeout) {

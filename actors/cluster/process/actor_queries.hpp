@@ -27,7 +27,7 @@ struct node_readiness {
                                      const link::links_actor& links, const cluster_config& config);
 
 /// Transfers the leadership of every shard that this process leads, so that no write waits for an election.
-void hand_over(caf::actor_system& system, const directory::directory_actor& directory);
+void hand_over(caf::actor_system& system, const directory::directory_actor& directory, std::uint64_t node);
 
 /// Waits until all actors of this process have exited. If some hang, logs them, calls `on_timeout` if it is set, and
 /// exits the process with status 1.

@@ -306,7 +306,7 @@ void cluster_process::stop(const std::function<void()>& on_timeout) {
   if (!failed()) resources_->env->fitness()->announce_stop();
   // Clients move to another API server before this one drains.
   if (const auto vip = resources_->vip_speaker->get()) caf::anon_send_exit(vip, caf::exit_reason::user_shutdown);
-  if (resources_->replicas.storages) hand_over(*system_, directory_);
+  if (resources_->replicas.storages) hand_over(*system_, directory_, resources_->config.node_id);
   listeners.drain();
   actors::notify(root_, stop_atom::value);
   // The supervisor ends its children in order; helpers with threads of their own go last.

@@ -196,7 +196,10 @@ void start_upgrade_agent(const restarter& process, int ready_fd) {
   const auto candidate = parts[0] == "next" ? slot::next : slot::previous;
   const std::chrono::seconds timeout(text::parse_integer<std::uint32_t>(parts[1]).value_or(0));
   try {
-    if (!try_version(a.files, candidate, timeout)) std::_Exit(0);
+    if (!try_version(a.files, candidate, timeout)) {
+      spdlog::default_logger()->flush();
+      std::_Exit(0);
+    }
     a.files.activate(candidate);
     discard_next(a.files); // A rollback moves the abandoned version there.
     spdlog::info("upgrade: installed");

@@ -229,7 +229,9 @@ task<json::object> local_actors::read_state(caf::actor target, std::string kind)
 }
 
 caf::actor local_actors::own_member(std::uint32_t shard) const {
-  const auto own = roles_.find(roles::store_shard(shard).name());
+  auto own = roles_.find(roles::store_shard(shard).name());
+  // A host with an impaired disk gives that role to another host's member.
+  if (own == roles_.end()) own = roles_.find(roles::store_member(shard, config_.node_id).name());
   return own == roles_.end() ? caf::actor() : living_actor(self_, own->second);
 }
 

@@ -15,7 +15,7 @@ void host_fitness::set_impaired_peers(std::set<std::uint64_t> nodes) {
 }
 
 std::string_view host_fitness::cause() const {
-  if (has(impairment::disk_hung)) return "the disk does not respond in time";
+  if (has(impairment::disk_hung) || has(impairment::disk_stalled)) return "the disk does not respond in time";
   if (has(impairment::disk_full)) return "the disk is full";
   if (has(impairment::low_memory)) return "the host has too little memory";
   return has(impairment::restart_loop) ? "the process keeps restarting" : "";

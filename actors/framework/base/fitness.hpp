@@ -48,7 +48,7 @@ public:
 
 private:
   friend class impairment_flag;
-  std::array<std::atomic<int>, 4> counts_{};
+  std::array<std::atomic<int>, 5> counts_{};
   reloadable<std::set<std::uint64_t>> impaired_peers_;
   reloadable<host_ranking> ranking_;
   std::atomic<bool> is_stopping_{false};

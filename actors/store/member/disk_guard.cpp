@@ -43,6 +43,7 @@ void disk_guard::tick(std::chrono::nanoseconds interval) {
 
 void disk_guard::report_syncs() {
   stalled_.set(rating_.is_stalled());
+  hung_.set(rating_.is_hung());
   const bool is_hung = rating_.is_hung() && !active(policies::mutations::bug::unreported_disk);
   if (std::exchange(reported_hung_, is_hung) != is_hung)
     problems_.set(health::disk_unresponsive, subject_, is_hung ? "a write to the store's log has not returned" : "");

@@ -37,7 +37,8 @@ private:
   const store_config& config_;
   membership_admin& membership_;
   std::shared_ptr<host_fitness> host_;
-  impairment_flag stalled_{host_, impairment::disk_hung}, full_{host_, impairment::disk_full};
+  impairment_flag stalled_{host_, impairment::disk_stalled}, hung_{host_, impairment::disk_hung};
+  impairment_flag full_{host_, impairment::disk_full};
   health::reporter problems_;
   std::string subject_, loss_;
   policies::cluster::sync_rating rating_;

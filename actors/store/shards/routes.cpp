@@ -10,7 +10,8 @@ using policies::cluster::member_fitness;
 
 bool member_router::has_impaired_disk() const {
   const auto& fitness = *host_.env->fitness();
-  return fitness.has(impairment::disk_hung) || fitness.has(impairment::disk_full);
+  return fitness.has(impairment::disk_hung) || fitness.has(impairment::disk_stalled) ||
+         fitness.has(impairment::disk_full);
 }
 
 bool member_router::is_withdrawn(std::uint32_t shard, const candidate& local) const {

@@ -9,6 +9,7 @@ enum class impairment : std::uint8_t {
   disk_full,    ///< The store has no room for ordinary writes.
   low_memory,   ///< The cluster's data does not fit the host's memory budget.
   restart_loop, ///< The process keeps ending unexpectedly.
+  disk_stalled, ///< Syncs take too long for the store. Pods are not affected unless the disk also hangs.
 };
 
 } // namespace troupe::policies::health

@@ -68,6 +68,8 @@ TEST_F(eviction_manager_test, a_disk_that_fills_at_once_loses_old_images_but_not
 TEST_F(eviction_manager_test, an_impaired_disk_causes_disk_pressure_at_once_but_no_eviction) {
   start();
   create_pod("{}", "kept");
+  impairment_flag busy(env->fitness(), impairment::disk_stalled);
+  busy.set(true); // This alone causes no pressure.
   for (const auto fault : {impairment::disk_hung, impairment::disk_full}) {
     impairment_flag flag(env->fitness(), fault);
     flag.set(true);
