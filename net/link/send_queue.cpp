@@ -16,8 +16,8 @@ struct congestion_table {
 };
 
 congestion_table& congestion() {
-  static congestion_table table;
-  return table;
+  static auto* const table = new congestion_table; // Never destroyed, because links can close while the process exits.
+  return *table;
 }
 
 } // namespace

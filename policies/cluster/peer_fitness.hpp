@@ -12,7 +12,7 @@ enum class fitness_notice : std::uint8_t {
   reporting,       ///< The node's process publishes notices.
   stopping,        ///< The process stops on purpose.
   impaired,        ///< The node has an impairment.
-  no_quorum,       ///< The control-plane node cannot read the store.
+  no_quorum,       ///< The node cannot read the store. A control-plane node also reports this of a stuck worker.
   restarting,      ///< From a peer: the node is in a restart loop.
   impaired_worker, ///< From a control-plane node: repeats `impaired`, because workers have no links to each other.
 };

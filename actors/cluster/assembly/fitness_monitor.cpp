@@ -25,6 +25,40 @@ using fitness_monitor_actor = caf::typed_actor<
     /// The impairments of this host may have changed.
     caf::reacts_to<fitness_changed_atom>>;
 
+constexpr caf::timespan peer_ping_timeout = 3 * store::quorum_probe::interval;
+
+using worker_pinger_actor = caf::typed_actor<
+    /// Pings the worker.
+    caf::replies_to<status_atom>::with<bool>>;
+
+/// Keeps the monitor out of reach, because a worker can address any actor that has written to it.
+struct worker_pinger_state {
+  static inline const char* name = "worker_pinger";
+  using self_pointer = stateful<worker_pinger_state, worker_pinger_actor::base>*;
+  explicit worker_pinger_state(self_pointer s) : self(s) {}
+
+  task<bool> ping() {
+    const bool response = co_await self->request(target, peer_ping_timeout, status_atom::value).as<bool>();
+    co_return response;
+  }
+
+  self_pointer self;
+  caf::actor target;
+};
+
+worker_pinger_actor::behavior_type worker_pinger(worker_pinger_state::self_pointer self, const caf::actor& owner,
+                                                 const caf::actor& target) {
+  self->state.target = target;
+  self->monitor(owner);
+  self->monitor(target);
+  self->set_down_handler([self](caf::down_msg&) { self->quit(); });
+  tell_state(self, [self] { return api::json::object{{"target", self->state.target.id()}}; });
+  return {[self](status_atom) -> caf::result<bool> {
+    if (const auto& sender = self->current_sender(); !sender || sender->node() != self->node()) return false;
+    return self->respond_with(self->state.ping());
+  }};
+}
+
 /// It sends messages only to control-plane nodes, so a worker cannot address it.
 struct fitness_monitor_state {
   static inline const char* name = "fitness_monitor";
@@ -42,13 +76,14 @@ struct fitness_monitor_state {
     std::string subject;
     bool control_plane = false, serves_api = false, is_candidate = false;
     caf::actor presence; ///< Null without a link
+    caf::actor pinger;   ///< Only for a worker that can hold a Lease
   };
 
   void members_changed(const node_list& nodes);
   void watch_peer(std::uint64_t id);
   void forget_peer(std::uint64_t id);
   void notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider);
-  void probe_servers();
+  void probe_peers();
   void ping(std::uint64_t id, const caf::actor& target);
   void schedule_update();
   void update();
@@ -70,9 +105,10 @@ struct fitness_monitor_state {
   std::map<std::uint64_t, host_rank> ranks; ///< As the directory knows them
   store::store_actor member;
   store::quorum_probe quorum;
-  bool has_several_servers = false; ///< Otherwise no host could take over, so nothing is probed.
+  bool has_several_servers = false; ///< Otherwise no host could take over, so no server is probed.
+  bool has_probes = false;
   bool is_update_due = false;
-  actor_timer probe_timer{self->core(), "probe_servers", [this] { probe_servers(); }};
+  actor_timer probe_timer{self->core(), "probe_peers", [this] { probe_peers(); }};
   actor_timer restart_timer{self->core(), "check_restarts", [this] { update(); }};
 };
 
@@ -95,7 +131,9 @@ void fitness_monitor_state::members_changed(const node_list& nodes) {
   for (const auto id : obsolete)
     forget_peer(id);
   has_several_servers = std::ranges::count_if(nodes, [](const auto& n) { return n.control_plane && !n.removed; }) > 1;
-  if (has_several_servers) probe_timer.start(store::quorum_probe::interval);
+  const bool has_candidates = std::ranges::any_of(peers, [](const auto& each) { return each.second.is_candidate; });
+  has_probes = has_several_servers || (own.control_plane && has_candidates);
+  if (has_probes) probe_timer.start(store::quorum_probe::interval);
   schedule_update();
 }
 
@@ -103,6 +141,8 @@ void fitness_monitor_state::watch_peer(std::uint64_t id) {
   const dependencies needs(self, directory);
   needs.watch(roles::presence(id), [this, id](const caf::actor& provider) {
     peers.at(id).presence = provider;
+    if (const auto old = std::exchange(peers.at(id).pinger, nullptr))
+      self->send_exit(old, caf::exit_reason::user_shutdown);
     peers.at(id).unanswered_pings = 0;
     schedule_update();
   });
@@ -136,23 +176,25 @@ void fitness_monitor_state::notice_changed(std::uint64_t id, fitness_notice noti
 }
 
 /// An I/O thread sends the heartbeats of a link, so they continue while all actors of a process are blocked.
-void fitness_monitor_state::probe_servers() {
-  if (has_several_servers) probe_timer.start(store::quorum_probe::interval);
+void fitness_monitor_state::probe_peers() {
+  if (has_probes) probe_timer.start(store::quorum_probe::interval);
   if (has_several_servers && own.control_plane)
     quorum.tick(self->core(), member);
   else
     quorum.confirm();
   for (auto& [id, peer] : peers) {
-    const bool is_probed = has_several_servers && peer.control_plane && peer.presence;
+    const bool is_probed = peer.presence && (peer.control_plane ? has_several_servers : peer.is_candidate);
     peer.unanswered_pings = is_probed ? peer.unanswered_pings + 1 : 0;
-    if (is_probed) ping(id, peer.presence);
+    if (!is_probed) continue;
+    if (!peer.control_plane && !peer.pinger)
+      peer.pinger = any_actor(self->spawn(worker_pinger, self->core().subscriber(), peer.presence)).handle();
+    ping(id, peer.control_plane ? peer.presence : peer.pinger);
   }
   update();
 }
 
 void fitness_monitor_state::ping(std::uint64_t id, const caf::actor& target) {
-  const caf::timespan timeout = 3 * store::quorum_probe::interval;
-  self->request(target, timeout, status_atom::value)
+  self->request(target, peer_ping_timeout, status_atom::value)
       .then(
           [this, id](bool) {
             if (const auto found = peers.find(id); found != peers.end()) found->second.unanswered_pings = 0;
@@ -182,6 +224,8 @@ void fitness_monitor_state::update() {
     }
     if (!peer.control_plane && peer.is_candidate && peer.notices.contains(fitness_notice::impaired))
       wanted.insert(notice_role(id, fitness_notice::impaired_worker));
+    if (!peer.control_plane && peer.is_stuck() && !quorum.lost())
+      wanted.insert(notice_role(id, fitness_notice::no_quorum));
     problems.set(health::node_restarting, peer.subject,
                  is_looping ? "the node's process has exited unexpectedly at least three times in a row" : "");
     // Only the quorum shows that the fault is not on this side of the link.

@@ -120,8 +120,11 @@ void election_state::stop() {
 
 void election_state::rank_candidates() {
   std::map<std::string, host_rank> others;
-  for (const auto& [id, identity] : peers)
-    if (present.contains(id)) others[identity] = env->fitness()->rank_of(id);
+  for (const auto& [id, identity] : peers) {
+    // Workers have no links to each other, but the control plane reports those that are unfit.
+    const auto rank = env->fitness()->rank_of(id);
+    if (present.contains(id) || rank != host_rank::fit) others[identity] = rank;
+  }
   elector->set_ranks(env->fitness()->rank_of(config.node_id), std::move(others));
 }
 

@@ -86,7 +86,7 @@ public:
   /// The process of that identity ended, or the link to it did; it came back.
   void process_gone(const std::string& identity, instant now);
   void process_back(const std::string& identity) { gone_.erase(identity); }
-  /// Sets the ranks of this candidate and, by identity, of the others that are linked.
+  /// Sets the ranks of this candidate and, by identity, of the others that are linked or known to be unfit.
   void set_ranks(health::host_rank rank, std::map<std::string, health::host_rank> others) {
     rank_ = rank;
     other_ranks_ = std::move(others);

@@ -127,6 +127,26 @@ TEST_F(load_balancer_test, an_address_moves_from_a_silent_node_in_time_and_from_
   EXPECT_EQ(holders().size(), 2u) << holders();
 }
 
+TEST_F(load_balancer_test, an_impaired_host_releases_the_virtual_ip_only_if_another_server_is_fit) {
+  call(apiserver::create(apiserver::admin(), namespaces,
+                         object(R"({"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system"}})")));
+  const presence_maker open = [on = lan](net::lan::presence::listener heard) {
+    return std::unique_ptr<net::lan::presence>(new simulated_presence(on, "s1", std::move(heard)));
+  };
+  const auto vip = own(spawn_vip_speaker(sys, env, dir, {"c", "s1", {}, open}));
+  actors::notify(vip, nodes_atom::value, share(node_list{{1, "s1", true}}));
+  impairment_flag hung(env->fitness(), impairment::disk_hung);
+  hung.set(true);
+  pass(5s);
+  EXPECT_EQ(holders(), "s1");
+  env->fitness()->set_ranking({{}, true});
+  pass(2s);
+  EXPECT_EQ(holders(), "");
+  hung.set(false);
+  pass(5s);
+  EXPECT_EQ(holders(), "s1");
+}
+
 TEST_F(load_balancer_test, reports_failing_probes_of_the_virtual_ip) {
   const presence_maker open = [on = lan](net::lan::presence::listener heard) {
     return std::unique_ptr<net::lan::presence>(new simulated_presence(on, "n1", std::move(heard)));

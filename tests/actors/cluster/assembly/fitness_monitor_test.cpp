@@ -47,6 +47,21 @@ TEST_F(fitness_monitor_test, a_worker_uses_the_server_with_the_best_rank) {
   EXPECT_TRUE(is_provider(1, "apiserver"));
 }
 
+TEST_F(fitness_monitor_test, a_sole_server_detects_a_stuck_worker_that_can_hold_a_lease) {
+  node_list nodes{{1, "a", true}, {3, "w", false}};
+  nodes[1].placed.emplace().components = {policies::cluster::component::scheduler};
+  const auto server_env = environment::simulated(2, sys, env->now());
+  const auto monitor = own(spawn_fitness_monitor(*self.ptr(), server_env, dir, {1, "a", true}));
+  actors::notify(monitor, nodes_atom::value, share(nodes));
+  stuck = 3;
+  pass(std::chrono::seconds(9));
+  EXPECT_EQ(server_env->fitness()->rank_of(3), host_rank::unavailable);
+  EXPECT_TRUE(is_provider(1, "fitness/3/no-quorum"));
+  stuck = 0;
+  pass(std::chrono::seconds(5));
+  EXPECT_EQ(server_env->fitness()->rank_of(3), host_rank::fit);
+}
+
 TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_back) {
   stuck = 1;
   pass(std::chrono::seconds(5));
