@@ -62,6 +62,11 @@ api::status cache_not_ready(const std::string& type) {
   return api::service_unavailable("the cache of " + type + " is not ready");
 }
 
+api::status cache_suspended(const std::string& type) {
+  return api::service_unavailable("admission needs " + type +
+                                  ", which do not fit into this server's memory budget; delete some, or retry later");
+}
+
 cache_client::cache_client(worker_env& env, dependencies needs, request_meter& meter)
     : env_(env), needs_(std::move(needs)), meter_(meter),
       follower_([this](const std::string& type) { follow(type); },

@@ -84,5 +84,6 @@ private:
 };
 
 [[nodiscard]] api::status cache_not_ready(const std::string& type);
+[[nodiscard]] api::status cache_suspended(const std::string& type);
 
 } // namespace troupe::actors::apiserver

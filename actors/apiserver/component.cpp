@@ -25,7 +25,9 @@ std::optional<supervisor::child_spec> cache_child(const environment_ptr& env,
   const auto type =
       api::parse_group_resource(std::string_view(role).substr((cache ? cache_prefix : informer_prefix).size()));
   if (!env->types()->find_stored(type)) return std::nullopt;
-  if (!cache) return child_of(role, informer::informer, informer::informer_config{.type = type}, directory);
+  if (!cache)
+    return child_of(role, informer::informer, informer::informer_config{.type = type, .cache_budget = env->memory()},
+                    directory);
   config.type = type;
   config.sharded = true;
   config.env = env;

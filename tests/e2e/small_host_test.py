@@ -12,7 +12,7 @@ import pathlib
 import re
 
 from api_client import Connection, tls_of
-from fleet import API_PORT, Fleet
+from fleet import API_PORT, Fleet, three
 from harness import Skipped, deployment, expect, expect_equal, expect_not_in, wait_for
 from hosts import Hosts
 from long_tests import long_only
@@ -32,6 +32,14 @@ class MemoryCgroup:
         if (swap := self.path / ("memory.swappiness" if v1 else "memory.swap.max")).exists():
             swap.write_text("0")
 
+    def confine(self, fleet, host, limit=LIMIT):
+        """Applies from the next start of the host's node."""
+        self.limit_file.write_text(str(limit))
+        launcher = pathlib.Path(fleet.hosts.home, "limited")
+        launcher.write_text(f'#!/bin/sh -e\necho 0 >"{self.path}/cgroup.procs"\nexec "{fleet.bench.troupe}" "$@"\n')
+        launcher.chmod(0o755)
+        fleet.programs[host] = launcher
+
     def close(self):
         wait_for("an empty cgroup", lambda: not (self.path / "cgroup.procs").read_text())
         self.path.rmdir()
@@ -41,10 +49,7 @@ class SmallNode:
     def __init__(self, bench, hosts, cgroup):
         self.host, self.cgroup, self.process = hosts[0], cgroup, None
         self.fleet = Fleet(bench, hosts, flags=["--hollow-nodes=10"])
-        launcher = pathlib.Path(hosts.home, "limited")
-        launcher.write_text(f'#!/bin/sh -e\necho 0 >"{cgroup.path}/cgroup.procs"\nexec "{bench.troupe}" "$@"\n')
-        launcher.chmod(0o755)
-        self.fleet.programs[self.host] = launcher
+        cgroup.confine(self.fleet, self.host)
         self.k = self.fleet.kubectl(self.host)
 
     def restart(self, limit=LIMIT):
@@ -218,3 +223,60 @@ def test_a_type_that_does_not_fit_can_be_deleted(c):
         node.wait("a suspended type", lambda: "do not fit" in node.problems())
         expect_equal(node.request("DELETE", path)[0], 200)
         node.expect_healthy()
+
+
+def create_object(api, resource, metadata, **fields):
+    code, response = api.request("POST", f"/api/v1/namespaces/default/{resource}", {"metadata": metadata, **fields})
+    expect(code == 201, response)
+
+
+@long_only("capacity.the_smallest_host_limits_the_largest_namespace")
+def test_an_outgrown_server_survives_and_restricts_no_writes(c):
+    with contextlib.closing(MemoryCgroup()) as cgroup, Hosts(3) as hosts:
+        fleet, small = three(c, hosts), hosts[2]
+        fleet.processes[small].stop()
+        with contextlib.closing(fleet.api(hosts[0], seconds=SLOW)) as api:
+            for n in range(1500):
+                metadata = {"name": f"s{n}", "labels": {"big": "yes"}, "annotations": {"a": os.urandom(50_000).hex()}}
+                create_object(api, "services", metadata, spec={"clusterIP": "None"})
+            cgroup.confine(fleet, small, 160 << 20)
+            process = fleet.start(small, "node")
+            process.says("NearMemoryBudget", SLOW)
+
+            def is_suspended():
+                return "do not fit" in fleet.of(small, "inspect", "problems")
+
+            wait_for("a suspended type", is_suspended, SLOW)
+            for n in range(200):
+                create_object(api, "configmaps", {"name": f"c{n}"})
+            expect_equal(api.request("DELETE", "/api/v1/namespaces/default/services?labelSelector=big")[0], 200)
+            wait_for("the type to load", lambda: not process.running() or not is_suspended(), SLOW)
+            expect(process.running(), process.tail())
+
+
+@long_only("capacity.the_smallest_host_limits_the_largest_namespace")
+def test_a_small_worker_survives_a_large_offline_state(c):
+    with contextlib.closing(MemoryCgroup()) as cgroup, Hosts(2) as hosts:
+        fleet, small = Fleet(c, hosts), hosts[1]
+        fleet.up(hosts[0])
+        cgroup.confine(fleet, small)
+        process = fleet.join(small, roles="worker")
+
+        def run_pod(name):
+            volumes = [{"name": f"v{n}", "configMap": {"name": f"{name}-{n}"}} for n in range(5)]
+            spec = {"nodeName": small.name, "containers": [{"name": "c", "image": "app"}], "volumes": volumes}
+            with contextlib.closing(fleet.api(hosts[0], seconds=SLOW)) as api:
+                for volume in volumes:
+                    create_object(api, "configmaps", volume["configMap"], data={"a": os.urandom(450_000).hex()})
+                create_object(api, "pods", {"name": name}, spec=spec)
+            fleet.kubectl(hosts[0]).run("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=120s", timeout=SLOW)
+
+        for number in range(16):
+            run_pod(f"p{number}")
+        saved = pathlib.Path(small.data, "offline-state")
+        wait_for("the offline state", lambda: saved.exists() and saved.stat().st_size > 72_000_000, 120)
+        expect(process.running(), process.tail())
+        process.kill()
+        process.wait()
+        fleet.again(small)
+        run_pod("afterwards")

@@ -109,6 +109,17 @@ bool failed_open(const webhooks::verdict& verdict) {
                              [](auto& each) { return each.first.starts_with("failed-open."); });
 }
 
+/// Whether an administrator deletes an object of a type that does not fit into memory.
+bool frees_suspended_type(const operation& op, const authorizer& access, const memory_budget& budget) {
+  if (op.what->what != verb::remove || !budget.is_suspended(op.type->storage.text())) return false;
+  policies::authorization::attributes everything;
+  everything.who = {op.what->who.name, op.what->who.uid, op.what->who.groups};
+  everything.verb = "*";
+  everything.api_group = "*";
+  everything.resource = "*";
+  return access.allow(everything).has_value();
+}
+
 bool writes_scale(const operation& op) { return op.sub && op.sub->name == "scale"; }
 
 object_handle as_requested(const operation& op, const object_handle& stored) {
@@ -191,6 +202,8 @@ dynamic_admission::read_parameters(const operation& op, const admission_policy::
   const descriptor_ptr type(types, source->type);
   const watch_cache::list_query wanted{.where = {source->ns, source->name}, .at_least = 0, .accepts_partial = true};
   auto all = co_await caches_.try_list(type->storage, wanted);
+  if (!all && env_.config().env->memory()->is_suspended(type->storage.text()))
+    throw status_error{cache_suspended(type->storage.text())};
   if (!all) co_return failure(fmt::format("paramKind kind `{}` not yet synced to use for admission", type->gvk.kind));
   if (!type->custom) { // Only selected objects are loaded, unless a conversion could change their labels.
     const auto chosen = admission_policy::choose_parameters(bound, {all->items.begin(), all->items.end()});
@@ -244,9 +257,14 @@ task<> dynamic_admission::consult(const operation_ptr& op, const admitter& targe
     co_await change_version(*op, version, op->type, changed);
     result.changed = changed[0].pointer();
   } catch (const status_error& error) {
-    // A failed conversion denies the request, whatever the failurePolicy is.
+    // A failed conversion or suspended parameters deny the request, whatever the failurePolicy is.
     result = webhooks::verdict();
-    result.refusal.emplace().message = error.status.message;
+    if (target.hook || error.status.code != 503)
+      result.refusal.emplace().message = error.status.message;
+    else if (frees_suspended_type(*op, authorizer_, *env_.config().env->memory()))
+      result.notes.warnings.push_back("an admission policy was skipped: " + error.status.message);
+    else
+      result.refusal = error.status;
   }
   op->notes.warnings.insert(op->notes.warnings.end(), result.notes.warnings.begin(), result.notes.warnings.end());
   op->notes.annotations.merge(result.notes.annotations);

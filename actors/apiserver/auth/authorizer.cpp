@@ -1,5 +1,6 @@
 #include "actors/apiserver/auth/authorizer.hpp"
 #include "actors/framework/base/error.hpp"
+#include <algorithm>
 
 namespace troupe::actors::apiserver {
 
@@ -11,8 +12,16 @@ void authorizer::follow(const dependencies& needs) {
                  [this, type](const informer::dated_informer_actor& provider) { rbac_informers_[type] = provider; });
 }
 
+bool authorizer::is_graph_stale() const {
+  const auto& budget = *env_.config().env->memory();
+  const auto is_suspended = [&budget](const auto& type) { return budget.is_suspended(type.text()); };
+  return budget.has_suspended_types() && std::ranges::any_of(reference_view::types(), is_suspended);
+}
+
 api::result<void> authorizer::allow(const policies::authorization::attributes& wanted) const {
   auto ok = apiserver::authorize(wanted, rules());
+  if (!ok && wanted.who.name.starts_with("system:node:") && is_graph_stale())
+    return api::failure(api::service_unavailable("this server has too little memory to authorize nodes; retry later"));
   if (ok || rbac_.complete()) return ok;
   return api::failure(api::service_unavailable("RBAC rules are not loaded yet; retry in a moment"));
 }
@@ -22,7 +31,7 @@ task<api::result<void>> authorizer::decide(const authorization::attributes& want
   if (ok || !providers_.knows_rights() || !rbac_.complete()) co_return ok;
   const auto verdict = co_await providers_.authorize(wanted, who);
   if (verdict.outcome == authorization::decision::allow) co_return api::result<void>();
-  if (verdict.reason.empty()) co_return ok;
+  if (verdict.reason.empty() || ok.error().code == 503) co_return ok;
   co_return api::failure(authorization::forbidden_status(wanted, verdict.reason));
 }
 

@@ -24,8 +24,10 @@ public:
     access_view::takes(update.type) ? rbac_.apply(update) : references_.apply(update);
   }
   [[nodiscard]] bool has_rules() const { return rbac_.complete(); }
-  [[nodiscard]] bool ready() const { return references_.complete() && rbac_.complete(); }
-  [[nodiscard]] authorization::authorization_view rules() const { return {&rbac_.roles, &references_.graph}; }
+  [[nodiscard]] bool ready() const { return (references_.complete() || is_graph_stale()) && rbac_.complete(); }
+  [[nodiscard]] authorization::authorization_view rules() const {
+    return {&rbac_.roles, is_graph_stale() ? &empty_graph_ : &references_.graph};
+  }
 
   /// Asks the built-in authorizers. A denial is 403, or 503 until all RBAC rules are loaded.
   [[nodiscard]] api::result<void> allow(const authorization::attributes& wanted) const;
@@ -40,12 +42,14 @@ public:
   task<> await_current_rules();
 
 private:
+  [[nodiscard]] bool is_graph_stale() const;
   task<> await_informer(const api::group_resource& type);
 
   worker_env& env_;
   provider_client& providers_;
   access_view rbac_;
   reference_view references_;
+  authorization::node_graph empty_graph_;
   std::map<api::group_resource, informer::dated_informer_actor> rbac_informers_;
 };
 

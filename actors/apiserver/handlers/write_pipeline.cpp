@@ -42,6 +42,19 @@ api::result<void> check_settings(const write& x, const server_context& server,
   return server.validate_settings(*x.body, x.op->type->storage.resource == "secrets");
 }
 
+/// Rejects a write that admission might check against outdated objects. Deletions and most updates depend only on
+/// namespaces, which are never suspended.
+api::result<void> require_current_view(const write& x, const memory_budget& budget) {
+  if (!budget.has_suspended_types()) return {};
+  static const std::set<std::string> checked_updates{"pods", "persistentvolumeclaims", "services",
+                                                     "priorityclasses.scheduling.k8s.io"};
+  if (x.current && (x.op->what->subresource == "status" || !checked_updates.contains(x.op->type->storage.text())))
+    return {};
+  for (const auto& type : admission_view::types())
+    if (budget.is_suspended(type.text())) return api::failure(cache_suspended(type.text()));
+  return {};
+}
+
 std::vector<pipeline::newer_feature> features_to_check(const write& x) {
   if (x.op->type->custom) return {};
   auto features = pipeline::added_features(x.op->type->storage_kind.kind, *x.body, x.old_body());
@@ -60,6 +73,7 @@ void write_pipeline::run(const write_ptr& x, stage from) {
   const auto resume_after = [&](task<> step, stage next) { run_task(x->op, run_after(x, std::move(step), next)); };
   switch (from) {
   case stage::begin:
+    if (auto ok = require_current_view(*x, *env_.config().env->memory()); !ok) return op.fail(ok.error());
     if (!x->current && !op.dry_run) x->creatable = policies::strategy::check_creatable(body);
     if (auto ok = pipeline::begin(x->context, body, x->old()); !ok) return op.fail(ok.error());
     if (auto missing = missing_references(*x)) return resume_after(look_up(*x, std::move(*missing)), stage::mutate);
@@ -129,6 +143,7 @@ void write_pipeline::write_object(const operation_ptr& op, const object_handle& 
 task<api::json::object> write_pipeline::admit_posted(const operation_ptr& op, api::json::object body,
                                                      const object_handle& pod) {
   write x(op, object_handle(), std::move(body), view_, env_, permissions_of(*op));
+  value_or_throw(require_current_view(x, *env_.config().env->memory()));
   // No informer delivers pods to admission.
   if (pod) x.found.add(policies::admission::types::pods, pod.pointer());
   auto missing = missing_references(x);

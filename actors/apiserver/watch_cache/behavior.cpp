@@ -29,10 +29,7 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
   s.body_memory = memory_account("recent_bodies", config.type.text());
   s.health = health::reporter(*self);
   s.config = std::move(config);
-  // Access control must never use outdated rules.
-  const auto& group = s.config.type.group;
-  if (s.config.env && group != "rbac.authorization.k8s.io" && group != "admissionregistration.k8s.io")
-    s.guard.attach(s.config.env->memory(), s.config.type.text());
+  if (s.config.env) s.guard.attach(s.config.env->memory(), s.config.type.text());
   s.directory = directory;
   s.objects = metrics::instruments::instance().count(
       {"apiserver_storage_objects", "gauge",

@@ -169,6 +169,7 @@ struct capacity_monitor_state {
   std::unique_ptr<impairment_flag> low_memory;
   std::map<std::uint64_t, capacity::server_limits> duties; ///< Of each API server, without the limits
   std::size_t store_hosts = 0;
+  std::uint64_t machine_memory = 0; ///< The kernel's limit, or the budget if that is unknown
   caf::actor placement;
   std::map<std::uint64_t, peer> peers;
   instant next_refresh{}, next_tick{};
@@ -209,6 +210,9 @@ void capacity_monitor_state::read_limits() {
   const bool known = update_memory_limit(*budget, config.options, *config.probe);
   problems.set(health::capacity_unknown, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
   memory.state.limit = budget->limit();
+  machine_memory = memory.state.limit;
+  if (config.options.memory > 0)
+    machine_memory = std::max<std::uint64_t>(machine_memory, config.probe->memory_limit().bytes);
 }
 
 void capacity_monitor_state::update_quota() {
@@ -258,6 +262,8 @@ void capacity_monitor_state::report(const tracked_limit& tracked) const {
   auto found = capacity_problem(tracked.problem, state, config.serves_api && !tracked.can_outgrow);
   if (&tracked == &memory && !suspended.empty())
     found.cause += "; these types do not fit, so the node does not see their changes: " + text::join(suspended, ", ");
+  if (&tracked == &memory && budget->is_suspended("pods"))
+    found.cause += "; its NetworkPolicy rules use outdated labels and addresses of pods";
   if (tracked.can_outgrow) found.cause += "; larger nodes keep accepting writes";
   problems.raise(std::move(found));
 }
@@ -288,7 +294,9 @@ void capacity_monitor_state::publish() {
   // A host whose limit restricts no writes must stop earlier, because the data keeps growing.
   auto cache_level = memory.can_outgrow ? pressure::high : pressure::critical;
   if (!config.serves_api) cache_level = pressure::full;
-  budget->set_cache_limit(threshold(capacity::resource::memory, memory.state.limit, cache_level));
+  // A server that has no replacement suspends a type only to avoid being killed.
+  const auto cache_base = cache_level == pressure::critical ? machine_memory : memory.state.limit;
+  budget->set_cache_limit(threshold(capacity::resource::memory, cache_base, cache_level));
 
   std::vector<capacity::restriction> all;
   for (const auto& server : servers)

@@ -87,16 +87,18 @@ void memory_budget::count_growth(std::int64_t bytes) {
 
 std::vector<std::string> memory_budget::suspended_types() const {
   const std::scoped_lock lock(mutex_);
-  return {suspended_.begin(), suspended_.end()};
+  const std::set<std::string> distinct(suspended_.begin(), suspended_.end());
+  return {distinct.begin(), distinct.end()};
 }
 
 bool memory_budget::is_suspended(const std::string& type) const {
+  if (!has_suspended_) return false;
   const std::scoped_lock lock(mutex_);
   return suspended_.contains(type);
 }
 
 void cache_guard::attach(std::shared_ptr<memory_budget> budget, std::string type) {
-  budget_ = std::move(budget);
+  if (policies::capacity::may_suspend(type)) budget_ = std::move(budget);
   type_ = std::move(type);
 }
 
@@ -118,13 +120,22 @@ std::chrono::nanoseconds cache_guard::suspend(instant now) {
     return std::clamp<std::chrono::nanoseconds>(10 * (now - load_began_), shortest, longest);
   const std::scoped_lock lock(budget_->mutex_);
   budget_->suspended_.insert(type_);
+  budget_->has_suspended_ = true;
   return shortest;
+}
+
+void cache_guard::share_suspension() {
+  if (!budget_ || is_suspended_) return;
+  const std::scoped_lock lock(budget_->mutex_);
+  is_suspended_ = budget_->suspended_.contains(type_);
+  if (is_suspended_) budget_->suspended_.insert(type_);
 }
 
 void cache_guard::resume() {
   if (!std::exchange(is_suspended_, false)) return;
   const std::scoped_lock lock(budget_->mutex_);
   budget_->suspended_.erase(budget_->suspended_.find(type_));
+  budget_->has_suspended_ = !budget_->suspended_.empty();
 }
 
 type_usage::type_usage(std::shared_ptr<memory_budget> budget, std::string type)

@@ -40,6 +40,7 @@ public:
   [[nodiscard]] policies::capacity::memory_reading reading() const noexcept { return {limit_, used_, cache_limit_}; }
   /// The resource types that this host does not follow, because they do not fit. See `cache_guard`.
   [[nodiscard]] std::vector<std::string> suspended_types() const;
+  [[nodiscard]] bool has_suspended_types() const noexcept { return has_suspended_; }
   [[nodiscard]] bool is_suspended(const std::string& type) const;
 
   /// The sums over all `type_usage` objects.
@@ -62,7 +63,7 @@ private:
 
   std::atomic<std::uint64_t> limit_{default_limit}, used_{0}, cache_limit_{default_limit};
   std::atomic<pressure_level> pressure_{pressure_level::none};
-  std::atomic<bool> paused_{false}, restricted_{false};
+  std::atomic<bool> paused_{false}, restricted_{false}, has_suspended_{false};
   std::atomic<std::int64_t> until_wake_{0};
   mutable std::mutex mutex_;
   std::string source_ = "default";
@@ -91,6 +92,8 @@ public:
   [[nodiscard]] bool admits_load(std::size_t loaded_bytes);
   /// Call it only after a rejection. Returns the delay until the next load.
   [[nodiscard]] std::chrono::nanoseconds suspend(instant now);
+  /// If another guard has suspended the type, keeps it suspended until this one resumes too.
+  void share_suspension();
   void resume();
   [[nodiscard]] bool is_suspended() const { return is_suspended_; }
 

@@ -208,6 +208,10 @@ void informer_state::suspend() {
 }
 
 void informer_state::list_failed(const caf::error& e) {
+  if (code_of(e) != errc::storage_failed)
+    guard.share_suspension();
+  else if (config.cache_budget)
+    guard.resume(); // The cache has loaded the type.
   // A cache that was just created needs a moment to load.
   if (failures == 1) spdlog::warn("informer: list_failed type={} error=\"{}\"", config.type.text(), text_of(e));
   report_failure(e);
@@ -462,7 +466,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
-  self->state.guard.attach(settings.budget, type);
+  self->state.guard.attach(settings.budget ? settings.budget : settings.cache_budget, type);
   if (settings.resumes) self->state.schedule_bookmark();
   auto role = roles::watch_cache_of(type);
   if (!settings.cache_role.empty()) role = typed_role<watch_cache::watch_cache_actor>(settings.cache_role);

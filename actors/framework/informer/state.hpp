@@ -33,6 +33,8 @@ struct informer_config {
   bool drops_bodies = false;
   /// Limits the objects from another host. While memory is short, large ConfigMaps and Secrets become partial.
   std::shared_ptr<memory_budget> budget = nullptr;
+  /// The budget of a cache on this host. A type that it suspends stays suspended until the informer has listed it.
+  std::shared_ptr<memory_budget> cache_budget = nullptr;
 };
 
 using tables_by_node = std::map<std::string, api::object_table, std::less<>>;

@@ -72,6 +72,12 @@ bool can_outgrow(const server_limits& host, const restriction& limit, const std:
   return is_memory ? 2 * larger >= servers.size() : 2 * larger > store_hosts;
 }
 
+bool may_suspend(std::string_view type) {
+  const auto group = type.substr(std::min(type.find('.'), type.size()));
+  return group != ".rbac.authorization.k8s.io" && group != ".admissionregistration.k8s.io" && type != "namespaces" &&
+         type != "networkpolicies.networking.k8s.io" && type != "podpeers.troupe.dev";
+}
+
 bool cache_allowance::admits(const memory_reading& memory, std::uint64_t bytes) {
   if (memory.used < memory.cache_limit || bytes < baseline_) baseline_ = bytes;
   return bytes <= baseline_ + negligible_growth(memory);
@@ -82,7 +88,9 @@ void cache_allowance::begin_load(const memory_reading& memory, std::uint64_t hel
   used_before_load_ = memory.used;
   retry_max_.reset();
   if (!is_retry) return;
-  const auto available = held_bytes + memory.cache_limit, taken = memory.used + (memory.limit / 16);
+  // A server that has no replacement must resume whenever it can. It rejects writes, so the type stops growing.
+  const bool is_needed = memory.cache_limit >= threshold(resource::memory, memory.limit, pressure::critical);
+  const auto available = held_bytes + memory.cache_limit, taken = memory.used + (is_needed ? 0 : memory.limit / 16);
   // A much smaller type also frees memory in its subscribers, which cannot be measured in advance.
   retry_max_ = std::max(held_bytes / 2, available - std::min(available, taken));
 }
@@ -91,7 +99,7 @@ bool cache_allowance::admits_load(const memory_reading& memory, std::uint64_t lo
   if (loaded_bytes <= negligible_growth(memory)) return true;
   // Objects that have changed are in memory twice until the load ends.
   const auto critical = threshold(resource::memory, memory.limit, pressure::critical);
-  if (memory.used > std::max(critical, used_before_load_) + (memory.limit / 32)) return false;
+  if (memory.used > std::max({critical, memory.cache_limit, used_before_load_}) + (memory.limit / 32)) return false;
   if (!retry_max_) return admits(memory, std::max(loaded_bytes, held_));
   baseline_ = loaded_bytes;
   return loaded_bytes <= *retry_max_;

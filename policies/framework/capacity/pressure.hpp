@@ -77,6 +77,9 @@ struct server_limits {
 [[nodiscard]] bool can_outgrow(const server_limits& host, const restriction& limit,
                                const std::vector<server_limits>& servers, std::size_t store_hosts);
 
+/// False for the types that define access, admission and network rules, which must never be outdated.
+[[nodiscard]] bool may_suspend(std::string_view type);
+
 struct memory_reading {
   std::uint64_t limit = 0, used = 0;
   std::uint64_t cache_limit = 0; ///< The usage at which caches must stop growing
@@ -87,7 +90,7 @@ class cache_allowance {
 public:
   [[nodiscard]] bool admits(const memory_reading& memory, std::uint64_t bytes);
   /// The load replaces objects of `held_bytes`, and shares those that are unchanged. `is_retry` is set if the type did
-  /// not fit before. It must then fit with room to spare.
+  /// not fit before. It must then fit with room to spare, unless caches may grow up to `critical`.
   void begin_load(const memory_reading& memory, std::uint64_t held_bytes, bool is_retry);
   [[nodiscard]] bool admits_load(const memory_reading& memory, std::uint64_t loaded_bytes);
 

@@ -83,6 +83,18 @@ TEST(outgrowing, needs_enough_servers_that_are_clearly_larger) {
   EXPECT_FALSE(outgrows_first(resource::storage, {100, 200, 200}, false));
 }
 
+TEST(outgrowing, a_server_without_a_replacement_resumes_just_below_its_limit) {
+  cache_allowance cache;
+  cache.begin_load({1280, 1090, 1100}, 500, true);
+  EXPECT_TRUE(cache.admits_load({1280, 1090, 1100}, 500));
+}
+
+TEST(outgrowing, never_suspends_security_rules) {
+  for (const auto* type : {"namespaces", "roles.rbac.authorization.k8s.io", "networkpolicies.networking.k8s.io"})
+    EXPECT_FALSE(may_suspend(type)) << type;
+  EXPECT_TRUE(may_suspend("services"));
+}
+
 TEST(outgrowing, stops_only_a_growing_cache_and_resumes_it_with_room_to_spare) {
   cache_allowance cache;
   EXPECT_TRUE(cache.admits({1280, 700, 800}, 500));
