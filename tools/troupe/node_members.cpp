@@ -118,7 +118,7 @@ int remove_nodes(const member_settings& s) {
     auto response = cluster->remove(path);
     while (!response && keeps_waiting_for_store(response.error(), started, default_store_wait))
       response = cluster->remove(path);
-    unwrap(std::move(response));
+    print_response_warning(unwrap(std::move(response)));
     if (!s.json()) fmt::print("node {} removed\n", name);
     fmt::print(stderr, "{}", warning);
     removed.emplace_back(name);

@@ -1,5 +1,6 @@
 #include "tools/troupe/placement_client.hpp"
 #include "policies/cluster/join/tolerance.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <thread>
@@ -13,6 +14,11 @@ constexpr auto placement_poll_interval = std::chrono::milliseconds(200);
 constexpr auto placement_request_timeout = std::chrono::seconds(45);
 
 } // namespace
+
+void print_response_warning(const api::json::object& response) {
+  if (const auto warning = api::string_at(response, {"warning"}); !warning.empty())
+    fmt::print(stderr, "warning: {}\n", text::escape_controls(warning));
+}
 
 bool keeps_waiting_for_store(const api_error& error, std::chrono::steady_clock::time_point started,
                              std::chrono::seconds timeout) {
@@ -74,7 +80,9 @@ api::json::object placement_client::list() {
 }
 
 std::int64_t placement_client::change(const policies::joining::placement_change& change) {
-  return api::int_at(request(policies::joining::encode(change)), {"generation"});
+  const auto response = request(policies::joining::encode(change));
+  print_response_warning(response);
+  return api::int_at(response, {"generation"});
 }
 
 void placement_client::wait_for(const std::string& node, std::int64_t generation, std::chrono::seconds timeout) {

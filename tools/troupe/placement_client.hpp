@@ -5,6 +5,9 @@
 
 namespace troupe::tools {
 
+/// Prints the `warning` of a response, if it has one.
+void print_response_warning(const api::json::object& response);
+
 /// Returns true, and prints the progress, if the server waits for a store replica and the request should be repeated.
 /// Throws a `command_error` once `timeout` has passed.
 [[nodiscard]] bool keeps_waiting_for_store(const api_error& error, std::chrono::steady_clock::time_point started,

@@ -56,7 +56,7 @@ task<> beacon_state::ensure_token() {
     if (token_there) break;
     auto token = new_token(config.token_id, config.token_secret, random);
     token.created = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
-    token.description = "created for 'troupe node --discover'";
+    token.description = policies::joining::discovery_token_description;
     store::mvcc::txn_request txn;
     replace(txn, policies::joining::token_record_key(token.id), 0, policies::joining::encode(token));
     const auto written = co_await shard.txn(std::move(txn)).or_error();

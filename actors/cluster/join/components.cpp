@@ -93,12 +93,20 @@ task<answer> component_service::list() const {
   co_return json_response(joining::describe_placement(view, leaders));
 }
 
+/// Returns a warning for the user, or an empty string.
+static task<std::string> require_moved_manifests(const registrar_context& context, const registry& all,
+                                                 std::uint64_t node) {
+  auto moved = co_await actors::cluster::hand_over_manifests(context, all, node);
+  co_return or_bad_request(std::move(moved));
+}
+
 task<answer> component_service::change(const question& request) const {
   const auto wanted = or_bad_request(joining::decode_placement_change(request.body));
   registry_session session(context_);
   store_handover handover(context_, session);
   joining::placement_view view;
   node_record planned;
+  std::string warning;
   bool releases_store = false;
   for (;;) {
     const auto all = co_await session.read();
@@ -117,7 +125,7 @@ task<answer> component_service::change(const question& request) const {
     if (!releases_store) {
       const auto removed = current->value.components() - planned.components();
       co_await actors::cluster::require_no_lost_settings(context_, planned.id, removed);
-      if (removed.has(component::apiserver)) co_await actors::cluster::hand_over_manifests(context_, all, planned.id);
+      if (removed.has(component::apiserver)) warning = co_await require_moved_manifests(context_, all, planned.id);
     }
     if (!releases_store && current->value.has(component::store) != planned.has(component::store)) {
       releases_store = !planned.has(component::store);
@@ -150,9 +158,10 @@ task<answer> component_service::change(const question& request) const {
           fmt::format("kubelet was removed from {}, but its Node could not be deleted ({}); try again", planned.name,
                       deleted.error())));
   }
-  const api::json::object body{{"node", planned.name},
-                               {"components", joining::component_names(planned.components())},
-                               {"generation", planned.placed ? planned.placed->generation : 0}};
+  api::json::object body{{"node", planned.name},
+                         {"components", joining::component_names(planned.components())},
+                         {"generation", planned.placed ? planned.placed->generation : 0}};
+  if (!warning.empty()) body["warning"] = warning;
   co_return json_response(body);
 }
 

@@ -44,6 +44,8 @@ struct registrar_config : registrar_keys {
   caf::timespan removal_delay{std::chrono::milliseconds(300)};
   /// So long a control-plane node that is taken out may need to give its vote away, and so often that is looked at.
   caf::timespan vote_patience{std::chrono::seconds(30)}, vote_interval{std::chrono::milliseconds(100)};
+  /// If set, all other discovery tokens are rejected. It is empty while discovery is off on this host.
+  std::optional<std::string> discovery_token_id{};
 };
 
 /// Tracks which members of shard 0 this process can reach.

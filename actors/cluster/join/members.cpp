@@ -25,10 +25,13 @@ api::status removed() {
 }
 
 /// Null unless the secret is right: a stranger learns nothing about tokens.
-const registry::entry<joining::token_record>* token_of(const registry& all, const joining::join_request& r) {
+const registry::entry<joining::token_record>* token_of(const registry& all, const joining::join_request& r,
+                                                       const registrar_config& config) {
   auto found = all.tokens.find(r.token_id);
   if (found == all.tokens.end()) return nullptr;
   auto& token = found->second.value;
+  const bool is_discovery = token.description == joining::discovery_token_description;
+  if (is_discovery && config.discovery_token_id.value_or(token.id) != token.id) return nullptr;
   return text::equal_secrets(text::sha256_hex(token.salt + r.secret), token.hash) ? &found->second
                                                                                               : nullptr;
 }
@@ -163,7 +166,7 @@ task<answer> join_service::join(const question& request) {
   try {
     for (;;) {
       const auto all = co_await session.read();
-      const auto* token = token_of(all, candidate);
+      const auto* token = token_of(all, candidate, config);
       or_reject(joining::check_token(token ? &token->value : nullptr, context_.now()));
       // An unreadable record may hold the name or the pod CIDR that the new node would get.
       if (!all.unreadable.empty()) reject(api::internal_error(all.unreadable));

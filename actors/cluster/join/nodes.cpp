@@ -1,8 +1,10 @@
 #include "actors/cluster/join/handover.hpp"
 #include "actors/cluster/join/services.hpp"
+#include "actors/cluster/manifests/transfer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
+#include "policies/cluster/join/tolerance.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -86,7 +88,9 @@ task<answer> node_service::list() const {
 
 task<answer> node_service::remove(std::string name, registry_session session) {
   store_handover handover(context_, session);
-  bool removes_self = false;
+  bool removes_self = false, tried_manifests = false;
+  std::string warning;
+  json::object body{{"name", name}, {"removed", true}};
   try {
     for (;;) {
       const auto all = co_await session.read();
@@ -100,6 +104,11 @@ task<answer> node_service::remove(std::string name, registry_session session) {
       }
       or_reject(policies::joining::may_remove(name, records));
       auto record = member->value;
+      if (record.has(policies::cluster::component::apiserver) && !std::exchange(tried_manifests, true)) {
+        // A host must not be able to prevent its removal, so a failure is only a warning.
+        const auto moved = co_await actors::cluster::hand_over_manifests(context_, all, record.id);
+        warning = moved ? *moved : moved.error().message();
+      }
       if (record.has(policies::cluster::component::store)) {
         // Other nodes must take over its work for the store before its links are cut.
         const bool released = co_await handover.release(*member, all, /*stays=*/false);
@@ -110,6 +119,7 @@ task<answer> node_service::remove(std::string name, registry_session session) {
       removes_self = record.id == context_.config.node_id;
       const bool saved = co_await session.save(record, member->revision);
       if (!saved) continue;
+      if (!warning.empty()) body["warning"] = warning;
       spdlog::info("registrar: node_removed id={} name={}", record.id, name);
       break;
     }
@@ -132,7 +142,6 @@ task<answer> node_service::remove(std::string name, registry_session session) {
                                                   "could not be deleted ({1}): run 'troupe node remove {0}' again",
                                                   name, deleted.error())));
   }
-  const json::object body{{"name", name}, {"removed", true}};
   co_return json_response(body);
 }
 
@@ -188,21 +197,40 @@ void node_service::objects_changed(const informer::update& update) {
 }
 
 task<> node_service::remove_deleted_node(std::string name) {
-  registry_session session(context_);
-  try {
-    const auto all = co_await session.read();
-    const auto* member = all.member(name);
-    // A host without the kubelet has no Node of its own.
-    if (!member || !member->value.worker) co_return;
-    co_await remove(name, session);
-  } catch (const rejection& failure) {
-    // Most deleted Nodes are simulated, or belong to nodes that were already removed.
-    if (failure.status.code == 404) co_return;
-    spdlog::warn("registrar: deleted_node_stays name={} answer={}", name, error_response(failure.status).body);
-    health::reporter(context_.core.self())
-        .record(health::node_not_removed, "nodes/" + name,
-                "the Node was deleted, but the host may still be a member of the cluster");
+  const auto deadline = context_.steady_now() + std::chrono::minutes(5);
+  const auto subject = "nodes/" + name;
+  const health::reporter problems(context_.core.self());
+  std::uint64_t id = 0;
+  bool stays = false;
+  while (!stays) {
+    registry_session session(context_);
+    try {
+      const auto all = co_await session.read();
+      const auto* member = all.member(name);
+      // A host without the kubelet has no Node of its own. A retry must not remove a new host with the same name.
+      if (!member || !member->value.worker || (id != 0 && id != member->value.id)) break;
+      id = member->value.id;
+      const auto response = co_await remove(name, session);
+      const auto body = api::parse_or_empty(response.body);
+      if (const auto warning = api::string_at(body, {"warning"}); !warning.empty())
+        problems.record(health::manifests_left_behind, subject, warning);
+      break;
+    } catch (const rejection& failure) {
+      // Most deleted Nodes are simulated, or belong to nodes that were already removed.
+      if (failure.status.code == 404) break;
+      const auto& cause = failure.status.message;
+      // An attempt waits several seconds for the store, so the retry needs no delay.
+      stays = !cause.starts_with(policies::joining::store_wait_prefix) || context_.steady_now() >= deadline;
+      if (stays)
+        spdlog::warn("registrar: deleted_node_stays name={} answer={}", name, error_response(failure.status).body);
+      else
+        problems.raise(health::node_not_removed, subject, cause);
+    }
   }
+  problems.clear(health::node_not_removed, subject);
+  if (stays)
+    problems.record(health::node_not_removed, subject,
+                    "the Node was deleted, but the host may still be a member of the cluster");
 }
 
 } // namespace troupe::actors::join

@@ -92,6 +92,11 @@ public:
     return out;
   }
 
+  [[nodiscard]] bool has_files() const {
+    std::error_code error;
+    return !paths(error).empty();
+  }
+
 private:
   std::set<fs::path> paths(std::error_code& error) const {
     std::set<fs::path> out;
@@ -107,6 +112,8 @@ private:
 };
 
 } // namespace
+
+bool has_manifests(const std::string& path) { return directory_source(path).has_files(); }
 
 std::shared_ptr<manifest_source> manifest_directory(std::string path) {
   return std::make_shared<directory_source>(std::move(path));

@@ -21,6 +21,9 @@ public:
 /// The manifests in a directory and its subdirectories.
 [[nodiscard]] std::shared_ptr<manifest_source> manifest_directory(std::string path);
 
+/// Blocks, but reads no file.
+[[nodiscard]] bool has_manifests(const std::string& path);
+
 struct applier_config {
   std::string node_name;
   std::shared_ptr<const manifest_source> source;

@@ -1,10 +1,12 @@
 #include "actors/cluster/manifests/transfer.hpp"
+#include "actors/cluster/join/replica_survey.hpp"
 #include "actors/cluster/manifests/applier.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/blocking/background_job.hpp"
 #include "actors/framework/directory/client.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include <algorithm>
@@ -99,8 +101,52 @@ manifest_transfer(stateful<manifest_transfer_state, manifest_transfer_actor::bas
 
 task<manifest_contents> merge_manifests_on(const join::registrar_context& context, manifest_transfer_actor host,
                                            manifest_contents added) {
-  const manifest_transfer_client client(context.core, host, std::chrono::seconds(10));
-  co_return co_await client.merge(std::move(added));
+  const manifest_transfer_client client(context.core, host, std::chrono::seconds(added.empty() ? 3 : 10));
+  // The host can be busy, because all registrars handle a deleted Node at the same time.
+  for (int retries = 20;; --retries) {
+    try {
+      auto files = co_await client.merge(added);
+      co_return files;
+    } catch (const request_error& error) {
+      if (retries == 0 || code_of(error.cause()) != errc::unavailable) throw;
+    }
+    co_await wait_for(context.core, std::chrono::milliseconds(100));
+  }
+}
+
+struct manifest_monitor_state {
+  static inline const char* name = "manifest_monitor";
+  using self_pointer = stateful<manifest_monitor_state, task_actor::base>*;
+  explicit manifest_monitor_state(self_pointer s) : self(s) {}
+
+  void check() {
+    job.submit(*self, *env, [this, root = path]() -> std::function<void()> {
+      return [this, found = has_manifests(root)] {
+        has_files = found;
+        health::reporter(*self).set(health::manifests_left_behind, subject,
+                                    found ? "this host has no API server, so it does not apply its manifests" : "");
+        timer.start(std::chrono::seconds(30));
+      };
+    });
+  }
+
+  self_pointer self;
+  environment_ptr env;
+  std::string subject, path;
+  bool has_files = false;
+  background_job job;
+  actor_timer timer{self->core(), "check", [this] { check(); }};
+};
+
+task_actor::behavior_type manifest_monitor(manifest_monitor_state::self_pointer self, const environment_ptr& env,
+                                           const std::string& node_name, const std::string& path) {
+  auto& s = self->state;
+  s.env = env;
+  s.subject = "nodes/" + node_name;
+  s.path = path;
+  tell_state(self, [&s] { return api::json::object{{"hasFiles", s.has_files}}; });
+  s.timer.start(std::chrono::seconds(1));
+  return no_messages();
 }
 
 } // namespace
@@ -111,24 +157,33 @@ caf::actor spawn_manifest_transfer(caf::local_actor& parent, const environment_p
   return any_actor(parent.spawn(manifest_transfer, env, directory, node, path)).handle();
 }
 
-task<> hand_over_manifests(const join::registrar_context& context, const join::registry& all, std::uint64_t node) {
+caf::actor spawn_manifest_monitor(caf::local_actor& parent, const environment_ptr& env, const std::string& node_name,
+                                  const std::string& path) {
+  return any_actor(parent.spawn(manifest_monitor, env, node_name, path)).handle();
+}
+
+task<error_or<std::string>> hand_over_manifests(const join::registrar_context& context, const join::registry& all,
+                                                std::uint64_t node) {
   const auto lookup = context.directory_client();
   const auto source_role = manifest_transfer_role(node);
-  const auto source = co_await lookup.current(source_role);
-  if (!source) {
-    spdlog::warn("registrar: manifests_not_moved name={} why=\"unreachable, or an older release\"", all.name_of(node));
-    co_return;
-  }
+  const auto name = all.name_of(node);
+  auto warning = fmt::format("{} does not respond or runs an older release; if it has files in <data-dir>/manifests, "
+                             "copy them to another API server host",
+                             name);
+  std::string cause = "no other API server can take them";
   // The record that has changed last usually belongs to the target of the move.
   auto hosts = all.nodes;
   std::ranges::stable_sort(hosts, {}, [](const auto& host) { return host.revision; });
   const manifest_contents none;
   auto contacted = node;
   try {
+    const auto source = co_await lookup.current(source_role);
+    if (!source) co_return warning;
     const auto files = co_await merge_manifests_on(context, source, none);
-    if (files.empty()) co_return;
+    if (files.empty()) co_return std::string();
     manifest_transfer_actor successor;
     for (const auto& host : hosts) {
+      if (host.value.removed || join::is_host_impaired(context, host.value.id)) continue;
       if (host.value.id == node || !host.value.has(policies::cluster::component::apiserver)) continue;
       const auto role = manifest_transfer_role(host.value.id);
       const auto found = co_await lookup.current(role);
@@ -136,18 +191,20 @@ task<> hand_over_manifests(const join::registrar_context& context, const join::r
       successor = found;
       contacted = host.value.id;
       const auto present = co_await merge_manifests_on(context, found, none);
-      if (std::ranges::includes(present, files)) co_return;
+      if (std::ranges::includes(present, files)) co_return std::string();
     }
-    if (!successor)
-      join::reject(api::service_unavailable(
-          fmt::format("no other API server can take the manifests of {}; start or upgrade one", all.name_of(node))));
-    const auto merged = co_await merge_manifests_on(context, successor, files);
-    spdlog::info("registrar: manifests_moved to={} files={}", all.name_of(contacted), merged.size());
+    if (successor) {
+      const auto merged = co_await merge_manifests_on(context, successor, files);
+      spdlog::info("registrar: manifests_moved to={} files={}", all.name_of(contacted), merged.size());
+      co_return std::string();
+    }
   } catch (const request_error& error) {
-    join::reject(api::bad_request(fmt::format(
-        "cannot move the manifests: {}: {}; move the files out of <data-dir>/manifests on {} yourself, and try again",
-        all.name_of(contacted), text_of(error.cause()), all.name_of(node))));
+    if (contacted == node && code_of(error.cause()) != errc::invalid_argument) co_return warning;
+    cause = fmt::format("{}: {}", all.name_of(contacted), user_text(error.cause()));
   }
+  co_return failure(fmt::format("cannot copy the manifests of {}: {}; move the files from its <data-dir>/manifests to "
+                                "another API server host yourself",
+                                name, cause));
 }
 
 } // namespace troupe::actors::cluster

@@ -18,8 +18,13 @@ using manifest_contents = std::map<std::string, std::string>; ///< By relative p
                                                  const directory::directory_actor& directory, std::uint64_t node,
                                                  const std::string& path);
 
-/// Ensures that another API server has the manifests of `node`, unless that node is unreachable. Throws
-/// `join::rejection` or `request_error`.
-task<> hand_over_manifests(const join::registrar_context& context, const join::registry& all, std::uint64_t node);
+/// Starts the actor that reports manifests on a host without an API server.
+[[nodiscard]] caf::actor spawn_manifest_monitor(caf::local_actor& parent, const environment_ptr& env,
+                                                const std::string& node_name, const std::string& path);
+
+/// Ensures that another API server has the manifests of `node`. Returns a warning for the user if that node does not
+/// respond, or else an empty string. Fails if its files cannot be copied.
+task<error_or<std::string>> hand_over_manifests(const join::registrar_context& context, const join::registry& all,
+                                                std::uint64_t node);
 
 } // namespace troupe::actors::cluster

@@ -134,9 +134,21 @@ bool holds_static_pods(const std::string& directory, const std::string& pod_mani
   return !pod_manifest_path.empty() && resolved(pod_manifest_path).starts_with(resolved(directory));
 }
 
+maintenance_maker prepare_manifest_monitor(const cluster_config& config) {
+  const auto path = config.data_dir + "/manifests";
+  if (holds_static_pods(path, config.options.get<kubelet::kubelet_options>().pod_manifest_path)) return {};
+  return [path, name = config.node_name](const environment_ptr& env, const directory::directory_actor&) {
+    const auto make = [=](caf::event_based_actor* parent) { return spawn_manifest_monitor(*parent, env, name, path); };
+    std::vector<supervisor::child_spec> out;
+    out.push_back({.name = "manifest_monitor", .make = make});
+    return out;
+  };
+}
+
 } // namespace
 
 maintenance_maker prepare_maintenance(const cluster_config& config, const std::shared_ptr<const node_keys>& keys) {
+  if (!config.runs(policies::cluster::component::apiserver)) return prepare_manifest_monitor(config);
   const auto identity = [config, keys] { return identity_of(config, *keys->get()); };
   const auto backups = backup_settings_of(config);
   const auto schedule = [backups, identity] {

@@ -11,6 +11,7 @@ using maintenance_maker =
 
 /// Prepares the actors of an API server host that serve and schedule backups and apply manifests. Throws a
 /// `command_error` if their settings are invalid, so call it before the actor system starts.
+/// Other hosts only report unused manifests. The result can be null.
 [[nodiscard]] maintenance_maker prepare_maintenance(const cluster_config& config,
                                                     const std::shared_ptr<const node_keys>& keys);
 

@@ -1,6 +1,7 @@
 #include "actors/cluster/settings/records.hpp"
 #include "actors/cluster/join/replica_survey.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "net/discovery/secret.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -61,6 +62,24 @@ bool is_store_restart_due(const stored_settings::rollout& current) {
   });
 }
 
+/// The token stays until the rollout has ended, because a reverted rollout still needs it.
+void erase_former_discovery_token(store::mvcc::txn_request& txn, const settings_records& before,
+                                  const stored_settings::rollout& next) {
+  if (next.state.stable == before.current.state.stable) return;
+  const std::string name = stored_settings::discovery_setting;
+  const std::string secret = next.merged(before.current.state.stable)[name];
+  const auto keys = net::discovery::parse_secret(secret);
+  if (!keys || next.merged(next.state.stable)[name] == secret) return;
+  const bool is_in_use = std::ranges::any_of(next.hosts, [&](const stored_settings::member_host& host) {
+    return host.components.has(stored_settings::component::apiserver) && host.report &&
+           host.report->overrides.contains(name) &&
+           host.report->overrides.at(name) == stored_settings::digest_of(secret);
+  });
+  const auto token = before.registry.tokens.find(keys->token_id);
+  if (!is_in_use && token != before.registry.tokens.end())
+    join::erase(txn, policies::joining::token_record_key(token->first), token->second.revision);
+}
+
 store::mvcc::txn_request settings_transaction(const join::registrar_config& config, const settings_records& before,
                                               const stored_settings::rollout& next) {
   store::mvcc::txn_request txn;
@@ -80,6 +99,7 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   };
   if (next.state != before.current.state || !before.unreadable.empty())
     put(std::string(stored_settings::rollout_key), to_json(next.state));
+  erase_former_discovery_token(txn, before, next);
   bool notifies = next.state.revision != before.current.state.revision;
   // After the last upgrade, hosts must send the flags again that could not be stored before.
   if (next.supports_extensions() && !before.current.supports_extensions())

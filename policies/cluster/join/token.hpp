@@ -28,6 +28,9 @@ struct token_record {
   bool operator==(const token_record&) const = default;
 };
 
+/// Identifies the tokens that are derived from a discovery secret, also those of earlier releases.
+inline constexpr std::string_view discovery_token_description = "created for 'troupe node --discover'";
+
 inline constexpr std::string_view token_records_prefix = "/troupe/tokens/";
 [[nodiscard]] std::string token_record_key(std::string_view id);
 /// Ids are made by the cluster; this keeps the ones that clients send from being anything else in a key.

@@ -321,6 +321,10 @@ inline constexpr problem_kind settings_restored{"SettingsRestored", "Check this 
 /// A file in the manifests directory cannot be applied.
 inline constexpr problem_kind manifests_not_applied{"ManifestsNotApplied",
                                                     "Correct or remove the file in this node's manifests directory."};
+/// Manifests are on a host that has no API server, or may have stayed on a removed host.
+inline constexpr problem_kind manifests_left_behind{
+    "ManifestsLeftBehind",
+    "Check that an API server host has the files in <data-dir>/manifests, and then delete them on NAME.", {}, true};
 /// The API has rejected an object that Troupe creates at startup.
 inline constexpr problem_kind default_object_rejected{"DefaultObjectRejected",
                                                       "Remove the cause, and then restart this node."};
