@@ -16,7 +16,8 @@ constexpr std::size_t folded_siblings_min = 4;
 constexpr std::pair<std::string_view, std::string_view> group_roots[] = {
     {"store", "store store_transport shards mover autopilot etcd"},
     {"apiserver", "apiserver types outbound caches references excerpts registrar bootstrap access_defaults controller "
-                  "stock_nodes role_label settings_controller backup backup_schedule manifest_applier manifest_transfer"},
+                  "stock_nodes role_label settings_controller backup backup_schedule manifest_applier "
+                  "manifest_transfer"},
     {"scheduler", "election/kube-scheduler"},
     {"controller-manager", "election/kube-controller-manager type_mirror"},
     {"cloud-controller", "election/troupe-cloud-controller cloud_provider controller/cloud"},
