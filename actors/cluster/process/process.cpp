@@ -70,7 +70,7 @@ struct process_resources {
   std::shared_ptr<const policies::authentication::providers> providers;
   std::shared_ptr<link::channels> channels = std::make_shared<link::channels>();
   std::shared_ptr<node_keys> loaded;
-  maintenance_maker maintenance; ///< Null without the API server
+  maintenance_maker maintenance;
   merged_context admin_context;
   // Actors report these to the main thread.
   reloadable<std::string> damage; ///< Of a replica that no other node can repair
@@ -135,8 +135,8 @@ void open_resources(process_resources& r, const pki& keys) {
     auto& server = config.options.edit<apiserver::server_context>();
     server.admission_manifests = unwrap(apiserver::read_admission_manifests(server.admission_config_file));
     unwrap(check_api_vip(config));
-    r.maintenance = prepare_maintenance(config, r.loaded);
   }
+  r.maintenance = prepare_maintenance(config, r.loaded);
   if (config.runs(component::store)) r.replicas = open_replicas(r);
   end_initialization(config.data_dir, local_host());
   r.listeners->open(config, keys, r.options, *r.env->memory());
@@ -172,6 +172,8 @@ api_server_parts api_parts_of(const process_resources& r, const directory::direc
   context->faults = r.seams ? r.seams->api : nullptr;
   auto settings = registrar_config_of(config, *r.loaded);
   settings.removed = removed;
+  const auto& discovery = r.options.discovery;
+  settings.discovery_token_id = discovery ? discovery->token_id : std::string();
   const auto registrar = supervisor::child_of("registrar", join::registrar, r.env, directory, settings,
                                               net::certificates::system_random());
   api_server_parts parts{context, r.listeners->api_entrance, {}, registrar.make};

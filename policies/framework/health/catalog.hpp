@@ -324,7 +324,9 @@ inline constexpr problem_kind manifests_not_applied{"ManifestsNotApplied",
 /// Manifests are on a host that has no API server, or may have stayed on a removed host.
 inline constexpr problem_kind manifests_left_behind{
     "ManifestsLeftBehind",
-    "Check that an API server host has the files in <data-dir>/manifests, and then delete them on NAME.", {}, true};
+    "Check that an API server host has the files in <data-dir>/manifests, and then delete them on NAME.",
+    {},
+    true};
 /// The API has rejected an object that Troupe creates at startup.
 inline constexpr problem_kind default_object_rejected{"DefaultObjectRejected",
                                                       "Remove the cause, and then restart this node."};
