@@ -230,6 +230,7 @@ void connection::read() try {
   if (clean_.capacity() > 2 * in_.size()) std::vector<unsigned char>().swap(clean_);
   clean_.clear();
   if (got.state != tls::progress::done || (filter_ && !filter_->inbound(octets(said), clean_))) return shut();
+  traffic_ += got.bytes;
   partly_received_ = filter_ ? filter_->buffered_bytes() : 0;
   if (partly_received_ > backlog_.limit() / 2) {
     overflow_ = "the link was closed, because a received message was too large for the memory budget";
@@ -282,6 +283,7 @@ void connection::resume_output() {
 /// To the peer, what CAF has said, and, where one of its frames ends, what was said past it.
 void connection::pass(std::string_view said, std::uint64_t open) {
   const std::lock_guard guard(mutex_);
+  traffic_ += said.size();
   if (open <= said.size()) {
     waiting_ += said.substr(0, said.size() - open);
     waiting_ += std::exchange(asides_, {});
@@ -302,6 +304,7 @@ bool connection::say(std::uint64_t to, std::string_view said, haste h) {
     overflow_ = "Raft messages were dropped, because the link did not send them in time";
     return true;
   }
+  traffic_ += said.size();
   (midway_ ? asides_ : waiting_) += aside_frame(to, said);
   if (midway_ || blocked_ || write_due_) return true;
   if (h == haste::soon) {

@@ -48,6 +48,8 @@ public:
   virtual void set_process(const std::string&) {}
   /// The memory of unsent and partly received messages. Thread safe.
   [[nodiscard]] virtual std::size_t queued_bytes() { return 0; }
+  /// The bytes that were received or queued for sending since the previous call. Thread safe.
+  [[nodiscard]] virtual std::size_t take_traffic_bytes() { return 0; }
   /// Describes the latest overflow of a queue since the previous call, or returns an empty string. Thread safe.
   [[nodiscard]] virtual std::string_view take_overflow() { return {}; }
 };
@@ -79,6 +81,7 @@ public:
   [[nodiscard]] bool say(std::uint64_t to, std::string_view said, haste h) override;
   void set_process(const std::string& process) override;
   [[nodiscard]] std::size_t queued_bytes() override;
+  [[nodiscard]] std::size_t take_traffic_bytes() override { return traffic_.exchange(0); }
   [[nodiscard]] std::string_view take_overflow() override { return overflow_.exchange(""); }
   /// The peer has asked for HTTP by ALPN: it is no node that wants a link, but somebody with a question.
   [[nodiscard]] bool speaks_http() const noexcept { return speaks_http_; }
@@ -122,7 +125,7 @@ private:
   bool held_ = false;      ///< Further output goes to `backlog_`, or waits in the local socket of a relay.
   bool output_ended_ = false; ///< The connection closes when `backlog_` is sent.
   send_queue backlog_;
-  std::atomic<std::size_t> partly_received_{0};
+  std::atomic<std::size_t> partly_received_{0}, traffic_{0};
   std::atomic<const char*> overflow_{""};
   std::vector<char> in_, out_; ///< empty until there is traffic: strangers get none
   std::vector<unsigned char> clean_;

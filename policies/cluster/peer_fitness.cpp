@@ -6,7 +6,8 @@
 namespace troupe::policies::cluster {
 
 std::string notice_role(std::uint64_t node, fitness_notice notice) {
-  constexpr std::array names{"reporting", "stopping", "impaired", "no-quorum", "restarting", "impaired-worker"};
+  constexpr std::array names{"reporting",  "stopping",        "impaired", "no-quorum",
+                             "restarting", "impaired-worker", "linked",   "partitioned"};
   return fmt::format("{}{}/{}", notice_role_prefix, node, names.at(static_cast<std::size_t>(notice)));
 }
 

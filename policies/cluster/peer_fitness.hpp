@@ -15,10 +15,12 @@ enum class fitness_notice : std::uint8_t {
   no_quorum,       ///< The node cannot read the store. A control-plane node also reports this of a stuck worker.
   restarting,      ///< From a peer: the node is in a restart loop.
   impaired_worker, ///< From a control-plane node: repeats `impaired`, because workers have no links to each other.
+  linked,          ///< From a control-plane node: it has a link to this control-plane node.
+  partitioned,     ///< The control-plane node lacks a link to a node that is `linked`.
 };
-inline constexpr fitness_notice fitness_notices[] = {fitness_notice::reporting,  fitness_notice::stopping,
-                                                     fitness_notice::impaired,   fitness_notice::no_quorum,
-                                                     fitness_notice::restarting, fitness_notice::impaired_worker};
+inline constexpr fitness_notice fitness_notices[] = {
+    fitness_notice::reporting,  fitness_notice::stopping,        fitness_notice::impaired, fitness_notice::no_quorum,
+    fitness_notice::restarting, fitness_notice::impaired_worker, fitness_notice::linked,   fitness_notice::partitioned};
 inline constexpr std::string_view notice_role_prefix = "fitness/";
 
 [[nodiscard]] std::string notice_role(std::uint64_t node, fitness_notice notice);

@@ -10,13 +10,23 @@ constexpr int slow_link_score = 4, remembered_link_rounds = 3;
 constexpr int proven_fast_rounds = slow_link_score + 2;
 } // namespace
 
-void slow_links::record(const node_identity& peer, bool is_slow) {
+bool slow_links::record(const node_identity& peer, bool is_slow) {
   auto& entry = links_[peer.id];
+  const bool is_new = is_slow && !entry.is_slow;
   entry.peer = peer;
   entry.rounds_since_probe = 0;
   entry.score = std::clamp(entry.score + (is_slow ? 1 : -1), 0, slow_link_score);
   entry.fast_rounds = is_slow ? 0 : std::min(entry.fast_rounds + 1, proven_fast_rounds);
   entry.is_slow = entry.score == slow_link_score || (entry.is_slow && entry.score > 0);
+  return is_new;
+}
+
+bool slow_links::impairs_host(std::uint64_t bytes_in_round) const {
+  constexpr std::uint64_t light_traffic_bytes = 64 << 10;
+  return bytes_in_round < light_traffic_bytes &&
+         std::ranges::count_if(
+             links_, [](const auto& each) { return each.second.peer.control_plane; }) > 1 &&
+         std::ranges::all_of(links_, [](const auto& each) { return each.second.is_slow; });
 }
 
 std::map<std::string, std::string> slow_links::end_round(const node_identity& self) {

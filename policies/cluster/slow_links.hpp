@@ -12,9 +12,13 @@ inline constexpr std::chrono::milliseconds link_probe_interval{3'000}, slow_roun
 /// is at fault, so the host's other links decide.
 class slow_links {
 public:
-  void record(const node_identity& peer, bool is_slow);
+  /// Returns whether the link has only begun to be slow, so that further probes should follow soon.
+  bool record(const node_identity& peer, bool is_slow);
   /// Returns the causes of the current problems by subject. A link keeps its history while it reconnects.
   [[nodiscard]] std::map<std::string, std::string> end_round(const node_identity& self);
+  /// Whether other control-plane nodes would serve better. A host whose own traffic fills its links must not hand that
+  /// traffic to the next host, so `bytes_in_round` must be low.
+  [[nodiscard]] bool impairs_host(std::uint64_t bytes_in_round) const;
   [[nodiscard]] bool empty() const { return links_.empty(); }
 
 private:

@@ -87,6 +87,7 @@ struct fitness_monitor_state {
   void ping(std::uint64_t id, const caf::actor& target);
   void schedule_update();
   void update();
+  void update_partition();
   void update_ranks();
   void publish(std::set<std::string> wanted);
   void rank_providers(std::map<std::uint64_t, host_rank> wanted);
@@ -109,6 +110,11 @@ struct fitness_monitor_state {
   bool has_probes = false;
   bool is_update_due = false;
   actor_timer probe_timer{self->core(), "probe_peers", [this] { probe_peers(); }};
+  bool is_partitioned = false;
+  actor_timer partition_timer{self->core(), "confirm_partition", [this] {
+                                is_partitioned = true;
+                                update();
+                              }};
   actor_timer restart_timer{self->core(), "check_restarts", [this] { update(); }};
 };
 
@@ -214,9 +220,13 @@ void fitness_monitor_state::update() {
   std::set<std::string> wanted{notice_role(own.id, fitness_notice::reporting)};
   if (fitness->is_stopping()) wanted.insert(notice_role(own.id, fitness_notice::stopping));
   if (fitness->is_impaired()) wanted.insert(notice_role(own.id, fitness_notice::impaired));
+  update_partition();
+  if (is_partitioned) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
   if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
   const auto now = self->clock().now();
   for (const auto& [id, peer] : peers) {
+    if (own.control_plane && peer.control_plane && peer.presence)
+      wanted.insert(notice_role(id, fitness_notice::linked));
     const bool is_looping = peer.restarts.is_looping(now);
     if (is_looping) {
       wanted.insert(notice_role(id, fitness_notice::restarting));
@@ -239,12 +249,27 @@ void fitness_monitor_state::update() {
   update_ranks();
 }
 
+/// A node that starts or fails does not change all of its links at once, so the finding must last for a while.
+void fitness_monitor_state::update_partition() {
+  const auto is_cut = [](const auto& each) {
+    return !each.second.presence && each.second.notices.contains(fitness_notice::linked);
+  };
+  if (!own.control_plane || std::ranges::none_of(peers, is_cut)) {
+    is_partitioned = false;
+    partition_timer.cancel();
+  } else if (!is_partitioned) {
+    partition_timer.start(std::chrono::seconds(3));
+  }
+}
+
 void fitness_monitor_state::update_ranks() {
   host_ranking ranking;
+  if (is_partitioned) ranking.partitioned.insert(own.id);
   std::set<std::uint64_t> impaired;
   auto best_server = host_rank::unavailable;
   for (const auto& [id, peer] : peers) {
     if (peer.rank() != host_rank::fit) ranking.unfit[id] = peer.rank();
+    if (peer.notices.contains(fitness_notice::partitioned)) ranking.partitioned.insert(id);
     if (peer.presence && peer.is_impaired()) impaired.insert(id);
     if (peer.presence && peer.serves_api) best_server = std::min(best_server, peer.rank());
   }

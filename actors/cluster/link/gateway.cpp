@@ -58,7 +58,10 @@ task<bool> gateway_state::is_link_slow() {
   if (!target) throw request_error(make_error(errc::unavailable, "the peer has not offered its presence"));
   const auto sent = self->clock().now();
   const auto response = co_await self->request(target, timeout, status_atom::value).as<bool>().or_error();
-  if (self->clock().now() - sent >= timeout) co_return true;
+  const auto elapsed = self->clock().now() - sent;
+  // A late timer shows that this process is busy or was paused, which says nothing about the link.
+  if (elapsed > timeout + (timeout / 8)) throw request_error(make_error(errc::overloaded, "the probe was delayed"));
+  if (elapsed >= timeout) co_return true;
   if (!response) throw request_error(response.error());
   co_return false;
 }

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/cluster/link/channels.hpp"
 #include "actors/framework/base/actor_core.hpp"
-#include "actors/framework/base/memory.hpp"
+#include "actors/framework/base/environment.hpp"
 #include "policies/cluster/slow_links.hpp"
 #include <caf/actor.hpp>
 
@@ -14,8 +14,7 @@ public:
   explicit link_monitor(actor_core& owner) : owner_(owner) {}
 
   /// `raft_channels` may be null.
-  void start(policies::cluster::node_identity own, std::shared_ptr<channels> raft_channels,
-             const memory_budget& budget);
+  void start(policies::cluster::node_identity own, std::shared_ptr<channels> raft_channels, const environment& env);
   void add(const policies::cluster::node_identity& peer, const caf::node_id& process, const caf::actor& own_gateway,
            const net::link::channel_ptr& connection);
   void remove(std::uint64_t node);
@@ -36,6 +35,8 @@ private:
   std::map<std::uint64_t, monitored_link> links_; ///< By node
   policies::cluster::slow_links history_;
   std::map<std::string, std::string> raised_;
+  std::unique_ptr<impairment_flag> slow_network_;
+  std::uint64_t recent_bytes_ = 0; ///< The peak traffic of a round. It decays, because buffers take time to drain.
   memory_account memory_{"link_queues"};
   actor_timer timer_{owner_, "check_links", [this] { check(); }};
 };

@@ -466,7 +466,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.outside = std::move(outside);
   s.config = std::move(config);
   s.random = s.env->random();
-  s.monitor.start(s.config.self, s.config.channels, *s.env->memory());
+  s.monitor.start(s.config.self, s.config.channels, *s.env);
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
   s.presence = any_actor(self->spawn(presence)).handle();

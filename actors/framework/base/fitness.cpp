@@ -18,6 +18,7 @@ std::string_view host_fitness::cause() const {
   if (has(impairment::disk_hung) || has(impairment::disk_stalled)) return "the disk does not respond in time";
   if (has(impairment::disk_full)) return "the disk is full";
   if (has(impairment::low_memory)) return "the host has too little memory";
+  if (has(impairment::slow_network)) return "the network is too slow";
   return has(impairment::restart_loop) ? "the process keeps restarting" : "";
 }
 

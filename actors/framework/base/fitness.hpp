@@ -19,6 +19,8 @@ using fitness_changed_atom = caf::atom_constant<caf::atom("fit_change")>;
 struct host_ranking {
   std::map<std::uint64_t, host_rank> unfit; ///< By node ID, including this host
   bool has_fit_server = false;              ///< Another API server is linked and fit.
+  /// The control-plane nodes that lack a link to a running one, possibly including this host
+  std::set<std::uint64_t> partitioned{};
   bool operator==(const host_ranking&) const = default;
 };
 
@@ -37,6 +39,7 @@ public:
   [[nodiscard]] host_rank rank_of(std::uint64_t node) const;
   /// Whether this host is impaired, and another API server can take its clients.
   [[nodiscard]] bool steps_aside() const { return is_impaired() && ranking_.get().has_fit_server; }
+  [[nodiscard]] bool is_partitioned(std::uint64_t node) const { return ranking_.get().partitioned.contains(node); }
   void set_ranking(host_ranking ranking);
   /// Call this before a planned stop, so that peers do not count it as a crash.
   void announce_stop();
@@ -48,7 +51,7 @@ public:
 
 private:
   friend class impairment_flag;
-  std::array<std::atomic<int>, 5> counts_{};
+  std::array<std::atomic<int>, 6> counts_{};
   reloadable<std::set<std::uint64_t>> impaired_peers_;
   reloadable<host_ranking> ranking_;
   std::atomic<bool> is_stopping_{false};

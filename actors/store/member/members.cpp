@@ -48,8 +48,11 @@ void membership_admin::step_aside(bool can_vote) {
   constexpr std::chrono::seconds report_delay{1};
   constexpr std::chrono::seconds extra_time{2}, retry_step{4};
   auto& fsm = member_.fsm();
-  const bool is_unfit = host_.is_impaired();
-  fsm.set_reluctant(is_unfit && fit_voters() > 0);
+  const auto is_partitioned = [this](raft::server_id id) {
+    return host_.is_partitioned(policies::cluster::node_of(id.value));
+  };
+  const bool is_unfit = host_.is_impaired() || (member_.is_leader() && is_partitioned(fsm.id()));
+  fsm.set_reluctant(host_.is_impaired() && fit_voters() > 0);
   if (!is_unfit) {
     next_handover_ = member_.now() + report_delay;
     handovers_ = 0;
@@ -64,7 +67,7 @@ void membership_admin::step_aside(bool can_vote) {
                         .match = peer.match.value,
                         .is_alive = peer.alive,
                         .is_replicating = peer.state == raft::progress_state::replicate,
-                        .is_impaired = is_impaired(peer.id)});
+                        .is_impaired = is_impaired(peer.id) || (!host_.is_impaired() && is_partitioned(peer.id))});
   const auto successor = policies::cluster::choose_successor(others, can_vote, last_successor_);
   const auto extra_ticks = static_cast<std::uint64_t>(extra_time / config_.tick);
   if (successor == 0 || !fsm.transfer_leadership({successor}, extra_ticks)) return;

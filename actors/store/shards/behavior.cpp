@@ -69,7 +69,7 @@ void shards_state::spread(const shards_status& all) {
     const auto required_index = lag[id].advance(now, status.commit_index);
     for (auto& m : store::group_members_of(status)) {
       const auto node = policies::cluster::node_of(m.id);
-      m.impaired = host.env->fitness()->is_peer_impaired(node);
+      m.impaired = host.env->fitness()->is_peer_impaired(node) || host.env->fitness()->is_partitioned(node);
       if (m.voter && !status.changing && policies::cluster::is_ready_to_vote(m, required_index))
         one.ready.push_back(node);
     }

@@ -10,6 +10,7 @@ enum class impairment : std::uint8_t {
   low_memory,   ///< The cluster's data does not fit the host's memory budget.
   restart_loop, ///< The process keeps ending unexpectedly.
   disk_stalled, ///< Syncs take too long for the store. Pods are not affected unless the disk also hangs.
+  slow_network, ///< All links of a control-plane node are slow, although they carry little traffic.
 };
 
 } // namespace troupe::policies::health

@@ -33,6 +33,7 @@ void sync_rating::advance(duration elapsed, duration pending) {
 void sync_rating::synced(duration took) {
   for (auto* each : {&slow_, &stalled_, &hung_})
     each->add(took);
+  if (stalled_.total >= hung_after) stalled_.is_active = true;
   if (slow_.syncs >= 3 && slow_.age >= std::chrono::seconds(5)) slow_.is_active = true;
 }
 

@@ -34,7 +34,7 @@ private:
     std::uint64_t syncs = 0;
     bool is_active = false;
   };
-  streak slow_{std::chrono::milliseconds(400)}, stalled_{std::chrono::milliseconds(1200)}, hung_{hung_after};
+  streak slow_{std::chrono::milliseconds(400)}, stalled_{std::chrono::milliseconds(750)}, hung_{hung_after};
 };
 
 /// Another voter, as the leader sees it.

@@ -39,6 +39,14 @@ TEST_F(slow_links_test, a_slow_host_blames_no_peer_while_its_links_change_one_af
   EXPECT_EQ(rounds(1, "ff"), "");
 }
 
+TEST_F(slow_links_test, only_slow_links_with_little_traffic_impair_the_host) {
+  rounds(4, "sf");
+  EXPECT_FALSE(tracker.impairs_host(0));
+  rounds(4, "ss");
+  EXPECT_TRUE(tracker.impairs_host(0));
+  EXPECT_FALSE(tracker.impairs_host(1 << 20));
+}
+
 TEST_F(slow_links_test, a_single_link_blames_neither_server_and_is_forgotten_after_it_closes) {
   EXPECT_EQ(rounds(4, "s"), "links/a,own");
   EXPECT_EQ(rounds(3, ""), "");

@@ -62,6 +62,18 @@ TEST_F(fitness_monitor_test, a_sole_server_detects_a_stuck_worker_that_can_hold_
   EXPECT_EQ(server_env->fitness()->rank_of(3), host_rank::fit);
 }
 
+TEST_F(fitness_monitor_test, a_server_is_partitioned_only_if_another_one_reaches_its_missing_peer) {
+  const auto server_env = environment::simulated(2, sys, env->now());
+  const auto monitor = own(spawn_fitness_monitor(*self.ptr(), server_env, dir, {1, "a", true}));
+  actors::notify(monitor, nodes_atom::value, share(node_list{{1, "a", true}, {2, "b", true}, {4, "c", true}}));
+  pass(std::chrono::seconds(4));
+  EXPECT_FALSE(server_env->fitness()->is_partitioned(1));
+  offer_from(2, "fitness/4/linked");
+  pass(std::chrono::seconds(4));
+  EXPECT_TRUE(server_env->fitness()->is_partitioned(1));
+  EXPECT_FALSE(server_env->fitness()->is_impaired());
+}
+
 TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_back) {
   stuck = 1;
   pass(std::chrono::seconds(5));
