@@ -3,7 +3,6 @@
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <utility>
 
@@ -23,9 +22,8 @@ std::optional<member_announcement> read_announcement(std::string_view prefix, st
   if (!datagram.starts_with(prefix)) return std::nullopt;
   const auto words = text::split(datagram.substr(prefix.size()), ' '); // A later release may append fields.
   if (words.size() < 2 || !is_lan_address(words[1])) return std::nullopt;
-  std::uint64_t node = 0;
-  const auto* last = words[0].data() + words[0].size();
-  if (std::from_chars(words[0].data(), last, node).ptr != last || node == 0) return std::nullopt;
+  const auto node = text::parse_integer<std::uint64_t>(words[0]).value_or(0);
+  if (node == 0) return std::nullopt;
   const auto address = text::parse_strict_ip(words[1]), own = text::parse_strict_ip(own_address);
   if (!address || !own || address->v6 != own->v6 || address->link_local() != own->link_local()) return std::nullopt;
   return member_announcement{node, address->to_string()};
