@@ -51,12 +51,13 @@ def test_a_host_setting_blocks_a_move_and_a_removed_server_hands_over_manifests(
         first, second = hosts
         fleet = Fleet(c, hosts)
         fleet.up(first, "--etcd-listen", "127.0.0.1:2379")
-        fleet.join(second)
+        fleet.add(second, "control-plane,worker", "--storage-quota", "1Gi")
         move = ("component", "move", "apiserver", "--from", first.name, "--to", second.name, "--yes")
         expect_in("--etcd-listen", output(c, first, *move))
+        expect_in("The move of apiserver", output(c, first, "doctor", "--skip", "host", "--skip", "pod-traffic"))
 
         add_manifest(second)
-        fleet.of(first, "node", "remove", second.name)
+        expect_in("--storage-quota=1Gi", output(c, first, "node", "remove", second.name))
         expect(pathlib.Path(first.data, "manifests", "kept.json").exists(), "the manifest was not copied")
 
 

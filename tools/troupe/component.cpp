@@ -88,10 +88,11 @@ auto apply_change(placement_client& cluster, const joining::placement_change& ch
   return generation;
 }
 
-void add_components(placement_client& cluster, const component_settings& s, component_set added) {
+void add_components(placement_client& cluster, const component_settings& s, component_set added,
+                    const joining::move_plan& plan = {}) {
   const auto listing = cluster.list();
   const auto before = joining::components_at(host_named(listing, s.to), "components");
-  const auto generation = apply_change(cluster, {.node = s.to, .add = added}, listing);
+  const auto generation = apply_change(cluster, {.node = s.to, .add = added, .sources = plan.sources}, listing);
   if (s.wait) cluster.wait_for(s.to, generation, s.wait_timeout());
   if (s.json()) return;
   if (before.has_all(added))
@@ -154,7 +155,7 @@ void move_components(placement_client& cluster, const component_settings& s) {
   if (!s.from.empty()) host_named(listing, s.from);
   const auto plan = unwrap(joining::plan_move(s.components(), s.from, s.to, listing));
   if (!plan.reduction.empty()) confirm_reduction(s, plan);
-  add_components(cluster, s, s.components());
+  add_components(cluster, s, s.components(), plan);
   for (const auto& [host, removed] : plan.sources) {
     try {
       if (removed.has(component::store)) replace_shard_host(cluster, host, s.to);

@@ -16,8 +16,9 @@ constexpr auto placement_request_timeout = std::chrono::seconds(45);
 } // namespace
 
 void print_response_warning(const api::json::object& response) {
-  if (const auto warning = api::string_at(response, {"warning"}); !warning.empty())
-    fmt::print(stderr, "warning: {}\n", text::escape_controls(warning));
+  for (const auto* key : {"warning", "flagsWarning"})
+    if (const auto warning = api::string_at(response, {key}); !warning.empty())
+      fmt::print(stderr, "warning: {}\n", text::escape_controls(warning));
 }
 
 bool keeps_waiting_for_store(const api_error& error, std::chrono::steady_clock::time_point started,

@@ -5,7 +5,7 @@
 
 namespace troupe::tools {
 
-/// Prints the `warning` of a response, if it has one.
+/// Prints the warnings of a response.
 void print_response_warning(const api::json::object& response);
 
 /// Returns true, and prints the progress, if the server waits for a store replica and the request should be repeated.

@@ -3,6 +3,7 @@
 #include "actors/cluster/join/services.hpp"
 #include "actors/cluster/manifests/transfer.hpp"
 #include "actors/cluster/settings/records.hpp"
+#include "policies/cluster/join/component_move.hpp"
 #include "policies/cluster/join/placement_change.hpp"
 #include <spdlog/spdlog.h>
 
@@ -77,6 +78,20 @@ task<joining::placement_view> survey_for(const registrar_context& context, const
   co_return view;
 }
 
+/// Returns a transaction that updates the unfinished moves. It has no operation if the change does not affect them.
+store::mvcc::txn_request placement_transaction(const registry& all, const joining::placement_change& change) {
+  store::mvcc::txn_request txn;
+  require_unchanged_nodes(txn, all); // Two concurrent changes could each remove what the other relies on.
+  auto moves = joining::record_moves(all.component_moves.value, change, all.records());
+  if (moves == all.component_moves.value) return txn;
+  const std::string key(joining::component_moves_key);
+  if (moves.empty())
+    join::erase(txn, key, all.component_moves.revision);
+  else
+    join::replace(txn, key, all.component_moves.revision, std::move(moves));
+  return txn;
+}
+
 } // namespace
 
 task<answer> component_service::list() const {
@@ -90,7 +105,9 @@ task<answer> component_service::list() const {
   for (const auto& row : policies::cluster::component_table())
     if (context_.api_server && !row.lease.empty()) surveys.push_back(survey_leader(context_, row, view.nodes, leaders));
   co_await when_all(std::move(surveys));
-  co_return json_response(joining::describe_placement(view, leaders));
+  auto body = joining::describe_placement(view, leaders);
+  body["moves"] = joining::unfinished_moves(all.component_moves.value, view.nodes);
+  co_return json_response(body);
 }
 
 /// Returns a warning for the user, or an empty string.
@@ -120,7 +137,13 @@ task<answer> component_service::change(const question& request) const {
     planned = or_reject(joining::plan_change(wanted, view));
     or_reject(all.check_release(planned));
     const auto* current = all.node(planned.id);
-    if (planned == current->value) break;
+    auto txn = placement_transaction(all, wanted);
+    if (planned == current->value) {
+      if (txn.success.empty()) break;
+      const bool recorded = co_await session.commit(std::move(txn));
+      if (recorded) break;
+      continue;
+    }
     co_await actors::cluster::require_settings_support(context_, planned.name, wanted.add);
     if (!releases_store) {
       const auto removed = current->value.components() - planned.components();
@@ -139,8 +162,6 @@ task<answer> component_service::change(const question& request) const {
       const bool is_covered = co_await handover.await_replicas(planned.id, all, store_handover::absence::restart);
       if (!is_covered) continue;
     }
-    store::mvcc::txn_request txn;
-    require_unchanged_nodes(txn, all); // Two concurrent changes could each remove what the other relies on.
     replace_node(txn, planned, current->revision);
     const bool committed = co_await session.commit(std::move(txn));
     if (!committed) continue;

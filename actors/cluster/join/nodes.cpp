@@ -1,6 +1,7 @@
 #include "actors/cluster/join/handover.hpp"
 #include "actors/cluster/join/services.hpp"
 #include "actors/cluster/manifests/transfer.hpp"
+#include "actors/cluster/settings/records.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
@@ -59,6 +60,23 @@ task<error_or<>> clean_up(const registrar_context& context, std::string name) {
   co_return deleted;
 }
 
+/// Returns an empty string if the cluster loses no flags with the node. A failure must not prevent the removal.
+task<std::string> lost_flags_warning(const registrar_context& context, const node_record& node) {
+  std::string cause;
+  try {
+    const auto records = co_await actors::cluster::read_settings_records(context);
+    const auto lost = records.current.lost_flags(node.id, node.components());
+    if (lost.empty()) co_return std::string();
+    co_return fmt::format("the cluster loses flags that only {} had: {}; restart another host with them", node.name,
+                          lost);
+  } catch (const rejection& rejected) {
+    cause = rejected.status.message;
+  } catch (const request_error& error) {
+    cause = text_of(error.cause());
+  }
+  co_return fmt::format("cannot check for flags that only {} had: {}", node.name, cause);
+}
+
 task<> clean_up_in_background(const registrar_context& context, std::string name) {
   std::ignore = co_await clean_up(context, name); // It logs a failure.
 }
@@ -88,8 +106,8 @@ task<answer> node_service::list() const {
 
 task<answer> node_service::remove(std::string name, registry_session session) {
   store_handover handover(context_, session);
-  bool removes_self = false, tried_manifests = false;
-  std::string warning;
+  bool removes_self = false, is_checked = false;
+  std::string warning, flags_warning;
   json::object body{{"name", name}, {"removed", true}};
   try {
     for (;;) {
@@ -104,10 +122,11 @@ task<answer> node_service::remove(std::string name, registry_session session) {
       }
       or_reject(policies::joining::may_remove(name, records));
       auto record = member->value;
-      if (record.has(policies::cluster::component::apiserver) && !std::exchange(tried_manifests, true)) {
+      if (record.has(policies::cluster::component::apiserver) && !std::exchange(is_checked, true)) {
         // A host must not be able to prevent its removal, so a failure is only a warning.
         const auto moved = co_await actors::cluster::hand_over_manifests(context_, all, record.id);
         warning = moved ? *moved : moved.error().message();
+        flags_warning = co_await lost_flags_warning(context_, record);
       }
       if (record.has(policies::cluster::component::store)) {
         // Other nodes must take over its work for the store before its links are cut.
@@ -120,6 +139,7 @@ task<answer> node_service::remove(std::string name, registry_session session) {
       const bool saved = co_await session.save(record, member->revision);
       if (!saved) continue;
       if (!warning.empty()) body["warning"] = warning;
+      if (!flags_warning.empty()) body["flagsWarning"] = flags_warning;
       spdlog::info("registrar: node_removed id={} name={}", record.id, name);
       break;
     }
@@ -214,6 +234,8 @@ task<> node_service::remove_deleted_node(std::string name) {
       const auto body = api::parse_or_empty(response.body);
       if (const auto warning = api::string_at(body, {"warning"}); !warning.empty())
         problems.record(health::manifests_left_behind, subject, warning);
+      if (const auto warning = api::string_at(body, {"flagsWarning"}); !warning.empty())
+        problems.record(health::host_flags_lost, subject, warning);
       break;
     } catch (const rejection& failure) {
       // Most deleted Nodes are simulated, or belong to nodes that were already removed.

@@ -1,5 +1,6 @@
 #include "actors/cluster/join/registry.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/component_move.hpp"
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/text/base64.hpp"
@@ -95,6 +96,8 @@ registry read_registry(const mvcc::range_response& found) {
       out.needs_keyring = out.encrypted && map->encrypted->needs_keyring;
       if (out.encrypted) out.encryption_key = map->encrypted->key;
       out.has_placed_shards = map && std::ranges::any_of(map->shards, [](auto& s) { return !s.hosts.empty(); });
+    } else if (key == joining::component_moves_key) {
+      out.component_moves = {std::string(value), kv->mod_revision};
     } else if (key == cluster::wanted_voters_key) {
       out.wanted_voters = {cluster::parse_wanted_voters(value).value_or(out.wanted_voters.value), kv->mod_revision};
     }

@@ -24,6 +24,7 @@ struct registry {
   std::map<std::string, entry<std::uint64_t>> joined;                ///< node id by the hash of its first key
   entry<std::uint64_t> last_id;                                      ///< the highest one given
   entry<std::uint32_t> wanted_voters{3, 0};                          ///< of the store
+  entry<std::string> component_moves{};                              ///< See `component_moves_key`.
   bool encrypted = false; ///< the store has values that programs without encryption can't read
   bool has_placed_shards = false; ///< Releases without placement cannot read the shard map.
   bool needs_keyring = false;     ///< Releases without key rotation cannot read the shard map.

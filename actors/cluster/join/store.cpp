@@ -141,13 +141,20 @@ task<answer> store_service::tolerance() const {
   const auto all = co_await session.read(/*linearizable=*/false);
   const auto lookup = context_.directory_client();
   std::size_t api_servers = 0;
-  for (const auto& node : all.nodes) {
-    if (!node.value.has(cluster::component::apiserver) || is_host_impaired(context_, node.value.id)) continue;
-    const auto presence = co_await lookup.current(roles::presence(node.value.id));
-    if (presence || node.value.id == context_.config.node_id) ++api_servers;
+  std::map<std::string_view, std::size_t> candidates;
+  const auto nodes = all.records();
+  const auto disabled = cluster::disabled_in(nodes);
+  for (const auto& node : nodes) {
+    const auto enabled = node.components() - (node.placed ? node.placed->disabled | disabled : disabled);
+    if (node.removed || !enabled.has_any(cluster::control_plane_components)) continue;
+    const auto presence = co_await lookup.current(roles::presence(node.id));
+    const bool works = (presence || node.id == context_.config.node_id) && !is_host_impaired(context_, node.id);
+    if (works && enabled.has(cluster::component::apiserver)) ++api_servers;
+    for (const auto& row : cluster::component_table())
+      if (!row.lease.empty() && enabled.has(row.id)) candidates[row.name] += works ? 1U : 0U;
   }
   const auto surveyed = co_await survey_replicas(context_, all);
-  co_return json_response(policies::joining::describe_tolerance(surveyed, api_servers));
+  co_return json_response(policies::joining::describe_tolerance(surveyed, api_servers, candidates));
 }
 
 /// The body may name the new leader as `{"name": …}`. Without a body, the most up-to-date member takes over.

@@ -173,8 +173,11 @@ task<> require_no_lost_settings(const join::registrar_context& context, std::uin
   const auto is_affected = [removed](const auto& each) { return removed.has_any(each.second); };
   if (std::ranges::none_of(settings_catalog().host_bound, is_affected)) co_return;
   const auto records = co_await read_settings_records(context);
-  if (const auto allowed = records.current.check_removal(node, removed); !allowed)
-    join::reject(api::bad_request(allowed.error().message()));
+  if (const auto lost = records.current.lost_flags(node, removed); !lost.empty())
+    join::reject(api::bad_request(
+        fmt::format("the cluster would lose flags that only {0} has: {1}; restart another host with them, or restart "
+                    "{0} without them, and then run this command again",
+                    records.registry.name_of(node), lost)));
 }
 
 task<> require_settings_support(const join::registrar_context& context, std::string node,

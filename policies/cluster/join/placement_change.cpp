@@ -109,8 +109,11 @@ api::result<void> check_addition(const node_record& node, component_set added, c
 } // namespace
 
 std::string encode(const placement_change& change) {
-  return api::json::serialize(api::json::object{
-      {"node", change.node}, {"add", component_names(change.add)}, {"remove", component_names(change.remove)}});
+  api::json::object out{
+      {"node", change.node}, {"add", component_names(change.add)}, {"remove", component_names(change.remove)}};
+  for (const auto& [host, moved] : change.sources)
+    api::set_at(out, {"sources", host}, component_names(moved));
+  return api::json::serialize(out);
 }
 
 error_or<placement_change> decode_placement_change(std::string_view text) {
@@ -120,6 +123,9 @@ error_or<placement_change> decode_placement_change(std::string_view text) {
   if (!add) return tl::make_unexpected(add.error());
   if (!remove) return tl::make_unexpected(remove.error());
   placement_change out{std::string(api::string_at(*body, {"node"})), *add, *remove};
+  if (const auto* sources = api::object_at(*body, {"sources"}))
+    for (const auto& each : *sources)
+      out.sources[std::string(each.key())] = components_at(*sources, each.key());
   if (out.node.empty()) return tl::make_unexpected("node must be the name of a node");
   if ((*add | *remove).empty()) return tl::make_unexpected("add or remove must name a component");
   if (add->has_any(*remove)) return tl::make_unexpected("a component cannot be both added and removed");

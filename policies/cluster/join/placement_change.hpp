@@ -15,6 +15,7 @@ namespace troupe::policies::joining {
 struct placement_change {
   std::string node;
   component_set add{}, remove{};
+  std::map<std::string, component_set> sources{}; ///< For a move: what the client will remove from each host next
   bool operator==(const placement_change&) const = default;
 };
 [[nodiscard]] std::string encode(const placement_change& change);

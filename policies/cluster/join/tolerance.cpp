@@ -63,9 +63,16 @@ std::string voter_restart_blocker(const surveyed_shard& shard, std::uint64_t nod
   return {};
 }
 
-api::json::object describe_tolerance(std::span<const surveyed_shard> shards, std::size_t api_servers) {
+api::json::object describe_tolerance(std::span<const surveyed_shard> shards, std::size_t api_servers,
+                                     const std::map<std::string_view, std::size_t>& candidates) {
   auto tolerated = std::max<std::size_t>(api_servers, 1) - 1;
   auto limit = fmt::format("working API servers: {}", api_servers);
+  for (const auto& [name, hosts] : candidates) {
+    const auto spare = std::max<std::size_t>(hosts, 1) - 1;
+    if (spare >= tolerated) continue;
+    tolerated = spare;
+    limit = fmt::format("working hosts with {}: {}", name, hosts);
+  }
   api::json::array unready;
   for (const auto& shard : shards) {
     if (const auto own = failures_tolerated_by(shard); own < tolerated || (own == tolerated && shard.id == 0)) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,6 +37,8 @@ struct surveyed_shard {
 [[nodiscard]] std::string voter_restart_blocker(const surveyed_shard& shard, std::uint64_t node);
 
 /// Returns the response to `GET store/tolerance`. `api_servers` counts those that are reachable and not impaired.
-[[nodiscard]] api::json::object describe_tolerance(std::span<const surveyed_shard> shards, std::size_t api_servers);
+/// `candidates` counts such hosts for each elected component that the cluster runs.
+[[nodiscard]] api::json::object describe_tolerance(std::span<const surveyed_shard> shards, std::size_t api_servers,
+                                                   const std::map<std::string_view, std::size_t>& candidates = {});
 
 } // namespace troupe::policies::joining

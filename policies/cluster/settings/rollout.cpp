@@ -57,7 +57,7 @@ bool rollout::supports_extensions() const {
   });
 }
 
-error_or<> rollout::check_removal(std::uint64_t node, component_set removed) const {
+std::string rollout::lost_flags(std::uint64_t node, component_set removed) const {
   const auto* leaving = find(node);
   if (!leaving || !leaving->report) return {};
   std::vector<std::string> lost;
@@ -69,10 +69,7 @@ error_or<> rollout::check_removal(std::uint64_t node, component_set removed) con
       lost.push_back(fmt::format("--{}={} (needs {})", setting.first, leaving->report->host_bound.at(setting.first),
                                  cluster::to_text(setting.second)));
   }
-  if (lost.empty()) return {};
-  return troupe::failure(fmt::format("the cluster would lose flags that only {0} has: {1}; restart another host with "
-                                     "them, or restart {0} without them, and then run this command again",
-                                     leaving->name, text::join(lost, ", ")));
+  return text::join(lost, ", ");
 }
 
 bool rollout::takes_seed(const member_host& host, std::string_view name) const {

@@ -52,8 +52,8 @@ public:
   [[nodiscard]] std::string blockers(const member_host& host) const;
   /// Whether all API servers can store the settings for which `is_extension` is true.
   [[nodiscard]] bool supports_extensions() const;
-  /// Fails if the cluster would lose a host setting because no other host with the `removed` components has it.
-  [[nodiscard]] error_or<> check_removal(std::uint64_t node, component_set removed) const;
+  /// Lists the host settings that no other host with the `removed` components has. Returns an empty string for none.
+  [[nodiscard]] std::string lost_flags(std::uint64_t node, component_set removed) const;
   [[nodiscard]] const member_host* find(std::uint64_t node) const;
   [[nodiscard]] const catalog& known() const { return *known_; }
 

@@ -32,7 +32,12 @@ findings check_store(const api::json::object& inspection) {
   std::map<std::string, std::int64_t> slowest_sync_ns;
   std::set<std::pair<std::uint32_t, std::string>> reported; // Hosts without a member relay the status of another.
   for (const auto& member : inspection::members_of(inspection)) {
-    if (!member.error.empty())
+    // A new store host does not know the other inspectors until it can read the node records.
+    if (member.error.ends_with("accepts queries only from control-plane nodes"))
+      links.push_back({"links", verdict::warning,
+                       fmt::format("Node {} is running, but has not loaded the current list of nodes", member.node),
+                       "Wait until it has copied the store. If this lasts, run 'troupe status' on that host."});
+    else if (!member.error.empty())
       links.push_back({"links", verdict::failed, fmt::format("Node {} does not respond", member.node),
                        "Start Troupe on that host, and allow its link port (6440/TCP by default) between all nodes.",
                        member.error});

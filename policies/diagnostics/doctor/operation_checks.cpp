@@ -25,10 +25,16 @@ void add_store_operations(findings& out, const operation_reports& reports) {
     if (!api::bool_at(each, {"voter"}) && api::string_at(each, {"state"}) == "catching up")
       copying.insert(api::string_at(each, {"name"}));
   for (const auto name : copying)
-    out.push_back(operation_warning(
-        fmt::format("The copy of the store to {} is unfinished", name),
-        fmt::format("Wait. To finish an interrupted move, run 'troupe component move store --from HOST --to {}'.",
-                    name)));
+    out.push_back(operation_warning(fmt::format("The copy of the store to {} is unfinished", name), fix));
+}
+
+finding component_move_warning(const api::json::value& entry) {
+  const auto names = text::join(api::strings_at(entry, {"components"}), ",");
+  const auto from = api::string_at(entry, {"from"}), to = api::string_at(entry, {"to"});
+  return operation_warning(fmt::format("The move of {} from {} to {} is unfinished", names, from, to),
+                           fmt::format("Run 'troupe component move {0} --from {1} --to {2}', or cancel the move with "
+                                       "'troupe component remove {0} --from {2}'.",
+                                       names, from, to));
 }
 
 /// Builds can differ for good, as between CPU architectures. So only a build that another node has replaced counts.
@@ -72,6 +78,8 @@ findings unfinished_operations(const operation_reports& reports) {
     out.push_back(operation_warning("A rollout of cluster settings is unfinished",
                                     "It continues by itself; 'troupe config get' shows the hosts that it waits for."));
   add_store_operations(out, reports);
+  for (const auto& each : api::list_at(reports.components, {"moves"}))
+    out.push_back(component_move_warning(each));
   for (const auto& host : api::list_at(reports.components, {"items"}))
     if (const auto last = api::int_at(host, {"generation"}); api::int_at(host, {"appliedGeneration"}, last) < last)
       out.push_back(operation_warning(

@@ -81,10 +81,10 @@ TEST(stored_rows, the_last_host_with_a_bound_setting_keeps_its_components) {
   stored_settings::rollout plan(settings_catalog());
   plan.hosts.push_back({1, "n1", policies::cluster::control_plane_components, false, with_etcd});
   plan.hosts.push_back({2, "n2", policies::cluster::control_plane_components});
-  EXPECT_TRUE(plan.check_removal(1, {component::scheduler}).has_value());
-  EXPECT_FALSE(plan.check_removal(1, {component::store}).has_value());
+  EXPECT_TRUE(plan.lost_flags(1, {component::scheduler}).empty());
+  EXPECT_FALSE(plan.lost_flags(1, {component::store}).empty());
   plan.hosts[1].report = with_etcd;
-  EXPECT_TRUE(plan.check_removal(1, {component::store}).has_value());
+  EXPECT_TRUE(plan.lost_flags(1, {component::store}).empty());
 }
 
 TEST(stored_rows, the_discovery_secret_outlasts_its_flag_and_reaches_only_upgraded_api_servers) {

@@ -25,6 +25,28 @@ TEST(component_move, a_target_that_has_the_component_reduces_the_replicas) {
   EXPECT_TRUE(named.reduction.ends_with("from 3 to 2") && !named.needs_consent);
 }
 
+TEST(component_move, a_recorded_move_resumes_without_consent_until_another_change_ends_it) {
+  const component_set moved{component::scheduler};
+  std::vector<cluster::node_record> nodes(2);
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    nodes[i].id = i + 1;
+    nodes[i].name = std::to_string(i + 1);
+    nodes[i].place(moved);
+  }
+  placement_change change{.node = "2", .add = moved};
+  change.sources["1"] = moved;
+  const auto stored = record_moves("", decode_placement_change(encode(change)).value(), nodes);
+  auto listing = describe_placement({.nodes = nodes}, {});
+  listing["moves"] = unfinished_moves(stored, nodes);
+  const auto plan = plan_move(moved, "", "2", listing).value();
+  EXPECT_TRUE(plan.sources == change.sources && plan.reduction.empty());
+  EXPECT_EQ(record_moves(stored, change, nodes), stored);
+  EXPECT_EQ(record_moves(stored, {.node = "1", .remove = moved}, nodes), "");
+  EXPECT_EQ(record_moves(stored, {.node = "2", .add = moved}, nodes), "");
+  nodes[0].removed = true;
+  EXPECT_TRUE(unfinished_moves(stored, nodes).empty());
+}
+
 TEST(component_move, the_source_must_be_unambiguous) {
   EXPECT_EQ(planned_move(component::dns, "", "d").error().message(), "dns runs on a, b; choose one with --from");
   EXPECT_EQ(planned_move(component::dns, "c", "d").error().message(), "c does not have dns");

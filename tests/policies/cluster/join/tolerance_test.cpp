@@ -29,6 +29,7 @@ TEST(failure_tolerance, only_working_voters_and_api_servers_count) {
   std::vector<surveyed_shard> shards(2, three_surveyed_voters());
   EXPECT_EQ(describe_tolerance(shards, 3).at("toleratedFailures").as_uint64(), 1U);
   EXPECT_EQ(describe_tolerance(shards, 1).at("toleratedFailures").as_uint64(), 0U);
+  EXPECT_EQ(describe_tolerance(shards, 3, {{"scheduler", 1U}}).at("toleratedFailures").as_uint64(), 0U);
   shards[1].replicas[2].condition = replica_condition::impaired;
   EXPECT_EQ(describe_tolerance(shards, 3).at("toleratedFailures").as_uint64(), 0U);
   EXPECT_EQ(voter_restart_blocker(shards[0], 1), "");
