@@ -124,8 +124,12 @@ void record_denial(caf::local_actor& self, const user& caller, const authorizati
 
 policies::routing::server_health health_of_server(worker_env& env, bool has_store, bool has_roles, bool has_objects) {
   const auto& fitness = *env.config().env->fitness();
+  // With a hung disk or a lost store, a host is not ready even if no other can take over.
+  auto fault = fitness.steps_aside() || fitness.has(impairment::disk_hung) ? fitness.cause() : std::string_view();
+  if (!store::replica_problem(env.self()->system(), health::state_lost.reason).empty())
+    fault = "the store's files are lost or damaged";
   return {has_store && !store::has_lost_quorum(env.self()->system()), has_roles,
-          has_objects && !env.config().lacks_settings, fitness.steps_aside() ? fitness.cause() : std::string_view()};
+          has_objects && !env.config().lacks_settings, fault};
 }
 
 } // namespace

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <system_error>
 #include <unistd.h>
+#include <vector>
 
 namespace troupe::storage::engine {
 
@@ -20,6 +21,7 @@ constexpr std::uint64_t headroom_max = 32 << 20;
 constexpr std::uint64_t startup_bytes = 1 << 20;
 /// Freed together with each range, for block rounding and file system metadata.
 constexpr std::uint64_t metadata_bytes = 16 << 10;
+constexpr std::uint64_t spare_inodes_max = 32, inode_headroom = 64, critical_inodes = 24;
 
 struct reserve_file {
   std::mutex mutex; ///< guards all members but the atomic ones
@@ -27,6 +29,7 @@ struct reserve_file {
   int fd = -1, open_error = 0;
   dev_t device = 0;
   std::uint64_t wanted = 0, target = 0, held = 0;
+  std::vector<int> spare_inodes; ///< Open files without a name. An exit frees them for the next start.
   std::atomic<bool> active{false};
   std::atomic<disk_level> level{disk_level::ample};
 
@@ -56,8 +59,26 @@ struct reserve_file {
   bool shrink(std::uint64_t bytes) {
     if (fd < 0 || held < bytes || ::ftruncate(fd, static_cast<off_t>(held - bytes)) != 0) return false;
     held -= bytes;
-    level = held < target / 2 ? disk_level::critical : disk_level::low;
+    level = std::max(level.load(), held < target / 2 ? disk_level::critical : disk_level::low);
     return true;
+  }
+
+  bool release_inode() {
+    struct statvfs disk{};
+    if (spare_inodes.empty() || ::fstatvfs(fd, &disk) != 0 || disk.f_ffree > 0) return false;
+    ::close(spare_inodes.back());
+    spare_inodes.pop_back();
+    return true;
+  }
+
+  disk_level refill_inodes(std::uint64_t unused) {
+    for (; spare_inodes.size() < spare_inodes_max && unused > 2 * inode_headroom; --unused) {
+      const int spare = ::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+      if (spare < 0) break; // Not every file system supports O_TMPFILE.
+      spare_inodes.push_back(spare);
+    }
+    if (unused >= inode_headroom) return disk_level::ample;
+    return unused + spare_inodes.size() < critical_inodes ? disk_level::critical : disk_level::low;
   }
 
   /// Returns whether the file system is nearly full.
@@ -70,10 +91,12 @@ struct reserve_file {
     target = std::min(wanted, total / 8);
     if (held < target && available > headroom) grow(std::min(target - held, available - headroom));
     const bool full = available < headroom;
+    // A file system without a limit on inodes reports a total of 0.
+    const auto inodes = disk.f_files == 0 ? disk_level::ample : refill_inodes(disk.f_ffree);
     if (held < target / 2)
       level = disk_level::critical;
     else
-      level = full || held < target ? disk_level::low : disk_level::ample;
+      level = std::max(inodes, full || held < target ? disk_level::low : disk_level::ample);
     return full;
   }
 };
@@ -107,6 +130,9 @@ disk_reserve::~disk_reserve() {
   const std::lock_guard lock(r.mutex);
   if (r.fd >= 0) ::close(r.fd);
   r.fd = -1;
+  for (const int spare : r.spare_inodes)
+    ::close(spare);
+  r.spare_inodes.clear();
   r.open_error = 0;
   r.active = false;
   r.level = disk_level::ample;
@@ -149,7 +175,8 @@ void allocate_with_reserve(int fd, std::uint64_t offset, std::uint64_t bytes) {
 bool release_from_reserve(std::uint64_t bytes) {
   auto& r = process_reserve();
   const std::lock_guard lock(r.mutex);
-  return r.shrink(bytes);
+  const bool freed_inode = r.release_inode();
+  return r.shrink(bytes) || freed_inode;
 }
 
 bool admits_put(disk_level level, std::uint64_t old_bytes, std::uint64_t new_bytes) noexcept {

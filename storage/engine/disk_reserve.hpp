@@ -38,7 +38,7 @@ public:
 /// next write reports any failure. Space is freed only as it is needed, because the workload would take the rest.
 void allocate_with_reserve(int fd, std::uint64_t offset, std::uint64_t bytes);
 
-/// Gives bytes of the reserve back to the file system. False if it has fewer.
+/// Gives bytes of the reserve back to the file system, and an inode if none is free. False if nothing was freed.
 bool release_from_reserve(std::uint64_t bytes);
 
 /// Whether a value of `new_bytes` may replace one of `old_bytes` (0: the key is new). Deleting an object takes small

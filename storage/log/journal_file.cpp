@@ -38,7 +38,11 @@ bool reserve(int fd, std::uint64_t bytes) {
 engine::result<std::shared_ptr<journal_file>> journal_file::create(const std::string& path, std::string_view beginning,
                                                                    std::uint64_t bytes) {
   auto unfinished = path + ".new";
-  int fd = ::open(unfinished.c_str(), O_CREAT | O_TRUNC | O_RDWR | O_CLOEXEC, 0600);
+  constexpr int flags = O_CREAT | O_TRUNC | O_RDWR | O_CLOEXEC;
+  constexpr std::uint64_t inode_bytes = 256 << 10; // XFS needs free space to create even an empty file.
+  int fd = ::open(unfinished.c_str(), flags, 0600);
+  if (fd < 0 && errno == ENOSPC && engine::release_from_reserve(inode_bytes))
+    fd = ::open(unfinished.c_str(), flags, 0600);
   if (fd < 0) return io_error("create", unfinished);
   std::shared_ptr<journal_file> self(new journal_file(unfinished, fd, bytes));
   if (!reserve(fd, bytes)) {

@@ -6,8 +6,10 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
+#include "actors/store/interface/disk_notices.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
 #include "policies/cluster/peer_fitness.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
@@ -25,6 +27,7 @@ using fitness_monitor_actor = caf::typed_actor<
     /// The impairments of this host may have changed.
     caf::reacts_to<fitness_changed_atom>>;
 
+constexpr const char* restart_loop_cause = "the node's process has exited unexpectedly at least three times in a row";
 constexpr caf::timespan peer_ping_timeout = 3 * store::quorum_probe::interval;
 
 using worker_pinger_actor = caf::typed_actor<
@@ -220,6 +223,11 @@ void fitness_monitor_state::update() {
   std::set<std::string> wanted{notice_role(own.id, fitness_notice::reporting)};
   if (fitness->is_stopping()) wanted.insert(notice_role(own.id, fitness_notice::stopping));
   if (fitness->is_impaired()) wanted.insert(notice_role(own.id, fitness_notice::impaired));
+  if (own.control_plane && fitness->has(impairment::disk_full)) {
+    wanted.insert(store::disk_low_notice(own.id));
+    if (storage::engine::current_disk_level() == storage::engine::disk_level::critical)
+      wanted.insert(store::disk_critical_notice(own.id));
+  }
   update_partition();
   if (is_partitioned) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
   if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
@@ -236,8 +244,7 @@ void fitness_monitor_state::update() {
       wanted.insert(notice_role(id, fitness_notice::impaired_worker));
     if (!peer.control_plane && peer.is_stuck() && !quorum.lost())
       wanted.insert(notice_role(id, fitness_notice::no_quorum));
-    problems.set(health::node_restarting, peer.subject,
-                 is_looping ? "the node's process has exited unexpectedly at least three times in a row" : "");
+    problems.set(health::node_restarting, peer.subject, is_looping ? restart_loop_cause : "");
     // Only the quorum shows that the fault is not on this side of the link.
     if (peer.is_stuck() && own.control_plane && !quorum.lost())
       problems.raise(health::node_unreachable, peer.subject, "this member is linked, but its process does not respond",
@@ -330,7 +337,10 @@ fitness_monitor_actor::behavior_type fitness_monitor(fitness_monitor_state::self
     s.schedule_update();
   });
   needs.watch(typed_role<caf::actor>(notice_role(own.id, fitness_notice::restarting)),
-              [&s](const caf::actor& observer) { s.restart_loop->set(static_cast<bool>(observer)); });
+              [&s](const caf::actor& observer) {
+                s.restart_loop->set(static_cast<bool>(observer));
+                s.problems.set(health::node_restarting, "nodes/" + s.own.name, observer ? restart_loop_cause : "");
+              });
   tell_state(self, [&s] {
     return api::json::object{{"stepsAside", s.fitness->steps_aside()},
                              {"unfitPeers", s.ranks.size()},

@@ -1,4 +1,6 @@
 #include "actors/store/member/disk_guard.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/store/interface/disk_notices.hpp"
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <utility>
@@ -63,7 +65,40 @@ void disk_guard::report_space(storage::engine::disk_level level) {
   const std::string rejected =
       level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates";
   problems_.raise(health::store_disk_full, subject_,
-                  "the disk is full, so the store rejects " + rejected + " unless another node can lead it");
+                  "the disk is full, so the store rejects " + rejected + " unless a quorum has space");
+}
+
+void disk_guard::watch_voters(const directory::directory_actor& notices) {
+  if (!notices) return;
+  for (const auto voter : member_.fsm().members().voters) {
+    const auto node = policies::cluster::node_of(voter.value);
+    if (voter.value == config_.self || voters_.contains(node)) continue;
+    const dependencies needs(member_.self(), notices);
+    const auto follow = [&needs](const std::string& role, caf::actor& handle) {
+      needs.watch(typed_role<caf::actor>(role), [to = &handle](const caf::actor& provider) { *to = provider; });
+    };
+    auto& known = voters_[node];
+    follow(roles::presence(node).name(), known.presence);
+    follow(disk_low_notice(node), known.low);
+    follow(disk_critical_notice(node), known.critical);
+  }
+}
+
+storage::engine::disk_level disk_guard::level_of_followers() const {
+  using storage::engine::disk_level;
+  auto fullest = disk_level::ample;
+  if (std::ranges::none_of(voters_, [](const auto& each) { return bool(each.second.low); })) return fullest;
+  const auto& voters = member_.fsm().members().voters;
+  std::size_t fit = 1;
+  for (const auto voter : voters) {
+    const auto found = voters_.find(policies::cluster::node_of(voter.value));
+    if (found == voters_.end()) continue;
+    if (found->second.low)
+      fullest = std::max(fullest, found->second.critical ? disk_level::critical : disk_level::low);
+    else if (found->second.presence && !host_->is_peer_impaired(found->first))
+      ++fit;
+  }
+  return 2 * fit > voters.size() ? disk_level::ample : fullest;
 }
 
 bool disk_guard::drops(const raft::message& message) const {

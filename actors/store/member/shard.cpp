@@ -145,7 +145,8 @@ error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with, 
 
 shard::shard(shard_pointer self, store_dependencies with, store_config config, std::unique_ptr<raft::fsm> fsm,
              std::uint64_t writer_id)
-    : self_(self), env_(std::move(with.environment)), transport_(std::move(with.transport)), config_(std::move(config)),
+    : self_(self), env_(std::move(with.environment)), notices_(std::move(with.notices)),
+      transport_(std::move(with.transport)), config_(std::move(config)),
       member_(self, std::move(with.files), std::move(fsm), [this](caf::error reason) { stop(std::move(reason)); }),
       log_(member_, config_, *env_, writer_id),
       watches_(watch_callbacks(self), {.watches_max = config_.watches_max,
@@ -176,6 +177,7 @@ shard_actor::behavior_type shard::start() {
 void shard::tick() {
   if (member_.stopped() || timer_.drop_duplicate()) return;
   if (env_->fitness()->is_impaired()) find_voters();
+  disk_.watch_voters(notices_);
   disk_.tick(timer_.last_interval());
   member_.tick();
   report_quorum();

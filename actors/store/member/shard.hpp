@@ -52,6 +52,7 @@ private:
 
   shard_pointer self_;
   environment_ptr env_;
+  directory::directory_actor notices_;
   peer_actor transport_;
   caf::actor peer_finder_; ///< The transport, if it reports which peers are reachable
   std::set<std::uint64_t> requested_peers_;

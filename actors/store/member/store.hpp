@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/store/interface/backup.hpp"
 #include "actors/store/interface/interface.hpp"
 #include "actors/store/interface/peer.hpp"
@@ -35,6 +36,8 @@ struct store_dependencies {
   environment_ptr environment;
   std::shared_ptr<shard_files> files; ///< from `open_shard`; the shard is its only user
   peer_actor transport;               ///< null while it is the only member
+  /// Has the disk notices of the other members. It may be null.
+  directory::directory_actor notices{};
 };
 
 /// One member of one shard. Ends with `storage_failed` when the disk fails; what was not answered by then may have

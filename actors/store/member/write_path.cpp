@@ -59,6 +59,9 @@ void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin
     if (!fits_on_disk(*request, member_.kv(), member_.files()->disk_level()))
       return caller.deliver(make_error(errc::storage_failed, "the disk of the store's leader is full; delete pods, "
                                                              "PVCs or files there to free space"));
+    if (!fits_on_disk(*request, member_.kv(), disk_.level_of_followers()))
+      return caller.deliver(make_error(errc::storage_failed, "the disk of a store member that the quorum needs is "
+                                                             "full; run 'troupe doctor' to find it, and free space"));
   }
   auto id = proposals_.propose(encode(*request)); // This schedules `run`.
   if (!id) return caller.deliver(std::move(id.error()));

@@ -375,7 +375,7 @@ supervisor::child_spec member_child(const environment_ptr& env, const directory:
   supervisor::child_spec child{.name = config.shard == 0 ? "store" : roles::store_shard(config.shard).name()};
   child.make = [=, notify_started = std::move(started)](caf::event_based_actor* parent) {
     auto carrier = parent->spawn(transport, directory, config.shard);
-    auto member = parent->spawn(store, store_dependencies{env, files, carrier}, config);
+    auto member = parent->spawn(store, store_dependencies{env, files, carrier, directory}, config);
     member->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
     directory::offer(directory, roles::own_store_member(config.shard, config.self), member);
     if (notify_started) notify_started(member);

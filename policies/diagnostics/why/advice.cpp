@@ -354,6 +354,11 @@ const reason* root_cause(const std::vector<reason>& reasons) {
       deepest = &each;
       level = own;
     }
+  // The kubelet reports every fault of the disk as pressure, although freeing space does not fix these.
+  if (deepest && (deepest->code == codes::kubelet_has_disk_pressure || deepest->code == health::replica_damaged.reason))
+    for (const auto& fault : {health::state_lost.reason, health::disk_unresponsive.reason})
+      for (const auto& each : reasons)
+        if (each.code == fault && each.object == deepest->object) return &each;
   return deepest;
 }
 

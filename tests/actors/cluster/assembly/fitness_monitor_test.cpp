@@ -1,5 +1,6 @@
 #include "actors/cluster/assembly/fitness_monitor.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::cluster {
@@ -88,6 +89,7 @@ TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_ba
 
 TEST_F(fitness_monitor_test, a_host_in_a_restart_loop_steps_aside_while_a_server_is_fit) {
   offer_from(1, "fitness/3/restarting");
+  EXPECT_EQ(health::problems_of(sys).at(0).subject, "nodes/w");
   EXPECT_TRUE(is_provider(3, "fitness/3/impaired"));
   EXPECT_TRUE(env->fitness()->steps_aside());
   offer_from(1, "fitness/1/impaired");

@@ -91,7 +91,7 @@ protected:
     if (!m.files) m.files = *open_shard(c);
     m.host = environment::simulated(id, sys, api::time_point{});
     m.transport = sys.spawn(transport, dir, 0U);
-    m.shard = sys.spawn(store, store_dependencies{m.host, m.files, caf::actor_cast<peer_actor>(m.transport)}, c);
+    m.shard = sys.spawn(store, store_dependencies{m.host, m.files, caf::actor_cast<peer_actor>(m.transport), dir}, c);
     actors::notify(dir, offer_atom::value, roles::store_member(0, id).name(),
                    caf::actor_cast<caf::strong_actor_ptr>(m.shard));
     settle();
@@ -253,6 +253,22 @@ TEST_F(group_test, a_full_leader_steps_aside_for_an_unimpaired_voter_and_returns
   pass(6s);
   EXPECT_EQ(value(1, "a"), "1");
   EXPECT_EQ(replica_problem(sys, "StoreDiskFull"), "");
+}
+
+TEST_F(group_test, a_leader_rejects_large_writes_if_no_quorum_has_space) {
+  grow_to_three();
+  const auto publish = [this](const std::string& role) {
+    actors::notify(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(members.at(2).transport));
+    pass(1s);
+  };
+  const std::string large(20'000, 'x');
+  publish("node/3");
+  publish("fitness/2/disk-low");
+  EXPECT_GT(put(1, "a", large), 0);
+  publish("fitness/3/disk-low");
+  mvcc::txn_request txn{.success = {mvcc::put_request{.key = "b", .value = mvcc::make_bytes(large), .lease = 0}}};
+  EXPECT_FALSE(ask<shared<mvcc::txn_response>>(1, write_atom::value, share(std::move(txn))).has_value());
+  EXPECT_GT(put(1, "b", "small"), 0);
 }
 
 TEST_F(group_test, the_log_for_absent_members_is_limited_in_time) {

@@ -18,6 +18,11 @@ TEST(health_report, shows_the_cause_and_the_fix) {
   EXPECT_EQ(doctor::exit_status(doctor::check_health(report)), 1);
 }
 
+TEST(health_report, the_doctor_names_the_node_that_has_the_problem) {
+  const health_report report{{{{"NodeRestarting", "nodes/c", "cause", "fix"}, "a"}}};
+  EXPECT_EQ(doctor::check_health(report).at(0).message, "Node c has NodeRestarting (reported by a)");
+}
+
 TEST(health_report, warnings_and_incidents_do_not_fail_the_doctor) {
   const auto report = report_with({{{"WriteConflict", "", "", "", true}}, {{"ActorCrashed"}, "", "", false}});
   const auto is_warning = testing::Field(&doctor::finding::status, doctor::verdict::warning);

@@ -36,6 +36,15 @@ TEST_F(health_rules_test, a_fault_replaces_the_symptom_of_its_pod) {
   EXPECT_EQ(shop.problems[0].cause.code, "FaultInjected");
 }
 
+TEST_F(health_rules_test, a_disk_fault_explains_the_disk_pressure_of_its_node) {
+  for (const auto* fault : {"DiskUnresponsive", "StateLost"}) {
+    std::vector<reason> reasons{{"node/a", "KubeletHasDiskPressure", "", ""}, {"node/b", fault, "", ""}};
+    EXPECT_EQ(root_cause(reasons)->code, "KubeletHasDiskPressure");
+    reasons[1].object = "node/a";
+    EXPECT_EQ(root_cause(reasons)->code, fault);
+  }
+}
+
 TEST_F(health_rules_test, a_scan_omits_other_namespaces) {
   scan_result shop, all;
   add_health_problems(shop, "shop", report);
