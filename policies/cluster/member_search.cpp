@@ -14,7 +14,7 @@ std::string announcement_prefix(const std::string& cluster_id, std::int64_t line
 }
 
 std::string encode_announcement(std::string_view prefix, const member_announcement& announced) {
-  return fmt::format("{}{} {}", prefix, announced.node, announced.address);
+  return fmt::format("{}{} {} {}", prefix, announced.node, announced.address, announced.port);
 }
 
 std::optional<member_announcement> read_announcement(std::string_view prefix, std::string_view datagram,
@@ -26,7 +26,13 @@ std::optional<member_announcement> read_announcement(std::string_view prefix, st
   if (node == 0) return std::nullopt;
   const auto address = text::parse_strict_ip(words[1]), own = text::parse_strict_ip(own_address);
   if (!address || !own || address->v6 != own->v6 || address->link_local() != own->link_local()) return std::nullopt;
-  return member_announcement{node, address->to_string()};
+  member_announcement out{node, address->to_string()};
+  if (words.size() > 2) out.port = text::parse_integer<std::uint16_t>(words[2]).value_or(0);
+  return out;
+}
+
+bool may_be_new_server(const node_record* known) {
+  return !known || (!known->removed && !known->control_plane && known->placed && known->placed->generation == 1);
 }
 
 bool is_lan_address(std::string_view address) {

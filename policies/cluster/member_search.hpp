@@ -11,7 +11,12 @@ inline constexpr std::string_view announcement_marker = "troupe-member ";
 struct member_announcement {
   std::uint64_t node = 0;
   std::string address;
+  std::uint16_t port = 0; ///< Of the node's links
 };
+
+/// Whether a node may have joined the control plane since `known` was saved, which is null for an unknown node. A
+/// worker whose placement has changed may be a demoted server that still has its former certificate.
+[[nodiscard]] bool may_be_new_server(const node_record* known);
 
 /// Returns the start of all announcements of one cluster. A restored cluster and its source ignore each other.
 [[nodiscard]] std::string announcement_prefix(const std::string& cluster_id, std::int64_t lineage = 0);

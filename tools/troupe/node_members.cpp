@@ -135,7 +135,8 @@ int readdress_nodes(const std::string& data_dir, const std::vector<std::string>&
   std::vector<std::vector<std::string>> rows{{"CONTROL-PLANE NODE", "ADDRESS"}};
   for (const auto& node : nodes)
     if (node.control_plane && !node.removed) rows.push_back({node.name, node.address});
-  fmt::print("{}\nRestart this node to use these addresses.\n", policies::inspection::rendered(rows));
+  fmt::print("{}\nStart this node to use these addresses. If it is running, stop it and repeat this command first.\n",
+             policies::inspection::rendered(rows));
   return 0;
 }
 
@@ -162,8 +163,8 @@ command_runner declare_node_members(CLI::App& node) {
   auto* readdressing = node.add_subcommand("readdress", "Tell this node the new addresses of the control-plane nodes");
   readdressing->add_option("addresses", s->names, "Nodes and their addresses, as NAME=ADDRESS")->required();
   readdressing->add_option("--data-dir", s->data_dir, "Data directory of this node")->envname("TROUPE_DATA_DIR");
-  readdressing->footer("Nodes on one LAN find each other after their addresses change. Without multicast, run this\n"
-                       "command on each node, and then restart the node.\n\n"
+  readdressing->footer("Nodes on one LAN find each other after their addresses change. Without multicast, stop\n"
+                       "each node, run this command on it, and start it again.\n\n"
                        "Examples:\n  troupe node readdress host1=10.1.0.1 host2=10.1.0.2 host3=10.1.0.3");
   return [=]() -> std::optional<int> {
     if (*readdressing) return readdress_nodes(s->data_dir.empty() ? local_data_dir() : s->data_dir, s->names);

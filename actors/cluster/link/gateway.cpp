@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/client.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/slow_links.hpp"
 #include <spdlog/spdlog.h>
@@ -66,6 +67,26 @@ task<bool> gateway_state::is_link_slow() {
   co_return false;
 }
 
+task<std::int64_t> gateway_state::store_revision(std::string known_address) {
+  if (!pending_read.expired()) throw request_error(make_error(errc::overloaded, "the previous request is pending"));
+  const auto reading = std::make_shared<bool>(true);
+  pending_read = reading;
+  const caf::timespan timeout = std::chrono::seconds(2);
+  const directory::client lookup(self->core(), directory, timeout);
+  const auto role = roles::store_shard(0);
+  const auto replica = co_await lookup.find(role);
+  const store::client reader(self->core(), replica, timeout);
+  store::mvcc::range_request query;
+  query.keys.key = policies::cluster::node_record_key(own.id);
+  const auto found = co_await reader.range(query);
+  for (const auto& entry : found->kvs) {
+    const auto record = policies::cluster::decode_node_record(*entry->value);
+    if (!record || record->removed || !record->control_plane) continue;
+    co_return known_address.empty() || known_address == record->address ? found->header_revision : entry->mod_revision;
+  }
+  throw request_error(make_error(errc::unavailable, "the peer is not a control-plane node"));
+}
+
 namespace {
 
 api::json::object describe(const gateway_state& s) {
@@ -89,6 +110,9 @@ gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint
         if (!speaks_for(self->current_sender(), self->node()))
           return make_error(errc::invalid_argument, "a peer cannot send this request");
         return self->respond_with(self->state.is_link_slow());
+      },
+      [=](store_revision_atom, const std::string& known_address) -> caf::result<std::int64_t> {
+        return self->respond_with(self->state.store_revision(known_address));
       },
       [=](hello_atom, std::uint32_t protocol, const caf::actor& other) { self->state.hello(protocol, other); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {

@@ -10,10 +10,15 @@ namespace troupe::actors::link {
 constexpr std::uint32_t link_protocol = 1;
 
 using round_trip_atom = caf::atom_constant<caf::atom("round_trip")>;
+using store_revision_atom = caf::atom_constant<caf::atom("store_rev")>;
 
 using gateway_actor = caf::typed_actor<
     /// From this process only: pings the peer, and returns whether the round trip was slow.
     caf::replies_to<round_trip_atom>::with<bool>,
+    /// From a worker, even before its hello: returns the revision of shard 0. If the string is neither empty nor this
+    /// node's recorded address, it returns the revision of that record instead, which does not grow while a copy of a
+    /// data directory runs. Fails unless a quorum confirms that this is a control-plane node.
+    caf::replies_to<store_revision_atom, std::string>::with<std::int64_t>,
     /// The peer's protocol version and its gateway.
     caf::reacts_to<hello_atom, std::uint32_t, caf::actor>,
     /// The peer offers a role, or withdraws it with a null provider.
@@ -35,9 +40,11 @@ struct gateway_state {
   void told(const shared<node_list>& nodes);
   void told(const std::string& encoded_nodes);
   task<bool> is_link_slow();
+  task<std::int64_t> store_revision(std::string known_address);
 
   self_pointer self;
   std::uint64_t link = 0;
+  std::weak_ptr<bool> pending_read; ///< Limits a peer to one read of the store at a time.
   policies::cluster::node_identity own, peer;
   links_actor links;
   directory::directory_actor directory;

@@ -6,11 +6,13 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/member_health.hpp"
+#include "policies/cluster/peer_fitness.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/roster_updates.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
@@ -30,6 +32,7 @@ constexpr std::chrono::seconds lan_search_delay{1}, lan_search_interval{2};
 /// Unlike a copy of the peer, it does not keep trying.
 constexpr std::uint64_t harmless_duplicates = 3;
 constexpr std::size_t peer_endpoints_max = 16;
+constexpr const char* revision_file_suffix = ".revision";
 
 /// Does nothing but live: its end tells others that this process has ended.
 struct presence_state {
@@ -210,7 +213,9 @@ void links_state::search_lan() {
     lan = std::move(*joined);
   }
   if (config.self.control_plane)
-    lan(policies::cluster::encode_announcement(lan_prefix, {config.self.id, config.address}));
+    lan(policies::cluster::encode_announcement(lan_prefix, {config.self.id, config.address, config.port}));
+  if (const auto found = std::exchange(new_server, std::nullopt); found && links.empty())
+    outside->dial(found->address, found->port, 0);
 }
 
 /// The hint waits for the next regular attempt, so that datagrams cannot cause additional traffic.
@@ -219,6 +224,7 @@ void links_state::hint_received(const std::string& datagram) {
   if (!hint) return;
   const auto* r = record_of(hint->node);
   if (r && needs_link(*r) && !link_to(r->id)) dials[r->id].order.suggest(*r, hint->address);
+  if (!config.self.control_plane && hint->port != 0 && policies::cluster::may_be_new_server(r)) new_server = hint;
 }
 
 /// Saves where a control-plane peer was authenticated, for check-ins and the next start. This needs no quorum.
@@ -242,6 +248,8 @@ std::string_view links_state::rejection_of(const node_identity& peer, std::uint6
   if (record && record->name != peer.name) return "the peer's ID belongs to another node";
   if (dialed != 0 && peer.id != dialed) return "a different node responded at that address";
   if (policies::cluster::dials(peer, config.self)) return {};
+  const bool is_isolated_worker = !config.self.control_plane && linked_nodes().empty();
+  if (is_isolated_worker && peer.control_plane && policies::cluster::may_be_new_server(record)) return {};
   // A node that has left the control plane may still have its former certificate.
   if (!peer.control_plane || !record || !record->control_plane) return "the peer is not a control-plane node";
   return {};
@@ -326,8 +334,10 @@ void links_state::connect(peer_link& l, caf::io::scribe_ptr scribe) {
             if (found == links.end()) return;
             if (!other) return drop(number, "the peer has no gateway");
             auto theirs = caf::actor_cast<caf::actor>(other);
-            caf::send_as(found->second.gateway, theirs, hello_atom::value, link_protocol, found->second.gateway);
-            met(number, theirs);
+            if (needs_verification(found->second))
+              start_task(verify_server(number, theirs));
+            else
+              greet(number, theirs);
           },
           [this, number = l.number](caf::error& e) {
             auto found = links.find(number);
@@ -335,6 +345,92 @@ void links_state::connect(peer_link& l, caf::io::scribe_ptr scribe) {
             dials[found->second.peer.id].error = text_of(e);
             drop(number, text_of(e));
           });
+}
+
+void links_state::greet(std::uint64_t link, const caf::actor& other) {
+  const auto own_gateway = links.at(link).gateway;
+  caf::send_as(own_gateway, other, hello_atom::value, link_protocol, own_gateway);
+  met(link, other);
+}
+
+/// At a known address, an older store is the administrator's decision.
+bool links_state::needs_verification(const peer_link& l) const {
+  if (config.self.control_plane) return false;
+  const auto* r = record_of(l.peer.id);
+  if (!r || !r->control_plane) return true;
+  const auto address = policies::cluster::host_of_endpoint(l.connection->address());
+  return seen_revision > 0 && address != r->address && address != r->address_hint;
+}
+
+/// A server sends neither roles nor records before the hello, so a rejected one has no effect on this worker.
+task<> links_state::verify_server(std::uint64_t link, caf::actor other) {
+  const auto peer = links.at(link).peer;
+  const auto address = policies::cluster::host_of_endpoint(links.at(link).connection->address());
+  const auto* r = record_of(peer.id);
+  const std::string known = r && r->control_plane ? r->address : std::string("unknown");
+  const caf::timespan timeout = handshake_limit;
+  const auto reported =
+      co_await self->request(other, timeout, store_revision_atom::value, known).as<std::int64_t>().or_error();
+  if (!links.contains(link)) co_return;
+  if (reported && *reported >= seen_revision) co_return greet(link, other);
+  const auto cause = reported ? fmt::format("it appeared at {} with store revision {}, but {} has already seen {}",
+                                            address, *reported, config.self.name, seen_revision)
+                              : "cannot read its store revision: " + text_of(reported.error());
+  if (reported && linked_nodes().empty())
+    health::reporter(*self).raise(health::server_data_outdated, "nodes/" + peer.name, cause);
+  drop(link, cause);
+  dials[peer.id].error = cause;
+  dials[peer.id].rejected = false;
+  tell_linked();
+}
+
+/// Asks the servers in turn. All workers together send at most ten requests per second.
+task<> links_state::poll_revision() {
+  if (links.empty() || !nodes) co_return;
+  poll_timer.start(std::chrono::milliseconds(100) * std::max<std::int64_t>(20, std::ssize(*nodes)));
+  auto next = links.upper_bound(last_polled);
+  if (next == links.end()) next = links.begin();
+  last_polled = next->first;
+  const auto other = next->second.other;
+  const caf::timespan timeout = handshake_limit;
+  const directory::client lookup(self->core(), directory, timeout);
+  // A release without this notice does not know the request.
+  const typed_role<caf::actor> notice(
+      policies::cluster::notice_role(next->second.peer.id, policies::cluster::fitness_notice::reporting));
+  const std::string any_address;
+  try {
+    const auto provider = co_await lookup.current(notice);
+    if (!other || !provider) co_return;
+    const std::int64_t reported =
+        co_await self->request(other, timeout, store_revision_atom::value, any_address).as<std::int64_t>();
+    seen_revision = reported; // It decreases if an older store has started at a known address.
+  } catch (const request_error&) {
+    co_return; // The server reports the problems of its store.
+  }
+  if (saved_revision == 0 || seen_revision < saved_revision) save_revision();
+  revision_timer.start(std::chrono::minutes(10));
+}
+
+void links_state::load_revision() {
+  const auto file = config.nodes_file + revision_file_suffix;
+  if (config.self.control_plane || !config.disk->exists(file)) return;
+  const std::string content = config.disk->load(file).value_or("");
+  seen_revision = saved_revision = text::parse_integer<std::int64_t>(content).value_or(0);
+  if (seen_revision == 0) spdlog::warn("link: revision_not_read file={}", file);
+}
+
+/// Even an idle store's revision grows, so this runs rarely, and when the last link closes or the node stops.
+void links_state::save_revision() {
+  if (config.nodes_file.empty() || std::exchange(saved_revision, seen_revision) == seen_revision) return;
+  const auto file = config.nodes_file + revision_file_suffix;
+  revision_saver.submit(*self, *env, [this, file, content = std::to_string(seen_revision), disk = config.disk] {
+    return [this, saved = disk->save_private(file, content)] {
+      if (saved) return health::reporter(*self).clear(health::roster_not_saved, "revision");
+      health::reporter(*self).raise(health::roster_not_saved, "revision", saved.error().message());
+      saved_revision = -1;
+      revision_timer.restart(std::chrono::seconds(2));
+    };
+  });
 }
 
 void links_state::met(std::uint64_t link, const caf::actor& other) {
@@ -354,6 +450,8 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   apply_record(l);
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   remember_address(l);
+  health::reporter(*self).clear_all(health::server_data_outdated);
+  if (!config.self.control_plane) poll_timer.start(std::chrono::milliseconds(200));
   if (nodes && lineage != 0) set_nodes(*nodes); // Records that the peer has followed the restore.
   if (l.peer.control_plane) tell_linked();
   if (missing.erase({health::node_unreachable.reason, "nodes/" + l.peer.name}) == 0) return;
@@ -415,6 +513,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
                  static_cast<std::uint16_t>(l.number % 65535 + 1));
   self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
   dials[l.peer.id].rejected = !l.other && policies::cluster::dials(config.self, l.peer);
+  if (l.other && linked_nodes().empty()) save_revision();
   again(l.peer.id);
   schedule_member_check();
   if (l.peer.control_plane) tell_linked();
@@ -471,7 +570,10 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
   s.presence = any_actor(self->spawn(presence)).handle();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
-  self->set_exit_handler([=](caf::exit_msg& m) { self->quit(std::move(m.reason)); });
+  self->set_exit_handler([=](caf::exit_msg& m) {
+    self->state.save_revision();
+    self->quit(std::move(m.reason));
+  });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
   self->send(s.directory, directory::watch_own_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
@@ -485,6 +587,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   });
   s.outside->set(links_actor(self));
   if (!s.config.nodes_file.empty()) {
+    s.load_revision();
     auto known = load_nodes(s.config.nodes_file, *s.config.disk);
     if (!known)
       spdlog::warn("link: roster_not_read why=\"{}\"", known.error());

@@ -122,6 +122,12 @@ struct links_state {
   [[nodiscard]] bool may_dial(const policies::cluster::node_record& record) const;
   void remember_address(const peer_link& l);
   void search_lan();
+  void greet(std::uint64_t link, const caf::actor& other);
+  [[nodiscard]] bool needs_verification(const peer_link& l) const;
+  task<> verify_server(std::uint64_t link, caf::actor other);
+  task<> poll_revision();
+  void load_revision();
+  void save_revision();
 
   self_pointer self;
   links_config config;
@@ -149,7 +155,12 @@ struct links_state {
   lan_sender lan; ///< Null unless a link is missing
   actor_timer search_timer{self->core(), "search_lan", [this] { search_lan(); }};
   bool paces_nodes = false; ///< `pace_nodes` is running.
-  background_job roster_saver;
+  std::optional<policies::cluster::member_announcement> new_server; ///< The next search dials it.
+  std::int64_t seen_revision = 0, saved_revision = 0;               ///< Of shard 0. Only workers track it.
+  std::uint64_t last_polled = 0;                                    ///< The number of a link
+  actor_timer poll_timer{self->core(), "poll_revision", [this] { start_task(poll_revision()); }};
+  actor_timer revision_timer{self->core(), "save_revision", [this] { save_revision(); }};
+  background_job roster_saver, revision_saver;
   actor_timer save_timer{self->core(), "save_roster", [this] { save_roster(); }};
 };
 

@@ -44,6 +44,7 @@ bool is_membership_state(const std::string& name) {
   constexpr std::string_view names[] = {"store",
                                         "pki",
                                         "roster.json",
+                                        "roster.json.revision",
                                         "removed.json",
                                         "clock",
                                         "restoring",

@@ -110,7 +110,10 @@ error_or<std::vector<node_record>> with_addresses(std::vector<node_record> nodes
       return failure(
           fmt::format("\"{}\" is not a node name with an IP address, such as host1=10.1.0.1", assignment));
     const auto node = std::ranges::find_if(nodes, [&](const auto& n) { return !n.removed && n.name == name; });
-    if (node == nodes.end()) return failure(fmt::format("this node knows no node \"{}\"", name));
+    if (node == nodes.end())
+      return failure(fmt::format("this node knows no node \"{}\"; if the control plane has moved there, pass that "
+                                 "address with the name of a former API server host",
+                                 name));
     if (const auto family = text::family_of(node->pod_cidr); ip->family() != family)
       return failure(
           fmt::format("{}: the cluster's nodes connect over {}", assignment, text::name_of(family)));

@@ -186,7 +186,13 @@ inline constexpr problem_kind volume_cleanup_unreadable{volume_cleanup_failed.re
 
 /// The node reaches neither a quorum of the store nor most control-plane nodes.
 inline constexpr problem_kind node_isolated{
-    "NodeIsolated", "Check the network of NAME, and start Troupe on the control-plane nodes that are down."};
+    "NodeIsolated", "Check the network of NAME, and start Troupe on the control-plane nodes that are down. If they "
+                    "have moved, stop this node, run 'troupe node readdress SERVER=ADDRESS', and start it."};
+/// A worker does not follow a server with an older store to a new address. See docs/guide/nodes.md#cloned-hosts.
+inline constexpr problem_kind server_data_outdated{
+    "ServerDataOutdated",
+    "Stop the outdated copy, and start the original server. To accept the loss of the newer data instead, stop this "
+    "worker, run 'troupe node readdress NAME=ADDRESS', and start it."};
 /// The node has had no link to a member, or no response from it, for ten seconds.
 inline constexpr problem_kind node_unreachable{
     "NodeUnreachable",
@@ -202,7 +208,8 @@ inline constexpr problem_kind component_unavailable{"ComponentUnavailable",
 /// A second process used a node's identity, and was rejected. See docs/guide/nodes.md#cloned-hosts.
 inline constexpr problem_kind node_cloned{
     "NodeCloned",
-    "On the host with the copied data directory, run 'troupe node reset', and join with another --node-name."};
+    "First check which host is the copy: the rejected one may be the original, with newer data. Stop the copy. When "
+    "the original works, run 'troupe node reset' on the copy, and join it with another --node-name."};
 /// A node that is newer than the restored backup must join again. See docs/reference/backups.md#nodes-after-a-restore.
 inline constexpr problem_kind node_not_readmitted{"NodeNotReadmitted",
                                                   "Run 'troupe node reset' on that host, and join it again."};

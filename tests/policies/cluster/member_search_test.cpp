@@ -6,12 +6,26 @@ namespace {
 
 TEST(member_search, an_announcement_is_valid_only_in_its_cluster) {
   const auto prefix = announcement_prefix("one");
-  const auto datagram = encode_announcement(prefix, {7, "2001:db8::7"});
+  const auto datagram = encode_announcement(prefix, {7, "2001:db8::7", 7000});
   const auto announced = read_announcement(prefix, datagram, "2001:db8::1").value();
   EXPECT_EQ(announced.node, 7U);
+  EXPECT_EQ(announced.port, 7000);
   EXPECT_EQ(announced.address, "2001:db8::7");
   EXPECT_FALSE(read_announcement(announcement_prefix("one", 7), datagram, "2001:db8::1")) << "a restored copy";
   EXPECT_FALSE(read_announcement(announcement_prefix("two"), datagram, "2001:db8::1"));
+}
+
+TEST(member_search, a_removed_or_demoted_node_is_not_a_new_server) {
+  node_record known;
+  known.place(components_of_roles(false, true));
+  EXPECT_TRUE(may_be_new_server(nullptr));
+  EXPECT_TRUE(may_be_new_server(&known));
+  auto demoted = known;
+  demoted.place(components_of_roles(true, true));
+  demoted.place(components_of_roles(false, true));
+  EXPECT_FALSE(may_be_new_server(&demoted));
+  known.removed = true;
+  EXPECT_FALSE(may_be_new_server(&known));
 }
 
 TEST(member_search, invalid_announcements_are_rejected) {

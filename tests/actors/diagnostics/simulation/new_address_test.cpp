@@ -62,5 +62,33 @@ TEST_F(new_address_test, all_hosts_boot_with_the_addresses_of_others) {
   expect_recovery(30s);
 }
 
+TEST(moved_server, a_worker_follows_unless_it_has_seen_a_newer_store) {
+  world hosts{{.shape = {.control_plane = 1, .workers = 2}}};
+  ASSERT_TRUE(hosts.pass_until([&] { return hosts.next_to_join() == 0; }, 60s));
+  hosts.pass(10s);
+  const auto roster = world::data_dir + "/roster.json";
+  const auto server_of = [&](std::uint64_t node) {
+    return link::load_nodes(roster, hosts.node_files(node)).value().front().candidate_addresses().front();
+  };
+  const auto is_rejected = [&] {
+    return std::ranges::any_of(health::problems_of(hosts.at(3)->system()),
+                               [](const auto& each) { return each.reason == "ServerDataOutdated"; });
+  };
+  hosts.crash(1, true);
+  hosts.crash(3, true);
+  ASSERT_TRUE(hosts.node_files(3).exists(roster + ".revision"));
+  ASSERT_TRUE(hosts.node_files(3).save_private(roster + ".revision", "1000000000").has_value());
+  hosts.wires().set_address(1, "192.0.2.11");
+  hosts.start(1);
+  hosts.start(3);
+  hosts.pass(25s);
+  EXPECT_EQ(server_of(2), "192.0.2.11");
+  EXPECT_EQ(server_of(3), "192.0.2.1");
+  ASSERT_TRUE(is_rejected());
+  hosts.wires().set_address(1, "192.0.2.1");
+  hosts.pass(25s);
+  EXPECT_FALSE(is_rejected());
+}
+
 } // namespace
 } // namespace troupe::actors::simulation
