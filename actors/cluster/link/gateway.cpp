@@ -34,6 +34,7 @@ void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr
     spdlog::warn("link: offer_refused node={} role={:?}", peer.id, role.substr(0, role_bytes_max));
     return;
   }
+  if (role == roles::presence(peer.id).name()) peer_presence = caf::actor_cast<caf::actor>(player);
   if (conditional) return self->send(links, peer_offer_atom::value, link, role, player);
   self->send(directory, offer_atom::value, role, player, peer.id);
 }
@@ -53,9 +54,7 @@ void gateway_state::told(const std::string& encoded_nodes) {
 /// Every release responds to this ping. It waits behind the other messages, so it also detects a backlog.
 task<bool> gateway_state::is_link_slow() {
   const caf::timespan timeout = policies::cluster::slow_round_trip;
-  const directory::client lookup(self->core(), directory, timeout);
-  const auto role = roles::presence(peer.id);
-  const auto target = co_await lookup.current(role);
+  const auto target = peer_presence;
   if (!target) throw request_error(make_error(errc::unavailable, "the peer has not offered its presence"));
   const auto sent = self->clock().now();
   const auto response = co_await self->request(target, timeout, status_atom::value).as<bool>().or_error();

@@ -44,6 +44,7 @@ struct gateway_state {
 
   self_pointer self;
   std::uint64_t link = 0;
+  caf::actor peer_presence; ///< The directory may instead have the stand-in that a node API offers.
   std::weak_ptr<bool> pending_read; ///< Limits a peer to one read of the store at a time.
   policies::cluster::node_identity own, peer;
   links_actor links;

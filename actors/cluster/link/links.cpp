@@ -90,7 +90,7 @@ void links_state::set_nodes(node_list fresh) {
     search_timer.start(lan_search_delay);
     if (policies::cluster::dials(config.self, identity_of(r)))
       dial(r.id);
-    else if (dials[r.id].retry == 0)
+    else
       again(r.id);
   }
   for (auto& subscriber : subscribers)
@@ -167,6 +167,7 @@ void links_state::again(std::uint64_t node) {
   if (!r || !needs_link(*r)) return;
   search_timer.start(lan_search_delay);
   if (!may_dial(*r)) return;
+  if (d.retry != 0) return; // Connections that the peer opens by mistake must not keep postponing the attempt.
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
   const auto doublings = std::min(d.failures, tunable("link.backoff_doublings", 10U));
   const auto wait = policies::queueing::backoff_delay(config.retry_min, limit, doublings);
@@ -512,7 +513,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
   actors::notify(basp, caf::unpublish_atom::value, l.gateway.address(),
                  static_cast<std::uint16_t>(l.number % 65535 + 1));
   self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
-  dials[l.peer.id].rejected = !l.other && policies::cluster::dials(config.self, l.peer);
+  dials[l.peer.id].rejected = !l.other && l.dialed && policies::cluster::dials(config.self, l.peer);
   if (l.other && linked_nodes().empty()) save_revision();
   again(l.peer.id);
   schedule_member_check();

@@ -23,8 +23,8 @@ struct offline_config {
   std::string node_name;
   std::vector<api::group_resource> types;
   caf::timespan write_delay = std::chrono::seconds(1);
-  caf::timespan retry_delay = std::chrono::seconds(5);  ///< After a failed write
-  caf::timespan erase_delay = std::chrono::minutes(5);  ///< How long an obsolete Secret may stay in the file
+  caf::timespan retry_delay = std::chrono::seconds(5); ///< After a failed write
+  caf::timespan erase_delay = std::chrono::minutes(5); ///< How long an obsolete Secret may stay in the file
   /// How long the host waits for live objects after its start, without and with a link to an API server.
   caf::timespan restore_delay = std::chrono::seconds(2), linked_restore_delay = std::chrono::seconds(10);
   std::shared_ptr<memory_budget> budget = nullptr; ///< `offline_state` sets it.

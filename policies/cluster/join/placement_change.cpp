@@ -272,8 +272,8 @@ std::vector<std::string> placement_warnings(const placement_change& change, cons
     if (!host.reachable && host.name != change.node) unreachable.push_back(host.name);
   const auto trusted = changed->before & cluster::trusted_components;
   if (!unreachable.empty() && !trusted.empty() && !changed->after.has_any(cluster::trusted_components))
-    out.push_back(fmt::format("these hosts are unreachable, and look for the control plane only where they last saw "
-                              "it: {0}; if one cannot reconnect, run 'troupe component add apiserver --to {1}'",
+    out.push_back(fmt::format("these hosts are unreachable, and find the new control plane only on their own "
+                              "LAN: {0}; if one cannot reconnect, run 'troupe component add apiserver --to {1}'",
                               fmt::join(unreachable, ", "), change.node));
   return out;
 }

@@ -151,12 +151,15 @@ node_health observe(const node_lifecycle_view& view, const api::object_key& key,
   if (node) out.heartbeat = ready_condition(node->status()).last_heartbeat_time();
   bool same = before && before->renewed == out.renewed && before->heartbeat == out.heartbeat;
   out.seen = same ? before->seen : now;
+  if (same) out.earlier_silence = before->earlier_silence;
+  if (!before && out.renewed)
+    out.earlier_silence = std::clamp<api::duration>(now - *out.renewed, api::duration{0}, view.config.grace / 2);
   return out;
 }
 
 bool is_healthy(const api::object& node, const node_health& health, const node_lifecycle_config& config,
                 api::time_point now) {
-  return api::is_node_ready(node) && now < health.seen + config.grace;
+  return api::is_node_ready(node) && now < health.seen + config.grace - health.earlier_silence;
 }
 
 plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key& key, const node_health& health,
@@ -164,7 +167,7 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
   plan out;
   auto node = view.nodes.find(key);
   if (!node || node->deleting()) return out;
-  auto grace = ready_condition(node->status()) ? view.config.grace : view.config.startup_grace;
+  auto grace = ready_condition(node->status()) ? view.config.grace - health.earlier_silence : view.config.startup_grace;
   std::optional<json::object> unknown;
   if (health.seen + grace <= now) make_unknown(*node, unknown.emplace(node->status(), json::storage_ptr()), now);
   else out.look_again_after(health.seen + grace - now);

@@ -17,6 +17,9 @@ struct node_health {
   std::optional<api::time_point> renewed;   ///< `spec.renewTime` of the lease as seen last
   std::optional<api::time_point> heartbeat; ///< `lastHeartbeatTime` of the Ready condition as seen last
   api::time_point seen;    ///< when one of them changed
+  /// How long the node had been silent before the controller's first look. Clocks can differ, so this is limited to
+  /// half of the grace period. It does not affect evictions.
+  api::duration earlier_silence{0};
 };
 
 struct node_lifecycle_view {

@@ -14,6 +14,15 @@ namespace troupe::policies::doctor {
 
 namespace {
 
+std::string health_headline(const health::listed_problem& found) {
+  constexpr std::string_view prefix = "nodes/";
+  const auto host = found.subject.starts_with(prefix) ? found.subject.substr(prefix.size()) : found.node;
+  if (host == found.node)
+    return fmt::format("Node {} {} {}", host, found.ongoing ? "reports" : "recently reported", found.reason);
+  return fmt::format("Node {} {} {} (reported by {})", host, found.ongoing ? "has" : "recently had", found.reason,
+                     found.node);
+}
+
 /// Every condition other than Ready reports a problem when it is True.
 std::optional<finding> condition_problem(std::string_view node, const api::json::value& condition) {
   const auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
@@ -69,8 +78,7 @@ findings check_store(const api::json::object& inspection) {
 findings check_health(const inspection::health_report& report) {
   findings out;
   for (const auto& each : report.problems)
-    out.push_back({"health", each.ongoing && !each.warning ? verdict::failed : verdict::warning,
-                   fmt::format("Node {} {} {}", each.node, each.ongoing ? "reports" : "recently reported", each.reason),
+    out.push_back({"health", each.ongoing && !each.warning ? verdict::failed : verdict::warning, health_headline(each),
                    each.fix, inspection::problem_message(each)});
   for (const auto& [node, error] : report.unchecked)
     out.push_back({"health", verdict::skipped, "Cannot read the health problems of " + node,

@@ -328,6 +328,8 @@ inline constexpr problem_kind settings_restored{"SettingsRestored", "Check this 
 /// A file in the manifests directory cannot be applied.
 inline constexpr problem_kind manifests_not_applied{"ManifestsNotApplied",
                                                     "Correct or remove the file in this node's manifests directory."};
+/// A deleted Node was the only host with a flag that the cluster does not store, such as --etcd-listen.
+inline constexpr problem_kind host_flags_lost{"HostFlagsLost", "Restart another control-plane node with these flags."};
 /// Manifests are on a host that has no API server, or may have stayed on a removed host.
 inline constexpr problem_kind manifests_left_behind{
     "ManifestsLeftBehind",

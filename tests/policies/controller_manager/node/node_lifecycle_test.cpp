@@ -75,6 +75,17 @@ struct recorded_drain : node_lifecycle {
   }
 };
 
+TEST_F(node_lifecycle, a_node_that_was_already_silent_gets_half_of_the_grace_period) {
+  w.now += 1h;
+  settle();
+  w.now += 24s;
+  settle();
+  EXPECT_EQ(ready(), "True");
+  w.now += 1s;
+  settle();
+  EXPECT_EQ(ready(), "Unknown");
+}
+
 TEST_F(recorded_drain, ends_at_the_last_deadline) {
   drain("a", 5s);
   drain("b", 9s);
