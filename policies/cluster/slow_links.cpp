@@ -5,12 +5,13 @@
 namespace troupe::policies::cluster {
 
 namespace {
+constexpr std::uint64_t light_traffic_bytes = 64 << 10;
 constexpr int slow_link_score = 4, remembered_link_rounds = 3;
 /// This exceeds the score, so that a host whose links recover one after the other does not blame the last peer.
 constexpr int proven_fast_rounds = slow_link_score + 2;
 } // namespace
 
-bool slow_links::record(const node_identity& peer, bool is_slow) {
+bool slow_links::record(const node_identity& peer, bool is_slow, std::uint64_t bytes) {
   auto& entry = links_[peer.id];
   const bool is_new = is_slow && !entry.is_slow;
   entry.peer = peer;
@@ -18,11 +19,11 @@ bool slow_links::record(const node_identity& peer, bool is_slow) {
   entry.score = std::clamp(entry.score + (is_slow ? 1 : -1), 0, slow_link_score);
   entry.fast_rounds = is_slow ? 0 : std::min(entry.fast_rounds + 1, proven_fast_rounds);
   entry.is_slow = entry.score == slow_link_score || (entry.is_slow && entry.score > 0);
+  entry.is_busy = entry.score > 0 && (entry.is_busy || bytes >= light_traffic_bytes);
   return is_new;
 }
 
 bool slow_links::impairs_host(std::uint64_t bytes_in_round) const {
-  constexpr std::uint64_t light_traffic_bytes = 64 << 10;
   return bytes_in_round < light_traffic_bytes &&
          std::ranges::count_if(
              links_, [](const auto& each) { return each.second.peer.control_plane; }) > 1 &&
@@ -43,9 +44,12 @@ std::map<std::string, std::string> slow_links::end_round(const node_identity& se
   if (is_own_fault) out.emplace("nodes/" + self.name, cause("all of its peers"));
   for (auto& [id, entry] : links_) {
     ++entry.rounds_since_probe;
-    entry.is_peer_at_fault = entry.is_slow && !is_own_fault && (entry.is_peer_at_fault || has_fast_link);
+    // An idle link that is fast does not show which end lacks the bandwidth for a busy one.
+    const bool is_saturated = entry.is_busy && entry.peer.control_plane && !is_own_fault;
+    entry.is_peer_at_fault =
+        entry.is_slow && !is_own_fault && !is_saturated && (entry.is_peer_at_fault || has_fast_link);
     // A worker leaves its only link to the server, which usually has others to compare it with.
-    const bool is_undecided = entry.is_slow && links_.size() == 1 && self.control_plane;
+    const bool is_undecided = entry.is_slow && (links_.size() == 1 || is_saturated) && self.control_plane;
     const auto& name = entry.peer.name;
     if (entry.is_peer_at_fault || (is_undecided && !entry.peer.control_plane))
       out.emplace("nodes/" + name, cause(name));

@@ -13,7 +13,8 @@ inline constexpr std::chrono::milliseconds link_probe_interval{3'000}, slow_roun
 class slow_links {
 public:
   /// Returns whether the link has only begun to be slow, so that further probes should follow soon.
-  bool record(const node_identity& peer, bool is_slow);
+  /// `bytes` is the recent traffic of the link.
+  bool record(const node_identity& peer, bool is_slow, std::uint64_t bytes = 0);
   /// Returns the causes of the current problems by subject. A link keeps its history while it reconnects.
   [[nodiscard]] std::map<std::string, std::string> end_round(const node_identity& self);
   /// Whether other control-plane nodes would serve better. A host whose own traffic fills its links must not hand that
@@ -27,6 +28,7 @@ private:
     int score = 0; ///< Rises with a slow probe and falls with a fast one
     int fast_rounds = 0, rounds_since_probe = 0;
     bool is_slow = false, is_peer_at_fault = false;
+    bool is_busy = false; ///< It has carried heavy traffic since it became slow.
   };
   std::map<std::uint64_t, link_history> links_;
 };

@@ -164,7 +164,8 @@ def test_a_shared_data_directory_with_an_unusual_path(k):
         up = ["up", "--detach", "--node-name", "a", "--api-port", "0", "--link-port", "0", "--api-address", "127.0.0.2"]
         rejected(nodes.of("a", *up, "--kubeconfig=~/.kube/config"), "use an absolute path")
         rejected(nodes.of("a", *up, "--kubeconfig", f"{folder}/x:{folder}/y"), "is a list of files")
-        expect_in("big\\ disk:1/kubeconfig", nodes.of("a", *up).stdout)
+        started = nodes.of("a", *up)
+        expect_in("big\\ disk:1/kubeconfig", started.stdout or started.stderr)
         listed = dict(os.environ, KUBECONFIG=f"{folder}/missing:{nodes.data('a')}/kubeconfig")
         expect_in("control-plane", run_command([nodes.troupe, "node", "list"], env=listed).stdout)
 

@@ -101,7 +101,7 @@ struct fitness_monitor_state {
   policies::cluster::node_identity own;
   std::shared_ptr<host_fitness> fitness;
   std::shared_ptr<void> subscription;
-  std::unique_ptr<impairment_flag> restart_loop;
+  std::unique_ptr<impairment_flag> restart_loop, lagging;
   health::reporter problems;
   std::map<std::uint64_t, watched_peer> peers;
   caf::actor presence; ///< Provides the roles of the notices, because every peer may address it already.
@@ -247,7 +247,8 @@ void fitness_monitor_state::update() {
     problems.set(health::node_restarting, peer.subject, is_looping ? restart_loop_cause : "");
     // Only the quorum shows that the fault is not on this side of the link.
     if (peer.is_stuck() && own.control_plane && !quorum.lost())
-      problems.raise(health::node_unreachable, peer.subject, "this member is linked, but its process does not respond",
+      problems.raise(health::node_unreachable, peer.subject,
+                     "this member is linked, but its process is blocked or its network is overloaded",
                      std::chrono::seconds(4));
     else
       problems.clear(health::node_unreachable, peer.subject);
@@ -286,6 +287,8 @@ void fitness_monitor_state::update_ranks() {
   else if (fitness->is_impaired())
     ranking.unfit[own.id] = host_rank::impaired;
   ranking.has_fit_server = best_server == host_rank::fit;
+  // Another server reads the store in time, so this host's member is behind, although it may know its leader.
+  lagging->set(member && quorum.lost() && ranking.has_fit_server && !is_partitioned);
   fitness->set_impaired_peers(std::move(impaired));
   fitness->set_ranking(std::move(ranking));
 }
@@ -327,6 +330,7 @@ fitness_monitor_actor::behavior_type fitness_monitor(fitness_monitor_state::self
   s.fitness = env->fitness();
   s.subscription = s.fitness->subscribe(self->core().subscriber());
   s.restart_loop = std::make_unique<impairment_flag>(s.fitness, impairment::restart_loop);
+  s.lagging = std::make_unique<impairment_flag>(s.fitness, impairment::slow_network);
   s.problems = health::reporter(*self);
   self->set_exit_handler([&s](caf::exit_msg& message) { s.stop(message.reason); });
   const dependencies needs(self, directory);

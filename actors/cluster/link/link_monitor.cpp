@@ -34,10 +34,11 @@ void link_monitor::check() {
   std::size_t bytes = channels_ ? channels_->inbox_bytes() : 0;
   std::uint64_t traffic = 0;
   for (const auto& [node, each] : links_) {
-    traffic += each.connection->take_traffic_bytes();
+    const auto carried = each.connection->take_traffic_bytes();
+    traffic += carried;
     bytes += each.connection->queued_bytes();
     report_overflow(each);
-    if (own_.control_plane || links_.size() > 1) send_probe(each);
+    if (own_.control_plane || links_.size() > 1) send_probe(each, carried);
   }
   recent_bytes_ = std::max(traffic, recent_bytes_ - (recent_bytes_ / 4));
   const bool has_backlog = bytes > net::link::send_queue::congested_bytes;
@@ -53,9 +54,9 @@ void link_monitor::check() {
 }
 
 /// The gateway sends the probe, because a worker can address any actor that has written to it.
-void link_monitor::send_probe(const monitored_link& target) {
-  const auto record = [this, peer = target.peer](bool is_slow) {
-    if (history_.record(peer, is_slow) && own_.control_plane && peer.control_plane)
+void link_monitor::send_probe(const monitored_link& target, std::uint64_t traffic) {
+  const auto record = [this, traffic, peer = target.peer](bool is_slow) {
+    if (history_.record(peer, is_slow, traffic) && own_.control_plane && peer.control_plane)
       timer_.restart(std::chrono::milliseconds(100));
   };
   send_request(owner_, target.own_gateway, policies::cluster::link_probe_interval, round_trip_atom::value)

@@ -26,7 +26,7 @@ private:
     net::link::channel_ptr connection;
   };
   void check();
-  void send_probe(const monitored_link& target);
+  void send_probe(const monitored_link& target, std::uint64_t traffic);
   void report_overflow(const monitored_link& target) const;
 
   actor_core& owner_;

@@ -47,6 +47,12 @@ TEST_F(slow_links_test, only_slow_links_with_little_traffic_impair_the_host) {
   EXPECT_FALSE(tracker.impairs_host(1 << 20));
 }
 
+TEST_F(slow_links_test, a_saturated_link_between_servers_blames_neither) {
+  rounds(6, "ff");
+  tracker.record({1, "a", true}, true, 1 << 20);
+  EXPECT_EQ(rounds(3, "sf"), "links/a,own");
+}
+
 TEST_F(slow_links_test, a_single_link_blames_neither_server_and_is_forgotten_after_it_closes) {
   EXPECT_EQ(rounds(4, "s"), "links/a,own");
   EXPECT_EQ(rounds(3, ""), "");
