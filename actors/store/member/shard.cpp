@@ -176,7 +176,7 @@ shard_actor::behavior_type shard::start() {
 
 void shard::tick() {
   if (member_.stopped() || timer_.drop_duplicate()) return;
-  if (env_->fitness()->is_impaired()) find_voters();
+  find_voters();
   disk_.watch_voters(notices_);
   disk_.tick(timer_.last_interval());
   member_.tick();
@@ -189,7 +189,7 @@ void shard::tick() {
   memory_.update(member_, forwarder_.queued_bytes());
 }
 
-/// A follower usually knows only its leader. To step aside, it must know which other voters are reachable.
+/// A follower must know the other voters in advance, or it would lose its first vote requests.
 void shard::find_voters() {
   for (const auto voter : member_.fsm().members().voters)
     if (voter.value != config_.self && requested_peers_.insert(voter.value).second)

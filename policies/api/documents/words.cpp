@@ -11,7 +11,7 @@ namespace troupe::policies::documents {
 
 namespace {
 
-constexpr std::size_t typing_errors_max = 2, listed_max = 24;
+constexpr std::size_t typing_errors_max = 2, listed_max = 32;
 
 std::string plain(std::string_view word) {
   std::string out;

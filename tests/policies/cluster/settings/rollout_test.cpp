@@ -88,7 +88,7 @@ TEST_F(settings_rollout, an_absent_store_member_blocks_only_other_members_and_is
   take_turn(4);
   plan.advance(turn_timeout);
   EXPECT_EQ(phase(), "RollingOut");
-  EXPECT_NE(stalled_hosts(plan).find("unreachable: n3"), std::string::npos);
+  EXPECT_NE(stalled_hosts(plan).find("or lagging: n3"), std::string::npos);
   requests[1].is_degraded = true;
   EXPECT_TRUE(sync(1, true).has_turn);
 }
