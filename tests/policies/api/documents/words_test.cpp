@@ -24,8 +24,8 @@ TEST(words, advice_is_a_near_word_or_a_short_list) {
   EXPECT_EQ(advice_for("logLevel", {"log-level", "data-dir"}), "did you mean log-level?");
   EXPECT_EQ(advice_for("colour", {"crash", "cut"}), "valid values: crash, cut");
   EXPECT_EQ(advice_for("colour", {"crash"}), "valid value: crash");
-  EXPECT_EQ(advice_for("colour", std::vector<std::string>(25, "crash")), "");
-  EXPECT_EQ(advice_for(std::string(100'000, 'x'), std::vector<std::string>(25, "crash")), "");
+  EXPECT_EQ(advice_for("colour", std::vector<std::string>(33, "crash")), "");
+  EXPECT_EQ(advice_for(std::string(100'000, 'x'), std::vector<std::string>(33, "crash")), "");
 }
 
 } // namespace
