@@ -11,7 +11,7 @@ from fleet import Fleet, holder
 from harness import expect, expect_equal, expect_in, service, wait_for
 from hosts import Hosts
 from long_tests import long_only
-from multi_host_network_test import get
+from multi_host_network_test import get, web
 from register_load import Writers
 
 RUNS = "hosts"
@@ -37,8 +37,9 @@ def start_site(c, hosts, flags=()):
     return fleet, port
 
 
-def responds(host, port):
-    return "Hello from web-" in get(host.hosts.outside, f"http://{host.address}:{port}/")
+def responds(host, port, seconds=10):
+    command = "timeout", seconds, "busybox", "wget", "-qO-", f"http://{host.address}:{port}/"
+    return "Hello from web-" in host.hosts.outside.call(*command).stdout
 
 
 @contextlib.contextmanager
@@ -93,6 +94,10 @@ def test_the_leaders_disk_hangs_under_load(c):
 def test_a_site_boots_with_new_addresses_and_one_server_off(c):
     with Hosts(5, disks=True) as hosts:
         fleet, port = start_site(c, hosts)
+        # The Service must also drop an endpoint on the server that stays off.
+        k = fleet.kubectl(hosts[0])
+        k.apply(web(hosts[0]))
+        wait_for("the endpoint", lambda: "web-host1" in get(hosts.outside, f"http://{hosts[1].address}:{port}/"))
         for host in hosts:
             host.crash()
         since = time.monotonic()
@@ -100,7 +105,9 @@ def test_a_site_boots_with_new_addresses_and_one_server_off(c):
             subnet, _, last = host.address.rpartition(".")
             host.boot(f"{subnet}.{int(last) + 100}")
             fleet.start(host, fleet.begun[host])
-        wait_for("every request to succeed", lambda: all(responds(host, port) for host in hosts[1:] * 5))
+        wait_for("the first response", lambda: responds(hosts[1], port, seconds=1))
+        print(f"the first response came after {time.monotonic() - since:.1f} s")
+        wait_for("every request to succeed", lambda: all(responds(host, port, seconds=1) for host in hosts[1:] * 8))
         elapsed = time.monotonic() - since
         print(f"the application responded after {elapsed:.1f} s")
         expect(elapsed < 60, f"the application responded after {elapsed:.1f} s")
