@@ -4,6 +4,7 @@
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "tools/troupe/master.hpp"
+#include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -112,7 +113,12 @@ int remove_nodes(const member_settings& s) {
   for (auto& name : s.names) {
     if (!is_name(name)) return complain(fmt::format("\"{}\" is not a valid node name; see 'troupe node list'", name));
     const auto warning = volume_warning(*cluster, name); // The removal can stop this API server.
-    unwrap(cluster->remove("/troupe/v1/nodes/" + name));
+    const auto path = "/troupe/v1/nodes/" + name;
+    const auto started = std::chrono::steady_clock::now();
+    auto response = cluster->remove(path);
+    while (!response && keeps_waiting_for_store(response.error(), started, default_store_wait))
+      response = cluster->remove(path);
+    print_response_warning(unwrap(std::move(response)));
     if (!s.json()) fmt::print("node {} removed\n", name);
     fmt::print(stderr, "{}", warning);
     removed.emplace_back(name);
@@ -129,7 +135,8 @@ int readdress_nodes(const std::string& data_dir, const std::vector<std::string>&
   std::vector<std::vector<std::string>> rows{{"CONTROL-PLANE NODE", "ADDRESS"}};
   for (const auto& node : nodes)
     if (node.control_plane && !node.removed) rows.push_back({node.name, node.address});
-  fmt::print("{}\nRestart this node to use these addresses.\n", policies::inspection::rendered(rows));
+  fmt::print("{}\nStart this node to use these addresses. If it is running, stop it and repeat this command first.\n",
+             policies::inspection::rendered(rows));
   return 0;
 }
 
@@ -156,7 +163,8 @@ command_runner declare_node_members(CLI::App& node) {
   auto* readdressing = node.add_subcommand("readdress", "Tell this node the new addresses of the control-plane nodes");
   readdressing->add_option("addresses", s->names, "Nodes and their addresses, as NAME=ADDRESS")->required();
   readdressing->add_option("--data-dir", s->data_dir, "Data directory of this node")->envname("TROUPE_DATA_DIR");
-  readdressing->footer("Use this command on each node if all control-plane nodes have changed their addresses.\n\n"
+  readdressing->footer("Nodes on one LAN find each other after their addresses change. Without multicast, stop\n"
+                       "each node, run this command on it, and start it again.\n\n"
                        "Examples:\n  troupe node readdress host1=10.1.0.1 host2=10.1.0.2 host3=10.1.0.3");
   return [=]() -> std::optional<int> {
     if (*readdressing) return readdress_nodes(s->data_dir.empty() ? local_data_dir() : s->data_dir, s->names);

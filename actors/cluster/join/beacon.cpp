@@ -5,6 +5,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
 #include "net/asio/guard.hpp"
+#include "policies/cluster/member_search.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -55,7 +56,7 @@ task<> beacon_state::ensure_token() {
     if (token_there) break;
     auto token = new_token(config.token_id, config.token_secret, random);
     token.created = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
-    token.description = "created for 'troupe node --discover'";
+    token.description = policies::joining::discovery_token_description;
     store::mvcc::txn_request txn;
     replace(txn, policies::joining::token_record_key(token.id), 0, policies::joining::encode(token));
     const auto written = co_await shard.txn(std::move(txn)).or_error();
@@ -125,6 +126,7 @@ void answerer::publish(std::vector<std::string> addresses) {
 
 std::optional<std::string> answerer::answer(std::string_view datagram, const std::string& from,
                                             policies::queueing::instant now) {
+  if (datagram.starts_with(policies::cluster::announcement_marker)) return std::nullopt;
   auto nonce = discovery::read_query(datagram, keys_.query);
   if (!nonce) {
     refused(nonce.error(), from, now);

@@ -1,7 +1,11 @@
 #include "actors/cluster/link/gateway.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/client.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/cluster/slow_links.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {
@@ -30,6 +34,7 @@ void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr
     spdlog::warn("link: offer_refused node={} role={:?}", peer.id, role.substr(0, role_bytes_max));
     return;
   }
+  if (role == roles::presence(peer.id).name()) peer_presence = caf::actor_cast<caf::actor>(player);
   if (conditional) return self->send(links, peer_offer_atom::value, link, role, player);
   self->send(directory, offer_atom::value, role, player, peer.id);
 }
@@ -44,6 +49,41 @@ void gateway_state::told(const std::string& encoded_nodes) {
   if (nodes) return told(share(std::move(*nodes)));
   health::reporter(*self).record(health::peer_message_invalid, "nodes/" + peer.name,
                                  "cannot read its list of nodes: " + nodes.error().message());
+}
+
+/// Every release responds to this ping. It waits behind the other messages, so it also detects a backlog.
+task<bool> gateway_state::is_link_slow() {
+  const caf::timespan timeout = policies::cluster::slow_round_trip;
+  const auto target = peer_presence;
+  if (!target) throw request_error(make_error(errc::unavailable, "the peer has not offered its presence"));
+  const auto sent = self->clock().now();
+  const auto response = co_await self->request(target, timeout, status_atom::value).as<bool>().or_error();
+  const auto elapsed = self->clock().now() - sent;
+  // A late timer shows that this process is busy or was paused, which says nothing about the link.
+  if (elapsed > timeout + (timeout / 8)) throw request_error(make_error(errc::overloaded, "the probe was delayed"));
+  if (elapsed >= timeout) co_return true;
+  if (!response) throw request_error(response.error());
+  co_return false;
+}
+
+task<std::int64_t> gateway_state::store_revision(std::string known_address) {
+  if (!pending_read.expired()) throw request_error(make_error(errc::overloaded, "the previous request is pending"));
+  const auto reading = std::make_shared<bool>(true);
+  pending_read = reading;
+  const caf::timespan timeout = std::chrono::seconds(2);
+  const directory::client lookup(self->core(), directory, timeout);
+  const auto role = roles::store_shard(0);
+  const auto replica = co_await lookup.find(role);
+  const store::client reader(self->core(), replica, timeout);
+  store::mvcc::range_request query;
+  query.keys.key = policies::cluster::node_record_key(own.id);
+  const auto found = co_await reader.range(query);
+  for (const auto& entry : found->kvs) {
+    const auto record = policies::cluster::decode_node_record(*entry->value);
+    if (!record || record->removed || !record->control_plane) continue;
+    co_return known_address.empty() || known_address == record->address ? found->header_revision : entry->mod_revision;
+  }
+  throw request_error(make_error(errc::unavailable, "the peer is not a control-plane node"));
 }
 
 namespace {
@@ -65,6 +105,14 @@ gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint
   s.directory = std::move(directory);
   tell_state(self, [self] { return describe(self->state); });
   return {
+      [=](round_trip_atom) -> caf::result<bool> {
+        if (!speaks_for(self->current_sender(), self->node()))
+          return make_error(errc::invalid_argument, "a peer cannot send this request");
+        return self->respond_with(self->state.is_link_slow());
+      },
+      [=](store_revision_atom, const std::string& known_address) -> caf::result<std::int64_t> {
+        return self->respond_with(self->state.store_revision(known_address));
+      },
       [=](hello_atom, std::uint32_t protocol, const caf::actor& other) { self->state.hello(protocol, other); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
         self->state.offered(role, player);

@@ -16,6 +16,7 @@
 #include "actors/cluster/process/api_vip.hpp"
 #include "actors/cluster/process/audit_log.hpp"
 #include "actors/cluster/process/data_directory.hpp"
+#include "actors/cluster/process/data_disk.hpp"
 #include "actors/cluster/process/listeners.hpp"
 #include "actors/cluster/process/local_capacity.hpp"
 #include "actors/cluster/process/local_host.hpp"
@@ -69,7 +70,7 @@ struct process_resources {
   std::shared_ptr<const policies::authentication::providers> providers;
   std::shared_ptr<link::channels> channels = std::make_shared<link::channels>();
   std::shared_ptr<node_keys> loaded;
-  maintenance_maker maintenance; ///< Null without the API server
+  maintenance_maker maintenance;
   merged_context admin_context;
   // Actors report these to the main thread.
   reloadable<std::string> damage; ///< Of a replica that no other node can repair
@@ -134,8 +135,8 @@ void open_resources(process_resources& r, const pki& keys) {
     auto& server = config.options.edit<apiserver::server_context>();
     server.admission_manifests = unwrap(apiserver::read_admission_manifests(server.admission_config_file));
     unwrap(check_api_vip(config));
-    r.maintenance = prepare_maintenance(config, r.loaded);
   }
+  r.maintenance = prepare_maintenance(config, r.loaded);
   if (config.runs(component::store)) r.replicas = open_replicas(r);
   end_initialization(config.data_dir, local_host());
   r.listeners->open(config, keys, r.options, *r.env->memory());
@@ -171,6 +172,8 @@ api_server_parts api_parts_of(const process_resources& r, const directory::direc
   context->faults = r.seams ? r.seams->api : nullptr;
   auto settings = registrar_config_of(config, *r.loaded);
   settings.removed = removed;
+  const auto& discovery = r.options.discovery;
+  settings.discovery_token_id = discovery ? discovery->token_id : std::string();
   const auto registrar = supervisor::child_of("registrar", join::registrar, r.env, directory, settings,
                                               net::certificates::system_random());
   api_server_parts parts{context, r.listeners->api_entrance, {}, registrar.make};
@@ -214,6 +217,7 @@ supervisor::supervisor_config root_supervisor_of(const process_resources& r,
     return traffic_children(now, env, directory);
   };
   parts.ready = r.options.ready;
+  if (r.options.lock != nullptr) parts.data_disk = [path = config.data_dir] { return probe_data_disk(path); };
   parts.machine_capacity = r.machine_capacity;
   parts.restart = [control = r.options.control](const node_list&) { control->set_reassigned(); };
   parts.offline = {kubelet::state_file_in(config.data_dir), [offline = r.started_offline] { offline.set(true); }};
@@ -301,9 +305,10 @@ void cluster_process::stop(const std::function<void()>& on_timeout) {
   if (!system_) return;
   auto& listeners = *resources_->listeners;
   watchdog_.reset();
+  if (!failed()) resources_->env->fitness()->announce_stop();
   // Clients move to another API server before this one drains.
   if (const auto vip = resources_->vip_speaker->get()) caf::anon_send_exit(vip, caf::exit_reason::user_shutdown);
-  if (resources_->replicas.storages) hand_over(*system_, directory_);
+  if (resources_->replicas.storages) hand_over(*system_, directory_, resources_->config.node_id);
   listeners.drain();
   actors::notify(root_, stop_atom::value);
   // The supervisor ends its children in order; helpers with threads of their own go last.

@@ -1,5 +1,7 @@
 #include "actors/cluster/settings/records.hpp"
+#include "actors/cluster/join/replica_survey.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "net/discovery/secret.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -51,6 +53,33 @@ settings_records decode_settings_records(const join::registrar_context& context,
   return out;
 }
 
+/// Whether a host with the store could get its turn to restart now.
+bool is_store_restart_due(const stored_settings::rollout& current) {
+  if (current.state.holder != 0 || std::ranges::any_of(current.hosts, &stored_settings::member_host::store_is_away))
+    return false;
+  return std::ranges::any_of(current.hosts, [&](const stored_settings::member_host& host) {
+    return host.components.has(stored_settings::component::store) && host.report && !current.is_current(host);
+  });
+}
+
+/// The token stays until the rollout has ended, because a reverted rollout still needs it.
+void erase_former_discovery_token(store::mvcc::txn_request& txn, const settings_records& before,
+                                  const stored_settings::rollout& next) {
+  if (next.state.stable == before.current.state.stable) return;
+  const std::string name = stored_settings::discovery_setting;
+  const std::string secret = next.merged(before.current.state.stable)[name];
+  const auto keys = net::discovery::parse_secret(secret);
+  if (!keys || next.merged(next.state.stable)[name] == secret) return;
+  const bool is_in_use = std::ranges::any_of(next.hosts, [&](const stored_settings::member_host& host) {
+    return host.components.has(stored_settings::component::apiserver) && host.report &&
+           host.report->overrides.contains(name) &&
+           host.report->overrides.at(name) == stored_settings::digest_of(secret);
+  });
+  const auto token = before.registry.tokens.find(keys->token_id);
+  if (!is_in_use && token != before.registry.tokens.end())
+    join::erase(txn, policies::joining::token_record_key(token->first), token->second.revision);
+}
+
 store::mvcc::txn_request settings_transaction(const join::registrar_config& config, const settings_records& before,
                                               const stored_settings::rollout& next) {
   store::mvcc::txn_request txn;
@@ -70,7 +99,14 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   };
   if (next.state != before.current.state || !before.unreadable.empty())
     put(std::string(stored_settings::rollout_key), to_json(next.state));
+  erase_former_discovery_token(txn, before, next);
   bool notifies = next.state.revision != before.current.state.revision;
+  // After the last upgrade, hosts must send the flags again that could not be stored before.
+  if (next.supports_extensions() && !before.current.supports_extensions())
+    notifies |= std::ranges::any_of(next.hosts, [](const stored_settings::member_host& host) {
+      return host.components.has(stored_settings::component::apiserver) && host.report &&
+             host.report->overrides.contains(stored_settings::discovery_setting);
+    });
   for (std::size_t i = 0; i < next.hosts.size(); ++i) {
     const auto& host = next.hosts[i];
     const auto& known = before.current.hosts[i].report;
@@ -112,7 +148,16 @@ task<settings_records> read_settings_records(const join::registrar_context& cont
   auto range = join::registry_range();
   range.linearizable = true;
   const auto found = co_await context.store_client().range(std::move(range));
-  co_return decode_settings_records(context, *found);
+  auto records = decode_settings_records(context, *found);
+  if (!is_store_restart_due(records.current)) co_return records;
+  const auto surveyed = co_await join::survey_replicas(context, records.registry);
+  std::set<std::uint64_t> unready;
+  for (const auto& shard : surveyed)
+    for (const auto& each : shard.replicas)
+      if (each.is_member && each.condition != policies::joining::replica_condition::ready) unready.insert(each.node);
+  for (auto& host : records.current.hosts)
+    host.store_is_away = unready.contains(host.id);
+  co_return records;
 }
 
 task<bool> save_settings_records(const join::registrar_context& context, const settings_records& before,
@@ -121,6 +166,18 @@ task<bool> save_settings_records(const join::registrar_context& context, const s
   if (txn.success.empty()) co_return true;
   const join::registry_session session(context);
   co_return co_await session.commit(std::move(txn));
+}
+
+task<> require_no_lost_settings(const join::registrar_context& context, std::uint64_t node,
+                                policies::cluster::component_set removed) {
+  const auto is_affected = [removed](const auto& each) { return removed.has_any(each.second); };
+  if (std::ranges::none_of(settings_catalog().host_bound, is_affected)) co_return;
+  const auto records = co_await read_settings_records(context);
+  if (const auto lost = records.current.lost_flags(node, removed); !lost.empty())
+    join::reject(api::bad_request(
+        fmt::format("the cluster would lose flags that only {0} has: {1}; restart another host with them, or restart "
+                    "{0} without them, and then run this command again",
+                    records.registry.name_of(node), lost)));
 }
 
 task<> require_settings_support(const join::registrar_context& context, std::string node,

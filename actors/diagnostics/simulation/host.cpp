@@ -58,7 +58,7 @@ store::store_config with_simulated_limits(store::store_config c) {
   c.page_events_max = tunable("store.page_events", 16U, 2);
   c.flush_entries = tunable("store.flush_entries", 100U, 4);
   c.trim_entries = tunable("store.trim_entries", 20U);
-  c.keep_entries = tunable("store.keep_entries", 20U, 4);
+  c.keep_time = std::chrono::milliseconds(tunable("store.keep_milliseconds", 500U, 50));
   c.log_cache_bytes = tunable("store.log_cache_bytes", 4'096U, 64);
   c.waiting_max = tunable("store.waiting_requests", c.waiting_max, 8);
   c.subscriber_lag_max = tunable("store.subscriber_lag", c.subscriber_lag_max, 16);
@@ -95,7 +95,6 @@ host::host(network& wires, machine& hardware, host_config config)
   port_ = std::make_shared<process_port>();
   node_host_ = node_host_of(machine_, wires, port_, [this] { return now_; });
   port_->node = id();
-  port_->address = fmt::format("192.0.2.{}", id());
   port_->now = [this] { return node_host_->clock()->now(); };
   env_ = std::make_shared<environment>(
       environment::config{config_.seed, port_->now, false, [this] { return node_host_->clock()->problem(); }});
@@ -134,6 +133,9 @@ store::store_parts host::open_store() {
   auto& disk = node_host_->disk();
   store::store_parts out{{}, with_simulated_limits(cluster::store_settings_of(config, disk))};
   if (!runs(cluster::component::store)) return out;
+  machine_.store_files->measure_with([&limits = machine_.limits] {
+    return limits.is_disk_full ? storage::engine::disk_level::critical : storage::engine::disk_level::ample;
+  });
   out.replicas = {machine_.store_files->storages(), cluster::store_peers(config, disk),
                   [this](const std::string& damage) { failure_ = damage; }};
   if (disk.exists(config.data_dir + "/" + cluster::initializing_marker))
@@ -176,6 +178,9 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
   node_->loaded = std::make_shared<cluster::node_keys>(prepared.keys, config, env_, update_listeners);
   port_->keys = node_->loaded->get();
 
+  parts.data_disk = disk_probe_of(machine_);
+  parts.machine_capacity = capacity_probe_of(machine_);
+  cluster::initialize_budget(*env_->memory(), config.options.get<cluster::capacity_options>(), *parts.machine_capacity);
   parts.authority_pem = node_->loaded->authority_pem();
   if (runs(cluster::component::apiserver)) parts.api = api_parts();
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
@@ -197,6 +202,7 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
 void host::stop() {
   if (!root_ || std::exchange(stopping_, true)) return;
   if (requested_exit() == cluster::process_exit::removed) cluster::leave_cluster(machine_.config, *node_host_);
+  env_->fitness()->announce_stop();
   const auto stop_components = [this] {
     port_->serve = nullptr;
     actors::notify(root_, stop_atom::value);
@@ -221,6 +227,11 @@ std::vector<std::pair<std::string, bool>> host::roles() const {
     if (!entry.others.empty()) out.emplace_back(role, true);
   }
   return out;
+}
+
+bool host::has_link_to(std::uint64_t peer) const {
+  const std::string wanted(actors::roles::presence(peer).name());
+  return std::ranges::any_of(roles(), [&](const auto& role) { return role.first == wanted; });
 }
 
 network::moment host::free_at(caf::resumable* job) {

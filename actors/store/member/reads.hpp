@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/store/member/asker.hpp"
-#include "actors/store/member/replica.hpp"
+#include "actors/store/member/queries.hpp"
 
 namespace troupe::actors::store {
 
@@ -21,6 +21,8 @@ public:
   /// Queues reads again whose ReadIndex request is at least this old, because the request may have been lost.
   void retry(std::chrono::nanoseconds age = {});
   void expire();
+  /// Fails the reads that wait for entries which this member cannot store.
+  void fail_unapplied();
   void stop();
 
 private:
@@ -39,6 +41,7 @@ private:
 
   replica& member_;
   const store_config& config_;
+  range_reader ranges_{member_, config_};
   std::vector<read> queued_;
   std::map<raft::read_id, index_request> requested_;
   std::multimap<raft::log_index, read> unapplied_;

@@ -145,7 +145,8 @@ error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with, 
 
 shard::shard(shard_pointer self, store_dependencies with, store_config config, std::unique_ptr<raft::fsm> fsm,
              std::uint64_t writer_id)
-    : self_(self), env_(std::move(with.environment)), transport_(std::move(with.transport)), config_(std::move(config)),
+    : self_(self), env_(std::move(with.environment)), notices_(std::move(with.notices)),
+      transport_(std::move(with.transport)), config_(std::move(config)),
       member_(self, std::move(with.files), std::move(fsm), [this](caf::error reason) { stop(std::move(reason)); }),
       log_(member_, config_, *env_, writer_id),
       watches_(watch_callbacks(self), {.watches_max = config_.watches_max,
@@ -154,8 +155,8 @@ shard::shard(shard_pointer self, store_dependencies with, store_config config, s
                                        .page_bytes_max = config_.batch_bytes}) {}
 
 shard_actor::behavior_type shard::start() {
-  if (transport_ && config_.patience.count() > 0)
-    actors::notify(caf::actor_cast<caf::actor>(transport_), open_atom::value, peer_listener_actor(self_));
+  if (transport_ && config_.patience.count() > 0) peer_finder_ = caf::actor_cast<caf::actor>(transport_);
+  actors::notify(peer_finder_, open_atom::value, peer_listener_actor(self_));
   if (config_.channels) config_.channels->open(member_actor(self_));
   auto& fsm = member_.fsm();
   const auto& members = fsm.members();
@@ -175,6 +176,9 @@ shard_actor::behavior_type shard::start() {
 
 void shard::tick() {
   if (member_.stopped() || timer_.drop_duplicate()) return;
+  find_voters();
+  disk_.watch_voters(notices_);
+  disk_.tick(timer_.last_interval());
   member_.tick();
   report_quorum();
   maintain();
@@ -183,6 +187,13 @@ void shard::tick() {
   timer_.schedule(alone && trimmer_.idle() && !compactor_.scrubbing());
   if (alone && trimmer_.idle()) member_.fsm().empty_cache(); // Only followers need entries that are applied.
   memory_.update(member_, forwarder_.queued_bytes());
+}
+
+/// A follower must know the other voters in advance, or it would lose its first vote requests.
+void shard::find_voters() {
+  for (const auto voter : member_.fsm().members().voters)
+    if (voter.value != config_.self && requested_peers_.insert(voter.value).second)
+      actors::notify(peer_finder_, lookup_atom::value, voter.value);
 }
 
 void shard::report_quorum() {
@@ -202,10 +213,11 @@ void shard::maintain() {
     leases_.expire();
     compactor_.compact();
   }
-  compactor_.scrub();
+  if (!disk_.is_busy()) compactor_.scrub();
   if (member_.stopped()) return;
-  trimmer_.flush_and_trim(compactor_.scrubbing());
+  if (!disk_.is_busy()) trimmer_.flush_and_trim(compactor_.scrubbing());
   reads_.expire();
+  if (disk_.is_suspended()) reads_.fail_unapplied();
   forwarder_.check_leader();
   if (proposals_.overdue()) {
     proposals_.abandon();
@@ -235,6 +247,15 @@ void shard::role_changed(const raft::role_change& change) {
     membership_.finish_transfers();
   }
   forwarder_.retry_held();
+}
+
+void shard::receive(const shared<raft::envelope>& message) {
+  if (member_.stopped() || !message || message->to.value != config_.self || disk_.drops(message->body)) return;
+  // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.
+  if (std::holds_alternative<raft::install_snapshot>(message->body)) return;
+  member_.begin_request();
+  if (member_.step(message->from, message->body)) member_.wake();
+  if (member_.end_request()) run();
 }
 
 /// `peer` is null if the member is no longer reachable.
@@ -366,14 +387,7 @@ shard_actor::behavior_type shard::make_behavior() {
             spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender());
         return any_actor(reader).handle();
       },
-      [this](peer_atom, const shared<raft::envelope>& message) {
-        if (member_.stopped() || !message || message->to.value != config_.self) return;
-        // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.
-        if (std::holds_alternative<raft::install_snapshot>(message->body)) return;
-        member_.begin_request();
-        if (member_.step(message->from, message->body)) member_.wake();
-        if (member_.end_request()) run();
-      },
+      [this](peer_atom, const shared<raft::envelope>& message) { receive(message); },
       [this](forward_atom, const txn& request) {
         return serve<mvcc::txn_response>([&](asker caller) { write(request, std::move(caller), origin::peer); });
       },
@@ -386,7 +400,9 @@ shard_actor::behavior_type shard::make_behavior() {
       [this](trimmed_atom, const trim_done& done) { trimmer_.trimmed(done); },
       [this](snapshot_sent_atom, const snapshot_sent& done) { snapshots_.sent(done); },
       [this](snapshot_received_atom, const snapshot_received& done) { snapshots_.received(done); },
-      [this](data_atom, const shared<snapshot_piece>& piece) { return snapshots_.receive(piece); },
+      [this](data_atom, const shared<snapshot_piece>& piece) {
+        return snapshots_.receive(piece, disk_.is_suspended());
+      },
       [this](run_atom) { run(); },
   };
 }

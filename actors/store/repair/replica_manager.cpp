@@ -177,6 +177,7 @@ void replica_manager_state::start_member() {
   auto pilot = settings.pilot;
   pilot.shard = config.shard;
   pilot.member = config.self;
+  pilot.fitness = env->fitness();
   const auto offer = [to = directory, config, alias = node(), serves = complete](const replica_actor& member) {
     if (alias != config.self) directory::offer(to, roles::store_member(config.shard, alias), member);
     if (config.shard == 0 && *serves) directory::offer(to, roles::store_shard(0), member);
@@ -374,7 +375,7 @@ supervisor::child_spec member_child(const environment_ptr& env, const directory:
   supervisor::child_spec child{.name = config.shard == 0 ? "store" : roles::store_shard(config.shard).name()};
   child.make = [=, notify_started = std::move(started)](caf::event_based_actor* parent) {
     auto carrier = parent->spawn(transport, directory, config.shard);
-    auto member = parent->spawn(store, store_dependencies{env, files, carrier}, config);
+    auto member = parent->spawn(store, store_dependencies{env, files, carrier, directory}, config);
     member->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
     directory::offer(directory, roles::own_store_member(config.shard, config.self), member);
     if (notify_started) notify_started(member);

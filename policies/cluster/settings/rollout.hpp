@@ -50,6 +50,10 @@ public:
   [[nodiscard]] value_map differences(const member_host& host) const;
   /// Returns the unreachable members of the store that keep `host` from restarting, or an empty string.
   [[nodiscard]] std::string blockers(const member_host& host) const;
+  /// Whether all API servers can store the settings for which `is_extension` is true.
+  [[nodiscard]] bool supports_extensions() const;
+  /// Lists the host settings that no other host with the `removed` components has. Returns an empty string for none.
+  [[nodiscard]] std::string lost_flags(std::uint64_t node, component_set removed) const;
   [[nodiscard]] const member_host* find(std::uint64_t node) const;
   [[nodiscard]] const catalog& known() const { return *known_; }
 

@@ -14,6 +14,15 @@ namespace troupe::policies::doctor {
 
 namespace {
 
+std::string health_headline(const health::listed_problem& found) {
+  constexpr std::string_view prefix = "nodes/";
+  const auto host = found.subject.starts_with(prefix) ? found.subject.substr(prefix.size()) : found.node;
+  if (host == found.node)
+    return fmt::format("Node {} {} {}", host, found.ongoing ? "reports" : "recently reported", found.reason);
+  return fmt::format("Node {} {} {} (reported by {})", host, found.ongoing ? "has" : "recently had", found.reason,
+                     found.node);
+}
+
 /// Every condition other than Ready reports a problem when it is True.
 std::optional<finding> condition_problem(std::string_view node, const api::json::value& condition) {
   const auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
@@ -32,7 +41,12 @@ findings check_store(const api::json::object& inspection) {
   std::map<std::string, std::int64_t> slowest_sync_ns;
   std::set<std::pair<std::uint32_t, std::string>> reported; // Hosts without a member relay the status of another.
   for (const auto& member : inspection::members_of(inspection)) {
-    if (!member.error.empty())
+    // A new store host does not know the other inspectors until it can read the node records.
+    if (member.error.ends_with("accepts queries only from control-plane nodes"))
+      links.push_back({"links", verdict::warning,
+                       fmt::format("Node {} is running, but has not loaded the current list of nodes", member.node),
+                       "Wait until it has copied the store. If this lasts, run 'troupe status' on that host."});
+    else if (!member.error.empty())
       links.push_back({"links", verdict::failed, fmt::format("Node {} does not respond", member.node),
                        "Start Troupe on that host, and allow its link port (6440/TCP by default) between all nodes.",
                        member.error});
@@ -64,8 +78,7 @@ findings check_store(const api::json::object& inspection) {
 findings check_health(const inspection::health_report& report) {
   findings out;
   for (const auto& each : report.problems)
-    out.push_back({"health", each.ongoing && !each.warning ? verdict::failed : verdict::warning,
-                   fmt::format("Node {} {} {}", each.node, each.ongoing ? "reports" : "recently reported", each.reason),
+    out.push_back({"health", each.ongoing && !each.warning ? verdict::failed : verdict::warning, health_headline(each),
                    each.fix, inspection::problem_message(each)});
   for (const auto& [node, error] : report.unchecked)
     out.push_back({"health", verdict::skipped, "Cannot read the health problems of " + node,

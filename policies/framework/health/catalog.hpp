@@ -31,6 +31,26 @@ inline constexpr const char* report_crash =
     "Troupe restarts the actor. Unless the cause is a fault of the host, report this bug with the file from 'troupe "
     "doctor --bundle support.tar.gz'.";
 
+// -- Hosts
+
+/// An operation on the node's data directory has not returned. See docs/guide/high-availability.md.
+inline constexpr problem_kind disk_unresponsive{
+    "DiskUnresponsive",
+    "Check the disk of NAME and its kernel log. The node returns by itself when the disk responds."};
+/// The data directory of a node without the store has no free space or inodes. The node gets no new pods.
+inline constexpr problem_kind data_disk_full{"DiskFull", "Free space on the disk of the data directory of NAME."};
+/// Writes to the node's data directory take so long that they delay the cluster.
+inline constexpr problem_kind disk_slow{
+    "DiskSlow", "Reduce the load on the disk of NAME, or move its data directory to a faster disk.", {}, true};
+/// Messages to a node take so long that they delay the cluster.
+inline constexpr problem_kind link_slow{"LinkSlow", "Check the network connection of NAME.", {}, true};
+/// A queue between two nodes reached its share of the memory budget. The nodes reconnect and retry by themselves.
+inline constexpr problem_kind link_overflow{
+    "LinkOverflow", "Check the network connection, the load and the memory budget of NAME.", {}, true};
+/// The node's process has ended unexpectedly several times in a row.
+inline constexpr problem_kind node_restarting{
+    "NodeRestarting", "Look for the cause in the log of NAME, and for out-of-memory kills in its kernel log."};
+
 // -- Store
 
 /// The node cannot reach a majority of the store's voters. See docs/guide/high-availability.md.
@@ -164,18 +184,32 @@ inline constexpr problem_kind volume_cleanup_unreadable{volume_cleanup_failed.re
 
 // -- Cluster membership
 
-/// The node has had no link to a member for ten seconds.
+/// The node reaches neither a quorum of the store nor most control-plane nodes.
+inline constexpr problem_kind node_isolated{
+    "NodeIsolated", "Check the network of NAME, and start Troupe on the control-plane nodes that are down. If they "
+                    "have moved, stop this node, run 'troupe node readdress SERVER=ADDRESS', and start it."};
+/// A worker does not follow a server with an older store to a new address. See docs/guide/nodes.md#cloned-hosts.
+inline constexpr problem_kind server_data_outdated{
+    "ServerDataOutdated",
+    "Stop the outdated copy, and start the original server. To accept the loss of the newer data instead, stop this "
+    "worker, run 'troupe node readdress NAME=ADDRESS', and start it."};
+/// The node has had no link to a member, or no response from it, for ten seconds.
 inline constexpr problem_kind node_unreachable{
     "NodeUnreachable",
-    "Start Troupe on that host and check the network. If the host is permanently lost, run 'troupe node remove "
-    "NAME'."};
+    "Start Troupe on that host and check the network. If addresses have changed, allow UDP port 6442 on the LAN, or "
+    "see 'troupe node readdress --help'. If the host is permanently lost, run 'troupe node remove NAME', or without a "
+    "quorum see 'troupe store recover --help'."};
+/// A link is missing, and the node cannot search the LAN for members with new addresses.
+inline constexpr problem_kind member_search_unavailable{"MemberSearchUnavailable", "Free UDP port 6442 on that host.",
+                                                        seconds(10), true};
 /// The node has had no link to any host of a component for ten seconds.
 inline constexpr problem_kind component_unavailable{"ComponentUnavailable",
                                                     "Start its host, or run 'troupe component add NAME --to HOST'."};
 /// A second process used a node's identity, and was rejected. See docs/guide/nodes.md#cloned-hosts.
 inline constexpr problem_kind node_cloned{
     "NodeCloned",
-    "On the host with the copied data directory, run 'troupe node reset', and join with another --node-name."};
+    "First check which host is the copy: the rejected one may be the original, with newer data. Stop the copy. When "
+    "the original works, run 'troupe node reset' on the copy, and join it with another --node-name."};
 /// A node that is newer than the restored backup must join again. See docs/reference/backups.md#nodes-after-a-restore.
 inline constexpr problem_kind node_not_readmitted{"NodeNotReadmitted",
                                                   "Run 'troupe node reset' on that host, and join it again."};
@@ -294,6 +328,14 @@ inline constexpr problem_kind settings_restored{"SettingsRestored", "Check this 
 /// A file in the manifests directory cannot be applied.
 inline constexpr problem_kind manifests_not_applied{"ManifestsNotApplied",
                                                     "Correct or remove the file in this node's manifests directory."};
+/// A deleted Node was the only host with a flag that the cluster does not store, such as --etcd-listen.
+inline constexpr problem_kind host_flags_lost{"HostFlagsLost", "Restart another control-plane node with these flags."};
+/// Manifests are on a host that has no API server, or may have stayed on a removed host.
+inline constexpr problem_kind manifests_left_behind{
+    "ManifestsLeftBehind",
+    "Check that an API server host has the files in <data-dir>/manifests, and then delete them on NAME.",
+    {},
+    true};
 /// The API has rejected an object that Troupe creates at startup.
 inline constexpr problem_kind default_object_rejected{"DefaultObjectRejected",
                                                       "Remove the cause, and then restart this node."};
