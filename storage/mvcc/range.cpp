@@ -1,6 +1,7 @@
 #include "storage/engine/engine.hpp"
 #include "storage/mvcc/keys.hpp"
 #include "storage/mvcc/state.hpp"
+#include "storage/mvcc/txn_scan.hpp"
 #include "storage/mvcc/walk.hpp"
 #include <algorithm>
 
@@ -10,9 +11,9 @@ namespace troupe::storage::mvcc {
 /// passes at least one key, so a scan that continues at `next_key` makes progress.
 class bounded_cursor final : public engine::cursor {
 public:
-  /// `inner` should have `scan_options::may_pause`.
-  bounded_cursor(engine::cursor& inner, std::uint64_t bytes_max)
-      : inner_(inner), bytes_max_(bytes_max), initial_file_bytes_(inner.file_bytes_read()) {}
+  /// `inner` should have `scan_options::may_pause`. A move takes about as long as reading `move_bytes`.
+  bounded_cursor(engine::cursor& inner, std::uint64_t bytes_max, std::uint64_t move_bytes = 4096)
+      : inner_(inner), bytes_max_(bytes_max), move_bytes_(move_bytes), initial_file_bytes_(inner.file_bytes_read()) {}
 
   void seek(std::string_view target) override {
     inner_.seek(target);
@@ -31,6 +32,7 @@ public:
   }
   /// The first key that was not read because of the limit, or an empty string.
   [[nodiscard]] const std::string& next_key() const noexcept { return next_key_; }
+  [[nodiscard]] std::uint64_t bytes_read() const { return bytes_ + (inner_.file_bytes_read() - initial_file_bytes_); }
 
 private:
   void finish_move() {
@@ -44,18 +46,16 @@ private:
 
   /// Counts a move, and returns false if the scan ends before `position`.
   bool admit(std::string_view position, std::size_t value_bytes) {
-    constexpr std::size_t move_bytes = 4096; // A move takes about as long as reading this much.
     if (const auto stored = parse_version(position); stored && stored->prefix != prefix_) {
-      if (!prefix_.empty() && bytes_ + (inner_.file_bytes_read() - initial_file_bytes_) >= bytes_max_)
-        next_key_ = unescaped(stored->prefix);
+      if (!prefix_.empty() && bytes_read() >= bytes_max_) next_key_ = unescaped(stored->prefix);
       prefix_ = stored->prefix;
     }
-    bytes_ += move_bytes + value_bytes;
+    bytes_ += move_bytes_ + value_bytes;
     return next_key_.empty();
   }
 
   engine::cursor& inner_;
-  std::uint64_t bytes_max_, initial_file_bytes_, bytes_ = 0;
+  std::uint64_t bytes_max_, move_bytes_, initial_file_bytes_, bytes_ = 0;
   std::string prefix_, next_key_;
 };
 
@@ -73,7 +73,47 @@ engine::scan_options bounds(const key_range& keys) {
   return o;
 }
 
+/// Subtracts the cost of a range from `bytes_left`. It ignores uncommitted changes, which are at most one batch.
+result<void> charge_scan(const state& kv, const range_request& r, std::uint64_t& bytes_left) {
+  constexpr std::uint64_t version_bytes = 256; // Less than for a page, because the caller cannot continue a scan.
+  if (r.keys.range_end.empty() || bytes_left == 0) return {};
+  auto o = bounds(r.keys);
+  if (!o.upper.empty() && o.upper <= o.lower) return {};
+  o.may_pause = true;
+  const auto inner = kv.database().scan(kv_family, o);
+  bounded_cursor cursor(*inner, bytes_left, version_bytes);
+  const bool ends_at_limit = r.limit > 0 && r.skip_count && !r.count_only;
+  std::int64_t count = 0;
+  auto done = walk_keys(cursor, o.lower, r.at > 0 ? r.at : kv.current(),
+                        [&](const stored_version&) { return !ends_at_limit || count++ < r.limit; });
+  bytes_left -= std::min(bytes_left, cursor.bytes_read());
+  return done;
+}
+
+result<void> charge_scans(const state& kv, const txn_request& txn, std::uint64_t& bytes_left) {
+  for (const auto& c : txn.compares) {
+    if (c.keys.range_end.empty()) continue;
+    if (auto ok = charge_scan(kv, range_request{.keys = c.keys}, bytes_left); !ok) return ok;
+  }
+  for (const auto* branch : {&txn.success, &txn.failure})
+    for (const auto& op : *branch) {
+      result<void> ok;
+      if (const auto* range = std::get_if<range_request>(&op))
+        ok = charge_scan(kv, *range, bytes_left);
+      else if (const auto* nested = std::get_if<std::shared_ptr<const txn_request>>(&op))
+        ok = charge_scans(kv, **nested, bytes_left);
+      if (!ok) return ok;
+    }
+  return {};
+}
+
 } // namespace
+
+result<bool> scans_less_than(const state& kv, const txn_request& txn, std::uint64_t bytes_max) {
+  auto bytes_left = bytes_max;
+  if (const auto ok = charge_scans(kv, txn, bytes_left); !ok) return tl::unexpected(ok.error());
+  return bytes_left > 0;
+}
 
 result<void> state::walk(const key_range& keys, revision at, const visitor& visit, bool is_bulk) const {
   auto o = bounds(keys);

@@ -4,6 +4,7 @@
 #include "actors/store/member/shard.hpp"
 #include "policies/framework/invariant.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include "storage/mvcc/txn_scan.hpp"
 
 // The path of a write, in order: `write` accepts and proposes it, `run` replicates and persists it, and `apply` changes
 // the state and responds. The path is interrupted only where it waits for the disk or for other members.
@@ -62,6 +63,16 @@ void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin
     if (!fits_on_disk(*request, member_.kv(), disk_.level_of_followers()))
       return caller.deliver(make_error(errc::storage_failed, "the disk of a store member that the quorum needs is "
                                                              "full; run 'troupe doctor' to find it, and free space"));
+    // Every member applies a transaction in one step, and none may reject an entry that another one applies.
+    constexpr std::uint64_t scan_bytes_max = 64U << 20;
+    const auto is_bounded = mvcc::scans_less_than(member_.kv(), *request, scan_bytes_max);
+    if (!is_bounded) {
+      caller.deliver(to_error(is_bounded.error()));
+      return member_.fail("read", is_bounded.error().detail);
+    }
+    if (!*is_bounded)
+      return caller.deliver(make_error(errc::invalid_argument, "the ranges of the transaction scan more than 64 MiB; "
+                                                               "read them outside of a transaction"));
   }
   auto id = proposals_.propose(encode(*request)); // This schedules `run`.
   if (!id) return caller.deliver(std::move(id.error()));

@@ -1,4 +1,5 @@
 #include "storage/mvcc/keys.hpp"
+#include "storage/mvcc/txn_scan.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include "tests/storage/mvcc/fixture.hpp"
 #include <algorithm>
@@ -172,6 +173,22 @@ TEST_F(bounded_work_test, a_page_reads_no_large_values_of_other_tables_or_ranges
   request.keys = key_range::prefix("pod");
   EXPECT_TRUE(read_pages(request).empty());
   EXPECT_LT(largest_step.bytes, large_bytes);
+}
+
+TEST_F(bounded_work_test, the_ranges_of_a_transaction_share_one_limit) {
+  for (int i = 100; i < 400; ++i)
+    put("k" + std::to_string(i), value);
+  ASSERT_TRUE(kv->commit());
+  const auto fits = [&](const txn_request& txn) { return scans_less_than(*kv, txn, 50 * value_bytes).value(); };
+  const range_request ten{.keys = key_range::prefix("k10")}, whole{.keys = key_range::prefix("k")};
+  txn_request reads, comparison, outer;
+  reads.success.emplace_back(ten);
+  EXPECT_TRUE(fits(reads));
+  reads.failure.assign(5, operation(ten));
+  EXPECT_FALSE(fits(reads));
+  comparison.compares.emplace_back().keys = whole.keys;
+  outer.success.emplace_back(std::make_shared<const txn_request>(comparison));
+  EXPECT_LT(work_of([&] { EXPECT_FALSE(fits(outer)); }).bytes, 60 * value_bytes);
 }
 
 TEST_F(bounded_work_test, bounded_pages_equal_one_scan) {
