@@ -117,6 +117,7 @@ bool basp_filter::release(bytes& pass) {
   const bool is_message = whole[0] == direct_message;
   frame complete;
   complete.what = is_message ? frame::kind::content : frame::kind::exit_reason;
+  complete.to = big_endian(&whole[destination_at], 8);
   complete.node = view(peer_node_, 0, node_id_bytes);
   // The count of stages and the two node IDs are already checked.
   complete.encoded = view(whole, 0, whole.size()).substr(header_bytes + (is_message ? 1 : 2 * node_id_bytes));

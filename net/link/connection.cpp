@@ -40,7 +40,8 @@ std::chrono::milliseconds since_last_byte(int fd) {
 connection::connection(asio::ip::tcp::socket socket, std::chrono::milliseconds silence,
                        std::shared_ptr<send_budget> budget)
     : socket_(std::move(socket)), local_(socket_.get_executor()), timer_(socket_.get_executor()),
-      life_(socket_.get_executor()), soon_(socket_.get_executor()), silence_(silence), backlog_(std::move(budget)) {
+      life_(socket_.get_executor()), soon_(socket_.get_executor()), resume_(socket_.get_executor()), silence_(silence),
+      backlog_(std::move(budget)) {
   error_code error;
   auto remote = socket_.remote_endpoint(error);
   if (!error) address_ = text::join_host_port(from_asio(remote.address()).to_string(), remote.port());
@@ -185,6 +186,7 @@ void connection::shut() {
   timer_.cancel();
   life_.cancel();
   soon_.cancel();
+  resume_.cancel();
   local_.close(ignored);
   backlog_.clear();
   if (auto closed = std::exchange(closed_, nullptr)) closed();
@@ -204,7 +206,19 @@ void connection::listen_for_life(std::chrono::steady_clock::time_point until) {
   });
 }
 
+/// `listening_` stays false, so the pause is not taken for silence of the peer.
+void connection::pause_reading() {
+  constexpr std::chrono::milliseconds poll_interval{10}, report_after{2000};
+  if (shut_) return;
+  paused_for_ += poll_interval;
+  if (paused_for_ >= report_after)
+    overflow_ = "the link was paused, because the worker sent messages faster than the server handled them";
+  start_timer(resume_, poll_interval, [self = shared_from_this()] { self->inbound(); });
+}
+
 void connection::inbound() {
+  if (must_pause_ && must_pause_()) return pause_reading();
+  paused_for_ = std::chrono::milliseconds(0);
   heard_ = std::chrono::steady_clock::now();
   listening_ = true;
   std::unique_lock guard(mutex_);

@@ -42,6 +42,8 @@ public:
   /// Before `attach`: lets the peer say things past CAF, which are heard on the endpoint's thread. A peer that does so
   /// without it is closed.
   virtual void hear(hearer) {}
+  /// Call this before `attach`. The condition is polled on the endpoint's thread, and the peer waits while it is true.
+  virtual void pause_reading_while(const std::function<bool()>&) {}
   /// Says something past CAF, from any thread; it gets lost with the connection. False: this peer would not understand.
   [[nodiscard]] virtual bool say(std::uint64_t, std::string_view, haste) { return false; }
   /// Names the peer's process for `is_congested`.
@@ -77,6 +79,7 @@ public:
   void close() override;
   void settled() override;
   void hear(hearer h) override { hearer_ = std::move(h); }
+  void pause_reading_while(const std::function<bool()>& condition) override { must_pause_ = condition; }
   /// What is short is sent before it returns, by the thread that says it.
   [[nodiscard]] bool say(std::uint64_t to, std::string_view said, haste h) override;
   void set_process(const std::string& process) override;
@@ -105,7 +108,7 @@ private:
   void go_on(done_handler done);
   void read_peer();
   [[nodiscard]] error_or<int> begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed);
-  void inbound(), read();
+  void inbound(), read(), pause_reading();
   void outbound(), pass(std::string_view said, std::uint64_t open), resume_output();
   void flush(), write(), write_soon(), await_writable(), unblock();
   void listen_for_life(std::chrono::steady_clock::time_point until);
@@ -113,7 +116,7 @@ private:
 
   asio::ip::tcp::socket socket_;
   asio::local::stream_protocol::socket local_;
-  asio::steady_timer timer_, life_, soon_;
+  asio::steady_timer timer_, life_, soon_, resume_;
   std::chrono::milliseconds silence_;
   std::chrono::steady_clock::time_point heard_; ///< when bytes came, or when it began to wait for them
   std::string address_;
@@ -130,6 +133,8 @@ private:
   std::vector<char> in_, out_; ///< empty until there is traffic: strangers get none
   std::vector<unsigned char> clean_;
   hearer hearer_;
+  std::function<bool()> must_pause_;
+  std::chrono::milliseconds paused_for_{0};
   std::shared_ptr<void> place_;
 
   std::mutex mutex_; ///< guards what follows

@@ -55,6 +55,19 @@ private:
   int times_ = 0;
 };
 
+TEST(link_back_pressure, a_paused_connection_resumes_and_loses_nothing) {
+  std::atomic<int> polls{0};
+  node here(home().node("here")), there(home().node("there"));
+  const connection_ptr to = here.dial(there).value(), from = there.next();
+  from->pause_reading_while([&polls] { return ++polls <= 5; });
+  const descriptor sender(to->attach(gate, {}).value()), receiver(from->attach(gate, {}).value());
+  const auto sent = greeting + message(5);
+  sender.write(sent);
+  EXPECT_EQ(receiver.read(sent.size()), sent);
+  EXPECT_GT(polls.load(), 5);
+  EXPECT_TRUE(from->take_overflow().empty());
+}
+
 /// Two nodes with an attached connection.
 struct joined {
   ending here_ended, there_ended;
