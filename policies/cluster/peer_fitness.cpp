@@ -1,4 +1,5 @@
 #include "policies/cluster/peer_fitness.hpp"
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <utility>
@@ -53,6 +54,28 @@ bool peer_fitness::is_impaired() const {
 health::host_rank peer_fitness::rank() const {
   if (is_stuck() || notices.contains(fitness_notice::no_quorum)) return health::host_rank::unavailable;
   return is_impaired() ? health::host_rank::impaired : health::host_rank::fit;
+}
+
+fitness_summary summarize_fitness(const own_fitness& own, std::span<const ranked_peer> peers) {
+  using health::host_rank;
+  fitness_summary out;
+  if (own.is_partitioned) out.partitioned.insert(own.id);
+  auto best_server = host_rank::unavailable;
+  for (const auto& peer : peers) {
+    const auto rank = peer.fitness.rank();
+    if (rank != host_rank::fit) out.unfit_peers[peer.id] = rank;
+    if (peer.fitness.notices.contains(fitness_notice::partitioned)) out.partitioned.insert(peer.id);
+    if (peer.is_linked && peer.fitness.is_impaired()) out.impaired_peers.insert(peer.id);
+    if (peer.is_linked && peer.serves_api) best_server = std::min(best_server, rank);
+  }
+  if (own.control_plane ? own.has_lost_quorum : best_server == host_rank::unavailable)
+    out.own_rank = host_rank::unavailable;
+  else if (own.is_impaired)
+    out.own_rank = host_rank::impaired;
+  out.has_fit_server = best_server == host_rank::fit;
+  // Another server reads the store in time, so this host's member is behind, although it may know its leader.
+  out.is_lagging = own.has_member && own.has_lost_quorum && out.has_fit_server && !own.is_partitioned;
+  return out;
 }
 
 } // namespace troupe::policies::cluster

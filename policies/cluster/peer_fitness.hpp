@@ -1,7 +1,9 @@
 #pragma once
 #include "policies/framework/health/host_rank.hpp"
 #include <chrono>
+#include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -59,5 +61,28 @@ struct peer_fitness {
   [[nodiscard]] bool is_impaired() const;
   [[nodiscard]] health::host_rank rank() const;
 };
+
+struct ranked_peer {
+  std::uint64_t id = 0;
+  peer_fitness fitness{};
+  bool is_linked = false, serves_api = false;
+};
+
+struct own_fitness {
+  std::uint64_t id = 0;
+  bool control_plane = false, has_member = false;
+  bool has_lost_quorum = false, is_impaired = false, is_partitioned = false;
+};
+
+struct fitness_summary {
+  std::map<std::uint64_t, health::host_rank> unfit_peers;
+  std::set<std::uint64_t> impaired_peers; ///< Only those with a link
+  std::set<std::uint64_t> partitioned;    ///< May include this host
+  health::host_rank own_rank = health::host_rank::fit;
+  bool has_fit_server = false; ///< Another API server is linked and fit.
+  bool is_lagging = false;     ///< This host's store member is behind.
+};
+
+[[nodiscard]] fitness_summary summarize_fitness(const own_fitness& own, std::span<const ranked_peer> peers);
 
 } // namespace troupe::policies::cluster

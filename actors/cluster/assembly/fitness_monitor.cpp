@@ -113,9 +113,10 @@ struct fitness_monitor_state {
   bool has_probes = false;
   bool is_update_due = false;
   actor_timer probe_timer{self->core(), "probe_peers", [this] { probe_peers(); }};
-  bool is_partitioned = false;
+  /// The control-plane nodes that only other nodes reach. `suspected_cuts` adds those that wait for the timer.
+  std::set<std::uint64_t> cuts, suspected_cuts;
   actor_timer partition_timer{self->core(), "confirm_partition", [this] {
-                                is_partitioned = true;
+                                cuts = suspected_cuts;
                                 update();
                               }};
   actor_timer restart_timer{self->core(), "check_restarts", [this] { update(); }};
@@ -229,7 +230,9 @@ void fitness_monitor_state::update() {
       wanted.insert(store::disk_critical_notice(own.id));
   }
   update_partition();
-  if (is_partitioned) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
+  for (const auto id : cuts)
+    wanted.insert(store::cut_notice(own.id, id));
+  if (!cuts.empty()) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
   if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
   const auto now = self->clock().now();
   for (const auto& [id, peer] : peers) {
@@ -259,37 +262,36 @@ void fitness_monitor_state::update() {
 
 /// A node that starts or fails does not change all of its links at once, so the finding must last for a while.
 void fitness_monitor_state::update_partition() {
-  const auto is_cut = [](const auto& each) {
-    return !each.second.presence && each.second.notices.contains(fitness_notice::linked);
-  };
-  if (!own.control_plane || std::ranges::none_of(peers, is_cut)) {
-    is_partitioned = false;
-    partition_timer.cancel();
-  } else if (!is_partitioned) {
-    partition_timer.start(std::chrono::seconds(3));
-  }
+  std::set<std::uint64_t> missing;
+  for (const auto& [id, peer] : peers)
+    if (own.control_plane && !peer.presence && peer.notices.contains(fitness_notice::linked)) missing.insert(id);
+  const auto has_healed = [&missing](std::uint64_t id) { return !missing.contains(id); };
+  std::erase_if(cuts, has_healed);
+  std::erase_if(suspected_cuts, has_healed);
+  if (suspected_cuts != cuts || missing == cuts) return;
+  suspected_cuts = missing;
+  partition_timer.restart(std::chrono::seconds(3));
 }
 
 void fitness_monitor_state::update_ranks() {
-  host_ranking ranking;
-  if (is_partitioned) ranking.partitioned.insert(own.id);
-  std::set<std::uint64_t> impaired;
-  auto best_server = host_rank::unavailable;
+  std::vector<policies::cluster::ranked_peer> others;
+  others.reserve(peers.size());
   for (const auto& [id, peer] : peers) {
-    if (peer.rank() != host_rank::fit) ranking.unfit[id] = peer.rank();
-    if (peer.notices.contains(fitness_notice::partitioned)) ranking.partitioned.insert(id);
-    if (peer.presence && peer.is_impaired()) impaired.insert(id);
-    if (peer.presence && peer.serves_api) best_server = std::min(best_server, peer.rank());
+    const policies::cluster::peer_fitness& known = peer;
+    others.push_back({.id = id, .fitness = known, .is_linked = bool(peer.presence), .serves_api = peer.serves_api});
   }
-  rank_providers(ranking.unfit);
-  if (own.control_plane ? quorum.lost() : best_server == host_rank::unavailable)
-    ranking.unfit[own.id] = host_rank::unavailable;
-  else if (fitness->is_impaired())
-    ranking.unfit[own.id] = host_rank::impaired;
-  ranking.has_fit_server = best_server == host_rank::fit;
-  // Another server reads the store in time, so this host's member is behind, although it may know its leader.
-  lagging->set(member && quorum.lost() && ranking.has_fit_server && !is_partitioned);
-  fitness->set_impaired_peers(std::move(impaired));
+  const policies::cluster::own_fitness local{.id = own.id,
+                                             .control_plane = own.control_plane,
+                                             .has_member = bool(member),
+                                             .has_lost_quorum = quorum.lost(),
+                                             .is_impaired = fitness->is_impaired(),
+                                             .is_partitioned = !cuts.empty()};
+  const auto summary = policies::cluster::summarize_fitness(local, others);
+  rank_providers(summary.unfit_peers);
+  host_ranking ranking{summary.unfit_peers, summary.has_fit_server, summary.partitioned};
+  if (summary.own_rank != host_rank::fit) ranking.unfit[own.id] = summary.own_rank;
+  lagging->set(summary.is_lagging);
+  fitness->set_impaired_peers(summary.impaired_peers);
   fitness->set_ranking(std::move(ranking));
 }
 

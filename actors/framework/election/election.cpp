@@ -46,13 +46,15 @@ void election_state::changed(const informer::update& u) {
 
 void election_state::members_changed(const std::vector<policies::cluster::node_record>& nodes) {
   auto before = std::exchange(peers, {});
-  for (auto& n : nodes)
+  servers.clear();
+  for (auto& n : nodes) {
     if (n.has(config.component) && n.id != config.node_id) peers[n.id] = n.name;
+    if (n.control_plane) servers.insert(n.id);
+  }
   for (auto& [id, identity] : peers) {
     if (before.erase(id) == 0 && present.contains(id)) elector->process_back(identity);
     if (watched.insert(id).second) watch_node(id);
   }
-  if (before.empty()) return;
   // A former candidate releases the Lease itself, unless it fails just then.
   for (auto& [id, identity] : before) elector->process_gone(identity, self->clock().now());
   turn();
@@ -123,7 +125,10 @@ void election_state::rank_candidates() {
   for (const auto& [id, identity] : peers) {
     // Workers have no links to each other, but the control plane reports those that are unfit.
     const auto rank = env->fitness()->rank_of(id);
-    if (present.contains(id) || rank != host_rank::fit) others[identity] = rank;
+    if (present.contains(id) || rank != host_rank::fit)
+      others[identity] = rank;
+    else if (servers.contains(id) || servers.contains(config.node_id))
+      others[identity] = host_rank::unavailable; // It may have failed before this process started.
   }
   elector->set_ranks(env->fitness()->rank_of(config.node_id), std::move(others));
 }

@@ -59,6 +59,7 @@ struct election_state {
   std::map<std::uint64_t, std::string> peers; ///< the other candidates: id and name
   std::set<std::uint64_t> watched;            ///< whose role node/<id> is watched
   std::set<std::uint64_t> present;            ///< of these: whose process is there
+  std::set<std::uint64_t> servers;            ///< The control-plane nodes, to which every node links
   caf::actor group;                           ///< supervisor of the children; null while they do not run
   caf::actor gate;                            ///< The directory of `group`.
   std::string group_term;                     ///< The term in which `group` was started.

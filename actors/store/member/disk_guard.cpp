@@ -70,6 +70,7 @@ void disk_guard::report_space(storage::engine::disk_level level) {
 
 void disk_guard::watch_voters(const directory::directory_actor& notices) {
   if (!notices) return;
+  membership_.watch_cuts(notices);
   for (const auto voter : member_.fsm().members().voters) {
     const auto node = policies::cluster::node_of(voter.value);
     if (voter.value == config_.self || voters_.contains(node)) continue;
@@ -85,20 +86,21 @@ void disk_guard::watch_voters(const directory::directory_actor& notices) {
 }
 
 storage::engine::disk_level disk_guard::level_of_followers() const {
+  using policies::cluster::voter_space;
   using storage::engine::disk_level;
-  auto fullest = disk_level::ample;
-  if (std::ranges::none_of(voters_, [](const auto& each) { return bool(each.second.low); })) return fullest;
+  if (std::ranges::none_of(voters_, [](const auto& each) { return bool(each.second.low); })) return disk_level::ample;
   const auto& voters = member_.fsm().members().voters;
-  std::size_t fit = 1;
+  std::vector<policies::cluster::follower_disk> followers;
   for (const auto voter : voters) {
     const auto found = voters_.find(policies::cluster::node_of(voter.value));
     if (found == voters_.end()) continue;
-    if (found->second.low)
-      fullest = std::max(fullest, found->second.critical ? disk_level::critical : disk_level::low);
-    else if (found->second.presence && !host_->is_peer_impaired(found->first))
-      ++fit;
+    auto& follower = followers.emplace_back();
+    if (found->second.low) follower.space = found->second.critical ? voter_space::critical : voter_space::low;
+    follower.is_fit = found->second.presence && !host_->is_peer_impaired(found->first);
   }
-  return 2 * fit > voters.size() ? disk_level::ample : fullest;
+  const auto space = policies::cluster::space_of_followers(followers, voters.size());
+  if (space == voter_space::ample) return disk_level::ample;
+  return space == voter_space::low ? disk_level::low : disk_level::critical;
 }
 
 bool disk_guard::drops(const raft::message& message) const {

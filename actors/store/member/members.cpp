@@ -1,6 +1,6 @@
 #include "actors/store/member/members.hpp"
+#include "actors/store/interface/disk_notices.hpp"
 #include "actors/store/interface/error.hpp"
-#include "policies/store/interface/disk_health.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -43,15 +43,41 @@ bool membership_admin::has_quorum_without_self() const {
   return !members.joint() && 2 * fit_voters() > members.voters.size();
 }
 
+void membership_admin::watch_cuts(const directory::directory_actor& notices) {
+  const auto& voters = member_.fsm().members().voters;
+  for (const auto voter : voters) {
+    const auto node = policies::cluster::node_of(voter.value);
+    if (!host_.is_partitioned(node)) continue;
+    const dependencies needs(member_.self(), notices);
+    for (const auto other : voters) {
+      const auto role = cut_notice(node, policies::cluster::node_of(other.value));
+      if (other == voter || !cuts_.emplace(role, false).second) continue;
+      needs.watch(typed_role<caf::actor>(role),
+                  [is_cut = &cuts_[role]](const caf::actor& provider) { *is_cut = bool(provider); });
+      // The voter's reach is unknown until the directory responds.
+      next_handover_ = std::max<std::chrono::nanoseconds>(next_handover_, member_.now() + std::chrono::seconds(1));
+    }
+  }
+}
+
+policies::cluster::voter_reach membership_admin::reach_of(raft::server_id member) const {
+  using policies::cluster::voter_reach;
+  const auto node = policies::cluster::node_of(member.value);
+  if (!host_.is_partitioned(node)) return voter_reach::all_servers;
+  const bool misses_voter = std::ranges::any_of(member_.fsm().members().voters, [&](raft::server_id other) {
+    const auto found = cuts_.find(cut_notice(node, policies::cluster::node_of(other.value)));
+    return found != cuts_.end() && found->second;
+  });
+  return misses_voter ? voter_reach::some_voters : voter_reach::all_voters;
+}
+
 void membership_admin::step_aside(bool can_vote) {
   // A fault may affect all hosts, and their reports take a moment to arrive.
   constexpr std::chrono::seconds report_delay{1};
   constexpr std::chrono::seconds extra_time{2}, retry_step{4};
   auto& fsm = member_.fsm();
-  const auto is_partitioned = [this](raft::server_id id) {
-    return host_.is_partitioned(policies::cluster::node_of(id.value));
-  };
-  const bool is_unfit = host_.is_impaired() || (member_.is_leader() && is_partitioned(fsm.id()));
+  const bool is_unfit =
+      host_.is_impaired() || (member_.is_leader() && reach_of(fsm.id()) != policies::cluster::voter_reach::all_servers);
   fsm.set_reluctant(host_.is_impaired() && fit_voters() > 0);
   if (!is_unfit) {
     next_handover_ = member_.now() + report_delay;
@@ -67,8 +93,11 @@ void membership_admin::step_aside(bool can_vote) {
                         .match = peer.match.value,
                         .is_alive = peer.alive,
                         .is_replicating = peer.state == raft::progress_state::replicate,
-                        .is_impaired = is_impaired(peer.id) || (!host_.is_impaired() && is_partitioned(peer.id))});
-  const auto successor = policies::cluster::choose_successor(others, can_vote, last_successor_);
+                        .is_impaired = is_impaired(peer.id),
+                        .reach = reach_of(peer.id)});
+  std::optional<policies::cluster::voter_reach> to_beat;
+  if (!host_.is_impaired()) to_beat = reach_of(fsm.id());
+  const auto successor = policies::cluster::choose_successor(others, can_vote, last_successor_, to_beat);
   const auto extra_ticks = static_cast<std::uint64_t>(extra_time / config_.tick);
   if (successor == 0 || !fsm.transfer_leadership({successor}, extra_ticks)) return;
   spdlog::warn("store: impaired_leader_transfers shard={} to={}", config_.shard, successor);

@@ -1,5 +1,7 @@
 #pragma once
+#include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/member/proposals.hpp"
+#include "policies/store/interface/disk_health.hpp"
 
 namespace troupe::actors::store {
 
@@ -17,6 +19,8 @@ public:
   command_result transfer_leadership(const leadership_transfer& request, std::chrono::nanoseconds extra_time);
   /// Leaves the leadership to other members while this host is impaired. Call it in each tick.
   void step_aside(bool can_vote);
+  /// Follows the notices of cut links between voters. Call it in each tick.
+  void watch_cuts(const directory::directory_actor& notices);
   /// Whether the other voters that are reachable and unimpaired form a majority.
   [[nodiscard]] bool has_quorum_without_self() const;
   /// A leader holds writes back during a transfer.
@@ -31,6 +35,7 @@ public:
 private:
   [[nodiscard]] bool is_impaired(raft::server_id member) const;
   [[nodiscard]] std::size_t fit_voters() const;
+  [[nodiscard]] policies::cluster::voter_reach reach_of(raft::server_id member) const;
 
   replica& member_;
   const store_config& config_;
@@ -38,6 +43,7 @@ private:
   proposal_queue& proposals_;
   const host_fitness& host_;
   std::vector<pending_command> transfers_;
+  std::map<std::string, bool> cuts_; ///< Whether each watched notice is published
   std::chrono::nanoseconds next_handover_{0};
   std::uint64_t last_successor_ = 0;
   int handovers_ = 0; ///< Attempts since the host became impaired

@@ -1,6 +1,6 @@
 #include "policies/store/interface/disk_health.hpp"
 #include <algorithm>
-#include <utility>
+#include <tuple>
 
 namespace troupe::policies::cluster {
 
@@ -38,14 +38,28 @@ void sync_rating::synced(duration took) {
 }
 
 std::uint64_t choose_successor(std::span<const successor_candidate> others, bool leader_can_vote,
-                               std::uint64_t last_tried) {
+                               std::uint64_t last_tried, std::optional<voter_reach> to_beat) {
   const auto votes = std::ranges::count(others, true, &successor_candidate::is_alive) + (leader_can_vote ? 1 : 0);
   if (2 * votes <= std::ssize(others) + 1) return 0;
-  const auto rank = [last_tried](const successor_candidate& c) { return std::pair(c.id != last_tried, c.match); };
+  const auto rank = [last_tried](const successor_candidate& c) {
+    return std::tuple(c.id != last_tried, -static_cast<int>(c.reach), c.match);
+  };
   const successor_candidate* best = nullptr;
-  for (const auto& each : others)
+  for (const auto& each : others) {
+    if (to_beat && each.reach >= *to_beat) continue;
     if (each.is_alive && each.is_replicating && !each.is_impaired && (!best || rank(each) > rank(*best))) best = &each;
+  }
   return best ? best->id : 0;
+}
+
+voter_space space_of_followers(std::span<const follower_disk> followers, std::size_t voters) {
+  auto fullest = voter_space::ample;
+  std::size_t fit = 1;
+  for (const auto& each : followers) {
+    fullest = std::max(fullest, each.space);
+    if (each.is_fit && each.space == voter_space::ample) ++fit;
+  }
+  return 2 * fit > voters ? voter_space::ample : fullest;
 }
 
 } // namespace troupe::policies::cluster

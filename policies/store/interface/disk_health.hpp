@@ -1,6 +1,7 @@
 #pragma once
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 /// When a member's disk is unfit, and which member then leads.
@@ -37,15 +38,31 @@ private:
   streak slow_{std::chrono::milliseconds(400)}, stalled_{std::chrono::milliseconds(750)}, hung_{hung_after};
 };
 
+/// The running control-plane nodes that a voter has links to, from best to worst.
+enum class voter_reach : std::uint8_t { all_servers, all_voters, some_voters };
+
 /// Another voter, as the leader sees it.
 struct successor_candidate {
   std::uint64_t id = 0, match = 0;
   bool is_alive = false, is_replicating = false, is_impaired = false;
+  voter_reach reach = voter_reach::all_servers;
 };
 
-/// Returns the voter that takes over from an impaired leader, or 0 if the leader must stay. A leader that cannot write
-/// cannot vote for its successor. `last_tried` is chosen only if there is no alternative.
+/// Returns the voter that takes over from an unfit leader, or 0 if the leader must stay. A leader that cannot write
+/// cannot vote for its successor. `last_tried` is chosen only if there is no alternative. An unimpaired leader passes
+/// its own reach as `to_beat`. Each transfer then improves the reach, so the leadership cannot move in a circle.
 [[nodiscard]] std::uint64_t choose_successor(std::span<const successor_candidate> others, bool leader_can_vote,
-                                             std::uint64_t last_tried);
+                                             std::uint64_t last_tried, std::optional<voter_reach> to_beat = {});
+
+enum class voter_space : std::uint8_t { ample, low, critical };
+
+struct follower_disk {
+  voter_space space = voter_space::ample;
+  bool is_fit = false; ///< Its host is linked and unimpaired.
+};
+
+/// Returns the space of the fullest follower, or `ample` if a quorum can spare the full ones. `voters` includes the
+/// leader.
+[[nodiscard]] voter_space space_of_followers(std::span<const follower_disk> followers, std::size_t voters);
 
 } // namespace troupe::policies::cluster

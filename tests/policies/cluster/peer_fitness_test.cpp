@@ -1,6 +1,7 @@
 #include "policies/cluster/peer_fitness.hpp"
 #include "policies/cluster/reach.hpp"
 #include <gtest/gtest.h>
+#include <vector>
 
 namespace troupe::policies::cluster {
 namespace {
@@ -47,6 +48,30 @@ TEST_F(peer_fitness_test, a_worker_publishes_notices_only_about_itself) {
     EXPECT_FALSE(may_offer(second, notice_role(1, notice)));
   }
   EXPECT_TRUE(may_offer(second, notice_role(2, fitness_notice::impaired)));
+}
+
+TEST_F(peer_fitness_test, a_worker_is_unavailable_without_a_linked_server) {
+  std::vector<ranked_peer> peers{{.id = 1, .serves_api = true}};
+  peers[0].fitness.notices = {fitness_notice::impaired};
+  const own_fitness worker{.id = 2};
+  EXPECT_EQ(summarize_fitness(worker, peers).own_rank, health::host_rank::unavailable);
+  EXPECT_TRUE(summarize_fitness(worker, peers).impaired_peers.empty());
+  peers[0].is_linked = true;
+  const auto summary = summarize_fitness(worker, peers);
+  EXPECT_EQ(summary.own_rank, health::host_rank::fit);
+  EXPECT_EQ(summary.unfit_peers.at(1), health::host_rank::impaired);
+  EXPECT_TRUE(summary.impaired_peers.contains(1));
+  EXPECT_FALSE(summary.has_fit_server);
+}
+
+TEST_F(peer_fitness_test, a_member_lags_only_if_another_server_is_fit_and_no_link_is_cut) {
+  const std::vector<ranked_peer> peers{{.id = 1, .is_linked = true, .serves_api = true}};
+  own_fitness server{.id = 2, .control_plane = true, .has_member = true, .has_lost_quorum = true};
+  EXPECT_TRUE(summarize_fitness(server, peers).is_lagging);
+  EXPECT_FALSE(summarize_fitness(server, {}).is_lagging);
+  server.is_partitioned = true;
+  EXPECT_FALSE(summarize_fitness(server, peers).is_lagging);
+  EXPECT_TRUE(summarize_fitness(server, peers).partitioned.contains(2));
 }
 
 } // namespace

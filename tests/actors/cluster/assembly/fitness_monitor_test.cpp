@@ -73,6 +73,8 @@ TEST_F(fitness_monitor_test, a_server_is_partitioned_only_if_another_one_reaches
   pass(std::chrono::seconds(4));
   EXPECT_TRUE(server_env->fitness()->is_partitioned(1));
   EXPECT_FALSE(server_env->fitness()->is_impaired());
+  EXPECT_TRUE(is_provider(1, "fitness/1/cut-from-4"));
+  EXPECT_FALSE(is_provider(1, "fitness/1/cut-from-2"));
 }
 
 TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_back) {

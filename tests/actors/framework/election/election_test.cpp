@@ -358,5 +358,31 @@ TEST_F(election_test, a_holder_that_seems_unavailable_stays_while_it_renews) {
   EXPECT_EQ(b.running, 1);
 }
 
+TEST_F(election_test, a_holder_that_was_never_linked_is_replaced_when_it_misses_a_renewal) {
+  start();
+  auto& a = add(1);
+  pass(100ms);
+  auto& b = add(2);
+  actors::notify(b.election, nodes_atom::value, share(node_list{{1, "n1", true}, {2, "n2", true}}));
+  pass(21s);
+  EXPECT_EQ(b.starts, 0);
+  a.cut = true;
+  pass(9s);
+  EXPECT_EQ(b.running, 1);
+}
+
+TEST_F(election_test, a_foreign_holder_keeps_the_lease_for_its_whole_duration) {
+  start();
+  auto& foreign = add(1);
+  pass(100ms);
+  foreign.cut = true;
+  auto& b = add(2);
+  actors::notify(b.election, nodes_atom::value, share(node_list{{2, "n2", true}, {3, "n3", true}}));
+  pass(14s);
+  EXPECT_EQ(b.starts, 0);
+  pass(2s);
+  EXPECT_EQ(b.running, 1);
+}
+
 } // namespace
 } // namespace troupe::actors::election

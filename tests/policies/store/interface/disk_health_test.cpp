@@ -52,5 +52,24 @@ TEST(disk_health, the_successor_is_unimpaired_and_can_win) {
   EXPECT_EQ(choose_successor(others, true, 0), 0U);
 }
 
+TEST(store_successor, a_partitioned_leader_hands_over_only_to_a_voter_with_a_better_reach) {
+  std::vector<successor_candidate> others{{2, 9, true, true, false, voter_reach::some_voters},
+                                          {3, 8, true, true, false, voter_reach::all_voters}};
+  EXPECT_EQ(choose_successor(others, true, 0, voter_reach::some_voters), 3U);
+  EXPECT_EQ(choose_successor(others, true, 0, voter_reach::all_voters), 0U);
+  EXPECT_EQ(choose_successor(others, true, 0), 3U);
+  others[0].reach = voter_reach::all_servers;
+  EXPECT_EQ(choose_successor(others, true, 0, voter_reach::all_voters), 2U);
+}
+
+TEST(store_space, a_full_follower_matters_only_if_the_quorum_needs_it) {
+  std::vector<follower_disk> followers{{voter_space::low, true}, {voter_space::ample, true}};
+  EXPECT_EQ(space_of_followers(followers, 3), voter_space::ample);
+  followers[1].is_fit = false;
+  EXPECT_EQ(space_of_followers(followers, 3), voter_space::low);
+  followers[1].space = voter_space::critical;
+  EXPECT_EQ(space_of_followers(followers, 3), voter_space::critical);
+}
+
 } // namespace
 } // namespace troupe::policies::cluster
