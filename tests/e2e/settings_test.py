@@ -165,7 +165,8 @@ def test_a_shared_data_directory_with_an_unusual_path(k):
         rejected(nodes.of("a", *up, "--kubeconfig=~/.kube/config"), "use an absolute path")
         rejected(nodes.of("a", *up, "--kubeconfig", f"{folder}/x:{folder}/y"), "is a list of files")
         started = nodes.of("a", *up)
-        expect_in("big\\ disk:1/kubeconfig", started.stdout or started.stderr)
+        expect(started.returncode == 0, started.stderr)
+        expect_in("big\\ disk:1/kubeconfig", started.stdout)
         listed = dict(os.environ, KUBECONFIG=f"{folder}/missing:{nodes.data('a')}/kubeconfig")
         expect_in("control-plane", run_command([nodes.troupe, "node", "list"], env=listed).stdout)
 

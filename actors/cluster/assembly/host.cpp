@@ -283,13 +283,14 @@ child_spec fitness_child(const cluster_config& config, const node_parts& node) {
           }};
 }
 
-child_spec capacity_child(const cluster_config& config, const host_parts& parts) {
+child_spec capacity_child(const cluster_config& config, const host_parts& parts, const disk_monitor_config& disk) {
   const capacity_config settings{.node_id = config.node_id,
                                  .node_name = config.node_name,
                                  .serves_api = config.runs(component::apiserver),
                                  .has_store = config.runs(component::store) && config.sync,
                                  .options = config.options.get<capacity_options>(),
-                                 .probe = parts.machine_capacity};
+                                 .probe = parts.machine_capacity,
+                                 .free_store_bytes = disk.probe ? disk.free_store_bytes : nullptr};
   return {.name = "capacity_monitor", .make = [node = parts.node, settings](caf::event_based_actor* parent) {
             return spawn_capacity_monitor(*parent, node.env, node.directory, settings);
           }};
@@ -304,9 +305,9 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   // Until the definitions are read, a type that is not there may still exist.
   parts.node.env->serve(policies::schema::registry::extended({.complete = false}));
   auto out = config.control_plane ? control_plane(config, parts) : std::vector<child_spec>{};
-  if (parts.machine_capacity) out.push_back(capacity_child(config, parts));
-  out.push_back(fitness_child(config, parts.node));
   const disk_monitor_config monitored_disk{config.node_name, config.runs(component::store), parts.data_disk};
+  if (parts.machine_capacity) out.push_back(capacity_child(config, parts, monitored_disk));
+  out.push_back(fitness_child(config, parts.node));
   if (parts.data_disk) out.push_back(disk_monitor_child(parts.node.env, monitored_disk));
   out.push_back(event_recorder(parts.node));
   if (!config.runs(component::apiserver)) {

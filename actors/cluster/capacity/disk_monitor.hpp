@@ -3,6 +3,7 @@
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "policies/framework/health/disk_health.hpp"
 #include "policies/text/error.hpp"
+#include <atomic>
 
 namespace troupe::actors::cluster {
 
@@ -16,6 +17,8 @@ struct disk_monitor_config {
   std::string node_name;
   bool has_store = false; ///< The store reports a full disk itself, because it knows its reserve.
   disk_probe probe{};
+  /// Receives `store_available` from each probe, so that the capacity monitor need not wake. It is -1 before the first.
+  std::shared_ptr<std::atomic<std::int64_t>> free_store_bytes = std::make_shared<std::atomic<std::int64_t>>(-1);
 };
 
 /// Returns the actor that reports a hung, failed or full data directory, and marks the host as impaired meanwhile.

@@ -63,10 +63,8 @@ health::problem capacity_problem(const health::problem_kind& kind, const capacit
 
 using visit_disk_atom = caf::atom_constant<caf::atom("cap_visit")>;
 using capacity_disk_actor = caf::typed_actor<
-    /// Saves this number of pauses, reads the free space, and sends `disk_visited_atom`.
+    /// Saves this number of pauses and sends `disk_visited_atom`.
     caf::reacts_to<visit_disk_atom, std::uint32_t>>;
-
-bool quota_follows_disk(const capacity_config& config) { return config.options.storage == 0 && config.has_store; }
 
 struct capacity_disk_state {
   static inline const char* name = "capacity_disk";
@@ -90,17 +88,11 @@ capacity_disk_actor::behavior_type capacity_disk(stateful<capacity_disk_state, c
   s.saved = s.probe->saved_pauses();
   tell_state(self, [&s] { return api::json::object{{"savedPauses", s.saved}}; });
   const health::reporter problems(*self);
-  return {[&s, problems, monitor, reads_space = quota_follows_disk(config)](visit_disk_atom, std::uint32_t pauses) {
+  return {[&s, problems, monitor](visit_disk_atom, std::uint32_t pauses) {
     const auto written = pauses == s.saved ? error_or<>() : s.probe->save_pauses(pauses);
     problems.set(health::capacity_unknown, "state", written ? "" : written.error().message());
     if (written) s.saved = pauses;
-    std::int64_t free_bytes = -1;
-    if (reads_space) {
-      const auto available = s.probe->free_disk_bytes();
-      problems.set(health::capacity_unknown, "disk", available ? "" : available.error().message());
-      if (available) free_bytes = static_cast<std::int64_t>(*available);
-    }
-    monitor.notify(disk_visited_atom::value, s.saved, free_bytes);
+    monitor.notify(disk_visited_atom::value, s.saved);
   }};
 }
 
@@ -143,7 +135,7 @@ struct capacity_monitor_state {
   bool update(tracked_limit& tracked);
   void report(const tracked_limit& tracked) const;
   void update_pause();
-  void visit_disk(bool refresh);
+  void save_pauses();
   void update_quota();
   void publish();
   void schedule();
@@ -161,7 +153,7 @@ struct capacity_monitor_state {
   tracked_limit memory{capacity::resource::memory, "memory", health::near_memory_budget};
   tracked_limit stored{capacity::resource::storage, "storage", health::near_storage_quota};
   capacity::controller_pause pause{0, {}};
-  unsigned saved_pauses = 0;
+  unsigned saved_pauses = 0, requested_pauses = 0; ///< They differ after a failed write.
   capacity_disk_actor disk;
   bool awaits_disk = false;
   std::int64_t free_disk_bytes = -1;
@@ -182,6 +174,7 @@ void capacity_monitor_state::measure() {
   if (refresh) {
     next_refresh = now() + std::chrono::seconds(1);
     read_limits();
+    update_quota();
   }
   memory.state.used = config.probe->memory_used();
   // Memory that the allocator keeps for reuse must not cause a rejection.
@@ -202,7 +195,7 @@ void capacity_monitor_state::measure() {
   report(memory);
   report(stored);
   update_pause();
-  visit_disk(refresh);
+  save_pauses();
   schedule();
 }
 
@@ -219,14 +212,16 @@ void capacity_monitor_state::update_quota() {
   // A small store on a disk that other files have filled is left to the store's disk reserve.
   constexpr auto least_quota = std::uint64_t{2} << 30, no_quota = std::uint64_t{1} << 60;
   stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
+  if (stored.state.follows_disk) free_disk_bytes = config.free_store_bytes->load();
   if (free_disk_bytes < 0) return;
   // History, the journal and compactions need the other half.
   stored.state.limit = std::max(least_quota, stored.state.used + static_cast<std::uint64_t>(free_disk_bytes / 2));
 }
 
-void capacity_monitor_state::visit_disk(bool refresh) {
+void capacity_monitor_state::save_pauses() {
   const std::uint32_t pauses = pause.state_to_save();
-  if (awaits_disk || (pauses == saved_pauses && !refresh)) return;
+  if (awaits_disk || (pauses == saved_pauses && pauses == requested_pauses)) return;
+  requested_pauses = pauses;
   awaits_disk = true;
   notify(disk, visit_disk_atom::value, pauses);
 }
@@ -314,7 +309,9 @@ void capacity_monitor_state::schedule() {
                     [monitor = weak_handle<capacity_monitor_actor>(self)] { monitor.notify(measure_atom::value); });
   const bool is_close = memory.state.used > memory.state.limit / 2 || pause.state_to_save() > 0 ||
                         stored.state.level != capacity::pressure::none;
-  const std::chrono::milliseconds delay(is_close ? 200 : 10'000);
+  const bool awaits_probe = stored.state.follows_disk && free_disk_bytes < 0;
+  const int idle_ms = awaits_probe ? 1'000 : 10'000;
+  const std::chrono::milliseconds delay(is_close ? 200 : idle_ms);
   if (timer.is_pending() && now() + delay >= next_tick) return;
   next_tick = now() + delay;
   timer.restart(delay);
@@ -374,8 +371,7 @@ capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::s
   s.budget = env->memory();
   s.problems = health::reporter(*self);
   s.memory.state.node = s.stored.state.node = config.node_name;
-  s.stored.state.follows_disk = quota_follows_disk(config);
-  s.update_quota();
+  s.stored.state.follows_disk = config.options.storage == 0 && config.has_store && config.free_store_bytes != nullptr;
   s.low_memory = std::make_unique<impairment_flag>(env->fitness(), impairment::low_memory);
   s.saved_pauses = config.probe->saved_pauses();
   s.pause = capacity::controller_pause(s.saved_pauses, s.now());
@@ -390,12 +386,9 @@ capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::s
   s.measure();
   return {
       [&s](measure_atom) { s.measure(); },
-      [&s](disk_visited_atom, std::uint32_t pauses, std::int64_t free_bytes) {
+      [&s](disk_visited_atom, std::uint32_t pauses) {
         s.awaits_disk = false;
         s.saved_pauses = pauses;
-        const bool is_first = std::exchange(s.free_disk_bytes, free_bytes) < 0 && free_bytes >= 0;
-        s.update_quota();
-        if (is_first) s.measure();
       },
       [&s](watch_atom, const caf::actor& subscriber) {
         s.placement = subscriber;

@@ -6,6 +6,7 @@
 #include "actors/framework/directory/role.hpp"
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/error.hpp"
+#include <atomic>
 #include <caf/typed_actor.hpp>
 
 namespace troupe::actors::settings {
@@ -20,8 +21,8 @@ struct capacity_options {
 };
 void declare_capacity_settings(settings::table& table);
 
-/// What the capacity monitor needs from the machine. Only `free_disk_bytes` and `save_pauses` may block. They run on
-/// another thread than the other methods.
+/// What the capacity monitor needs from the machine. Only `save_pauses` may block. It runs on another thread than the
+/// other methods.
 class capacity_probe {
 public:
   virtual ~capacity_probe() = default;
@@ -30,7 +31,6 @@ public:
   [[nodiscard]] virtual std::uint64_t memory_used() = 0;
   /// Returns the allocator's free memory to the system.
   virtual void release_memory() = 0;
-  [[nodiscard]] virtual error_or<std::uint64_t> free_disk_bytes() = 0;
   /// These two keep the state of `controller_pause` in case the process is killed.
   [[nodiscard]] virtual unsigned saved_pauses() = 0;
   [[nodiscard]] virtual error_or<> save_pauses(unsigned count) = 0;
@@ -42,6 +42,8 @@ struct capacity_config {
   bool serves_api = false, has_store = false;
   capacity_options options{};
   std::shared_ptr<capacity_probe> probe{};
+  /// See `disk_monitor_config`. If it is null, the disk does not limit the storage quota.
+  std::shared_ptr<const std::atomic<std::int64_t>> free_store_bytes{};
 };
 
 /// Sets the limit and the initial pause. Call it before any component sizes its buffers.
@@ -53,8 +55,8 @@ using pause_changed_atom = caf::atom_constant<caf::atom("pause_chg")>;
 using capacity_monitor_actor = caf::typed_actor<
     /// The stored data has grown.
     caf::reacts_to<measure_atom>,
-    /// From its child: the pauses that are saved, and the free bytes of the disk, or -1 if they are unknown.
-    caf::reacts_to<disk_visited_atom, std::uint32_t, std::int64_t>,
+    /// From its child: the pauses that are saved.
+    caf::reacts_to<disk_visited_atom, std::uint32_t>,
     /// Subscribes the placement actor to `pause_changed_atom`.
     caf::reacts_to<watch_atom, caf::actor>,
     /// The node records have changed.

@@ -33,6 +33,10 @@ error_or<policies::health::disk_space> probe_data_disk(const std::string& data_d
   space.total = found.f_blocks * found.f_frsize;
   const bool has_inodes = found.f_files == 0 || found.f_ffree > 0;
   if (has_inodes) space.available = (::geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
+  // The store can be a mount point. It is missing if it is kept in memory or is being repaired.
+  struct statvfs mounted{};
+  if (::statvfs((data_dir + "/store").c_str(), &mounted) == 0) found = mounted;
+  space.store_available = found.f_bavail * found.f_frsize;
   return space;
 }
 

@@ -37,16 +37,6 @@ public:
   }
   void release_memory() override { release_free_memory(); }
 
-  error_or<std::uint64_t> free_disk_bytes() override {
-    // The store can be a mount point. It is missing if it is kept in memory or is being repaired.
-    std::error_code error;
-    for (const auto& path : {data_dir_ / "store", data_dir_, data_dir_.root_path()}) {
-      const auto space = std::filesystem::space(path, error);
-      if (!error) return space.available;
-    }
-    return failure(fmt::format("cannot read the free space of {}: {}", data_dir_.string(), error.message()));
-  }
-
   unsigned saved_pauses() override { return pauses_; }
 
   error_or<> save_pauses(unsigned count) override {

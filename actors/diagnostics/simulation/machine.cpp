@@ -181,7 +181,6 @@ public:
   }
   std::uint64_t memory_used() override { return std::uint64_t{100} << 20; }
   void release_memory() override {}
-  error_or<std::uint64_t> free_disk_bytes() override { return machine_.limits.is_disk_full ? 0 : simulated_disk_bytes; }
   // A saved pause would outlast its fault by minutes.
   unsigned saved_pauses() override { return 0; }
   error_or<> save_pauses(unsigned) override { return {}; }
@@ -199,7 +198,8 @@ std::shared_ptr<cluster::capacity_probe> capacity_probe_of(const machine& hardwa
 cluster::disk_probe disk_probe_of(const machine& hardware) {
   return [&hardware]() -> error_or<cluster::disk_space> {
     if (hardware.limits.is_disk_hung) return troupe::failure("the simulated disk hangs");
-    return cluster::disk_space{simulated_disk_bytes, hardware.limits.is_disk_full ? 0 : simulated_disk_bytes};
+    const std::uint64_t available = hardware.limits.is_disk_full ? 0 : simulated_disk_bytes;
+    return cluster::disk_space{simulated_disk_bytes, available, available};
   };
 }
 

@@ -7,6 +7,7 @@ namespace troupe::policies::health {
 /// In bytes. A file system of unknown size has a total of 0.
 struct disk_space {
   std::uint64_t total = 0, available = 0;
+  std::uint64_t store_available = 0; ///< For the storage quota. The store can have its own file system.
 };
 
 /// Decides from periodic probes whether a disk hangs or is full. It counts ticks instead of reading a clock, so that a

@@ -1,4 +1,5 @@
 #include "actors/cluster/capacity/monitor.hpp"
+#include "actors/cluster/capacity/disk_monitor.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/problems.hpp"
@@ -10,7 +11,6 @@ struct fake_capacity final : capacity_probe {
   policies::capacity::memory_limit memory_limit() override { return {limit_mebibytes << 20, "cgroup"}; }
   std::uint64_t memory_used() override { return (live_mebibytes + free_mebibytes) << 20; }
   void release_memory() override { free_mebibytes = 0; }
-  error_or<std::uint64_t> free_disk_bytes() override { return 0; }
   unsigned saved_pauses() override { return pauses; }
   error_or<> save_pauses(unsigned count) override {
     pauses = count;
@@ -126,6 +126,21 @@ TEST_F(capacity_monitor_test, a_smaller_api_server_steps_aside_and_returns) {
   small->live_mebibytes = 20;
   pass(std::chrono::seconds(1));
   EXPECT_FALSE(other_env->fitness()->has(impairment::low_memory));
+}
+
+TEST_F(capacity_monitor_test, the_storage_quota_follows_the_probe_of_the_disk_monitor) {
+  constexpr std::uint64_t disk_bytes = std::uint64_t{100} << 30;
+  const auto reading = std::make_shared<error_or<disk_space>>(disk_space{disk_bytes, disk_bytes, 0});
+  const disk_monitor_config disk{"n1", true, [reading] { return *reading; }};
+  own(sys.spawn(supervisor::supervisor, supervisor::supervisor_config{"node", {disk_monitor_child(env, disk)}}));
+  type_usage usage(env->memory(), "secrets");
+  usage.add("a", std::size_t{3} << 30, false);
+  own(spawn_capacity_monitor(*self.ptr(), env, dir, {1, "n1", true, true, {}, local, disk.free_store_bytes}));
+  pass(std::chrono::seconds(3));
+  EXPECT_TRUE(lists_problem(sys, "NearStorageQuota"));
+  *reading = disk_space{disk_bytes, disk_bytes, disk_bytes};
+  pass(std::chrono::seconds(7));
+  EXPECT_FALSE(lists_problem(sys, "NearStorageQuota"));
 }
 
 } // namespace
