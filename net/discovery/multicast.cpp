@@ -57,6 +57,11 @@ bool select_interface(udp::socket& socket, const text::ip_address& address, unsi
   return set(socket, IPPROTO_IP, IP_MULTICAST_IF, request);
 }
 
+bool is_offline_or_congested(int code) {
+  constexpr std::array codes{ENETDOWN, ENETUNREACH, EHOSTUNREACH, ENODEV, ENXIO, EADDRNOTAVAIL, EAGAIN, ENOBUFS};
+  return std::ranges::find(codes, code) != codes.end();
+}
+
 bool join_group(udp::socket& socket, const text::ip_address& address, unsigned interface) {
   if (address.v6) {
     ipv6_mreq request{};
@@ -156,12 +161,24 @@ listener::~listener() {
 }
 std::uint16_t listener::port() const { return core_->socket.local_endpoint().port(); }
 
-void listener::send(std::string_view datagram) {
+error_or<> listener::send(std::string_view datagram) {
   const udp::endpoint to{to_asio(core_->where.address), port()};
-  error_code ignored;
-  for (const auto index : core_->joined)
+  error_code rejection;
+  bool is_sent = false;
+  for (const auto index : core_->joined) {
+    error_code e;
     if (select_interface(core_->socket, core_->where.address, index))
-      core_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), to, 0, ignored);
+      core_->socket.send_to(asio::buffer(datagram.data(), datagram.size()), to, 0, e);
+    else
+      e.assign(errno, boost::system::system_category());
+    if (!e)
+      is_sent = true;
+    else if (!is_offline_or_congested(e.value()))
+      rejection = e;
+  }
+  if (is_sent || !rejection) return {};
+  return failure(
+      fmt::format("send to {} port {} (UDP): {}", core_->where.address.to_string(), to.port(), rejection.message()));
 }
 
 error_or<listener> listener::open(asio::io_context& context, const group& where, handler handle) {

@@ -45,7 +45,8 @@ public:
   ~listener();
   [[nodiscard]] std::uint16_t port() const;
   /// Sends a datagram to the group on each interface. It may be lost, so the caller repeats it.
-  void send(std::string_view datagram);
+  /// Fails if the host rejects it and no interface sends it. A missing network or a full queue is not an error.
+  [[nodiscard]] error_or<> send(std::string_view datagram);
 
 private:
   struct core;

@@ -1,4 +1,5 @@
 #include "actors/cluster/link/gateway.hpp"
+#include "actors/cluster/link/liveness.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/client.hpp"
@@ -57,7 +58,7 @@ task<bool> gateway_state::is_link_slow() {
   const auto target = peer_presence;
   if (!target) throw request_error(make_error(errc::unavailable, "the peer has not offered its presence"));
   const auto sent = self->clock().now();
-  const auto response = co_await self->request(target, timeout, status_atom::value).as<bool>().or_error();
+  const auto response = co_await ping_presence(self->core(), target, timeout);
   const auto elapsed = self->clock().now() - sent;
   // A late timer shows that this process is busy or was paused, which says nothing about the link.
   if (elapsed > timeout + (timeout / 8)) throw request_error(make_error(errc::overloaded, "the probe was delayed"));

@@ -38,7 +38,7 @@ void link_monitor::check() {
     traffic += carried;
     bytes += each.connection->queued_bytes();
     report_overflow(each);
-    if (own_.control_plane || links_.size() > 1) send_probe(each, carried);
+    if (own_.control_plane || links_.size() > 1) start_task(send_probe(node, carried));
   }
   recent_bytes_ = std::max(traffic, recent_bytes_ - (recent_bytes_ / 4));
   const bool has_backlog = bytes > net::link::send_queue::congested_bytes;
@@ -54,13 +54,14 @@ void link_monitor::check() {
 }
 
 /// The gateway sends the probe, because a worker can address any actor that has written to it.
-void link_monitor::send_probe(const monitored_link& target, std::uint64_t traffic) {
-  const auto record = [this, traffic, peer = target.peer](bool is_slow) {
-    if (history_.record(peer, is_slow, traffic) && own_.control_plane && peer.control_plane)
-      timer_.restart(std::chrono::milliseconds(100));
-  };
-  send_request(owner_, target.own_gateway, policies::cluster::link_probe_interval, round_trip_atom::value)
-      .then(record, [](caf::error&) {}); // The link has closed or is not ready, so this round has no result.
+task<> link_monitor::send_probe(std::uint64_t node, std::uint64_t traffic) {
+  const auto peer = links_.at(node).peer;
+  const auto sender = caf::actor_cast<gateway_actor>(links_.at(node).own_gateway);
+  const caf::timespan timeout = policies::cluster::link_probe_interval;
+  const auto is_slow = co_await send_request(owner_, sender, timeout, round_trip_atom::value).or_error();
+  if (!is_slow) co_return; // The link has closed or is not ready, so this round has no result.
+  if (history_.record(peer, *is_slow, traffic) && own_.control_plane && peer.control_plane)
+    timer_.restart(std::chrono::milliseconds(100));
 }
 
 void link_monitor::report_overflow(const monitored_link& target) const {

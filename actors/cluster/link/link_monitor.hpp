@@ -2,6 +2,7 @@
 #include "actors/cluster/link/channels.hpp"
 #include "actors/framework/base/actor_core.hpp"
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/task.hpp"
 #include "policies/cluster/slow_links.hpp"
 #include <caf/actor.hpp>
 
@@ -26,7 +27,7 @@ private:
     net::link::channel_ptr connection;
   };
   void check();
-  void send_probe(const monitored_link& target, std::uint64_t traffic);
+  task<> send_probe(std::uint64_t node, std::uint64_t traffic);
   void report_overflow(const monitored_link& target) const;
 
   actor_core& owner_;

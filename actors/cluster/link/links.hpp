@@ -11,6 +11,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "policies/cluster/member_search.hpp"
+#include <caf/actor_clock.hpp>
 #include <caf/io/scribe.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
@@ -44,9 +45,12 @@ struct links_config {
   std::string cluster_id{};
 };
 
+/// links.cpp opens and closes links. The other jobs are in dialing.cpp, saved_roster.cpp, role_exchange.cpp and
+/// server_verification.cpp.
 struct links_state {
   static inline const char* name = "links";
   using self_pointer = stateful<links_state, links_actor::base>*;
+  static constexpr std::chrono::seconds handshake_limit{3}, lan_search_delay{1};
   explicit links_state(self_pointer s) : self(s) {}
   /// Closes the links, also after a failure, so that peers connect to the restarted actor.
   ~links_state();
@@ -81,6 +85,7 @@ struct links_state {
     bool dialed = false;             ///< This node opened the connection.
     std::uint64_t duplicates = 0;    ///< Further connections from the peer
     std::set<std::string> endpoints; ///< Where this node has reached the peer, as "host:port"
+    caf::actor_clock::time_point opened_at;
   };
   struct dialing {
     bool under_way = false;
@@ -115,10 +120,11 @@ struct links_state {
   void drop(std::uint64_t link, std::string_view why);
   void drop_removed();
   void save_roster();
-  void again(std::uint64_t node);
+  void again(std::uint64_t node, caf::timespan extra_reverse_delay = {});
   void set_nodes(node_list fresh);
   [[nodiscard]] bool needs_link(const policies::cluster::node_record& record) const;
   [[nodiscard]] std::string_view rejection_of(const policies::cluster::node_identity& peer, std::uint64_t dialed) const;
+  [[nodiscard]] bool dials_first(const policies::cluster::node_record& record) const;
   [[nodiscard]] bool may_dial(const policies::cluster::node_record& record) const;
   void remember_address(const peer_link& l);
   void search_lan();

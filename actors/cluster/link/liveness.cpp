@@ -14,21 +14,24 @@ struct ping_state {
   static inline const char* name = "ping";
 };
 
+task<bool> ping_and_quit(stateful<ping_state, presence_actor::base>* self, caf::actor target) {
+  const auto response = co_await ping_presence(self->core(), target, ping_timeout);
+  self->defer("quit", [self] { self->quit(); });
+  co_return response.has_value();
+}
+
 /// Each ping has a short-lived actor of its own, so that the peer does not learn the address of the caller.
 presence_actor::behavior_type ping(stateful<ping_state, presence_actor::base>* self, const caf::actor& target) {
-  return {[self, target](status_atom) -> caf::result<bool> {
-    const auto promise = self->make_promise<bool>();
-    const auto finish = [self, promise](bool responds) {
-      promise.deliver(responds);
-      self->quit();
-    };
-    self->request(target, ping_timeout, status_atom::value)
-        .then([finish](bool) { finish(true); }, [finish](caf::error&) { finish(false); });
-    return promise;
-  }};
+  return {[self, target](status_atom) -> caf::result<bool> { return self->respond_with(ping_and_quit(self, target)); }};
 }
 
 } // namespace
+
+task<response_or_error<bool>> ping_presence(actor_core& caller, caf::actor target, caf::timespan timeout) {
+  const auto typed = caf::actor_cast<presence_actor>(std::move(target));
+  auto response = co_await send_request(caller, typed, timeout, status_atom::value).or_error();
+  co_return response;
+}
 
 std::string process_id(caf::actor_system& system) { return to_string(system.node()); }
 

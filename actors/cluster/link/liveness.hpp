@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/response.hpp"
 #include "actors/framework/base/task.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include <string>
@@ -9,6 +10,9 @@ namespace troupe::actors::link {
 using presence_actor = caf::typed_actor<
     /// Returns whether the process responds.
     caf::replies_to<status_atom>::with<bool>>;
+
+/// Pings a `presence_actor`, which the directory has as an untyped handle. The peer learns the caller's address.
+task<response_or_error<bool>> ping_presence(actor_core& caller, caf::actor target, caf::timespan timeout);
 
 /// Identifies one run of a node. The peers of its links see the same value.
 [[nodiscard]] std::string process_id(caf::actor_system& system);

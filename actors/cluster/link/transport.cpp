@@ -31,6 +31,7 @@ struct lan_socket {
   std::thread thread;
   std::chrono::steady_clock::time_point period_end;
   std::size_t received = 0;
+  reloadable<error_or<>> last_send;
 };
 
 } // namespace
@@ -81,7 +82,8 @@ error_or<lan_sender> transport::join_lan(bool ipv6, const std::string& prefix) {
   lan->listener.emplace(std::move(*opened));
   lan->thread = std::thread([raw] { net::run_guarded("discovery", raw->context); });
   return lan_sender([lan, raw](const std::string& datagram) {
-    net::post_task(lan->context, [raw, datagram] { raw->listener.value().send(datagram); });
+    net::post_task(lan->context, [raw, datagram] { raw->last_send.set(raw->listener.value().send(datagram)); });
+    return raw->last_send.get();
   });
 }
 

@@ -9,8 +9,8 @@
 
 namespace troupe::actors::link {
 
-/// Sends a datagram to all nodes on the LAN.
-using lan_sender = std::function<void(const std::string&)>;
+/// Sends a datagram to all nodes on the LAN. It does not wait, so it returns the result of the last completed send.
+using lan_sender = std::function<error_or<>(const std::string&)>;
 
 /// The endpoint of a process and the actor that minds it, which is made later. What arrives before is turned away.
 /// Simulation derives from it and has no endpoint.

@@ -4,6 +4,9 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
+#include <caf/actor_system.hpp>
+#include <caf/io/basp_broker.hpp>
+#include <caf/io/middleman.hpp>
 #include <caf/io/scribe.hpp>
 
 namespace troupe::actors::simulation {
@@ -55,6 +58,10 @@ public:
     mine.handle = ++network_.handles_;
     auto handle = connection_handle::from_int(mine.handle);
     auto& mpx = *mine.process->multiplexer;
+    // CAF's timeout replaces the endpoint's here. CAF does not initialize a client's `last_seen`, so it would close
+    // the connection at its next heartbeat unless the server had responded by then.
+    const auto basp = mpx.system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+    static_cast<caf::io::basp_broker*>(caf::actor_cast<caf::abstract_actor*>(basp))->set_context(handle);
     mine.scribe = &mpx.impl_ptr(handle);
     mine.written = &mpx.output_buffer(handle);
     mine.given_up = &mpx.stopped_reading(handle);

@@ -186,7 +186,10 @@ public:
     network_.dial(node_, address, node);
   }
   error_or<link::lan_sender> join_lan(bool, const std::string&) override {
-    return link::lan_sender([this](const std::string& datagram) { network_.multicast(node_, datagram); });
+    return link::lan_sender([this](const std::string& datagram) {
+      network_.multicast(node_, datagram);
+      return error_or<>();
+    });
   }
 
 private:

@@ -22,5 +22,16 @@ TEST(discovery_interfaces, are_those_that_are_up_and_have_an_address_but_not_loo
   }).join();
 }
 
+TEST(discovery_interfaces, sending_without_a_network_is_not_an_error) {
+  std::thread([] {
+    if (::unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "needs root: makes a network namespace";
+    boost::asio::io_context context;
+    const group down{.port = 0, .interfaces = {if_nametoindex("lo")}};
+    auto opened = listener::open(context, down, nullptr);
+    ASSERT_TRUE(opened.has_value()) << opened.error();
+    EXPECT_TRUE(opened->send("hint").has_value());
+  }).join();
+}
+
 } // namespace
 } // namespace troupe::net::discovery

@@ -55,6 +55,12 @@ TEST_F(discovery_search, a_question_to_the_group_is_answered_to_the_one_who_asks
   EXPECT_EQ(heard, (std::set<std::string>{" answered by one", " answered by two"}));
 }
 
+TEST_F(discovery_search, reports_a_datagram_that_the_kernel_rejects) {
+  listen([](std::string_view, const std::string&, auto) { return std::optional<std::string>(); });
+  EXPECT_TRUE(listeners.at(0).send("hint").has_value());
+  EXPECT_FALSE(listeners.at(0).send(std::string(70'000, 'x')).has_value());
+}
+
 TEST_F(discovery_search, who_gets_no_answer_asks_again_until_the_end) {
   listen([heard = 0](std::string_view, const std::string&, auto) mutable -> std::optional<std::string> {
     if (++heard < 3) return std::nullopt;
