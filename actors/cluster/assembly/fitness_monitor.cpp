@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/fitness_monitor.hpp"
+#include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/link/messages.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -41,8 +42,9 @@ struct worker_pinger_state {
   explicit worker_pinger_state(self_pointer s) : self(s) {}
 
   task<bool> ping() {
-    const bool response = co_await self->request(target, peer_ping_timeout, status_atom::value).as<bool>();
-    co_return response;
+    const auto response = co_await link::ping_presence(self->core(), target, peer_ping_timeout);
+    if (!response) throw request_error(response.error());
+    co_return *response;
   }
 
   self_pointer self;
@@ -87,7 +89,7 @@ struct fitness_monitor_state {
   void forget_peer(std::uint64_t id);
   void notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider);
   void probe_peers();
-  void ping(std::uint64_t id, const caf::actor& target);
+  task<> ping(std::uint64_t id, caf::actor target);
   void schedule_update();
   void update();
   void update_partition();
@@ -198,20 +200,17 @@ void fitness_monitor_state::probe_peers() {
     if (!is_probed) continue;
     if (!peer.control_plane && !peer.pinger)
       peer.pinger = any_actor(self->spawn(worker_pinger, self->core().subscriber(), peer.presence)).handle();
-    ping(id, peer.control_plane ? peer.presence : peer.pinger);
+    start_task(ping(id, peer.control_plane ? peer.presence : peer.pinger));
   }
   update();
 }
 
-void fitness_monitor_state::ping(std::uint64_t id, const caf::actor& target) {
-  self->request(target, peer_ping_timeout, status_atom::value)
-      .then(
-          [this, id](bool) {
-            if (const auto found = peers.find(id); found != peers.end()) found->second.unanswered_pings = 0;
-          },
-          [id](caf::error& error) {
-            spdlog::debug("fitness_monitor: ping_failed node={} error=\"{}\"", id, text_of(error));
-          });
+task<> fitness_monitor_state::ping(std::uint64_t id, caf::actor target) {
+  const auto response = co_await link::ping_presence(self->core(), target, peer_ping_timeout);
+  if (!response)
+    spdlog::debug("fitness_monitor: ping_failed node={} error=\"{}\"", id, text_of(response.error()));
+  else if (const auto found = peers.find(id); found != peers.end())
+    found->second.unanswered_pings = 0;
 }
 
 /// A link that opens or closes changes several roles at once.

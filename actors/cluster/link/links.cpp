@@ -1,6 +1,7 @@
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/gateway.hpp"
 #include "actors/cluster/link/liveness.hpp"
+#include "actors/cluster/link/mailbox_meter.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -119,7 +120,9 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   l.ids->allow(l.gateway.id());
   if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
-  auto fd = c->attach(judge_for(peer, claims, l.ids), [me, number] { me.notify(close_atom::value, number); });
+  auto metered = with_back_pressure(judge_for(peer, claims, l.ids), *c, self->system(), l.gateway.id(),
+                                    {self->id(), directory.id()});
+  auto fd = c->attach(std::move(metered), [me, number] { me.notify(close_atom::value, number); });
   if (!fd) return drop(number, fd.error().message());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
   // The roles in CAF's handshake do not depend on which side dialed, so a worker is always the client.

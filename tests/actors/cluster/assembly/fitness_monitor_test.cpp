@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/fitness_monitor.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -87,6 +88,23 @@ TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_ba
   pass(std::chrono::seconds(5));
   EXPECT_EQ(env->fitness()->rank_of(1), host_rank::fit);
   EXPECT_TRUE(is_provider(2, "apiserver"));
+}
+
+TEST_F(fitness_monitor_test, a_server_whose_member_lags_steps_aside_while_another_one_reads_the_store) {
+  const auto member = own(sys.spawn([](stateful<pinged_host_state>*) -> caf::behavior {
+    return {[](read_atom) { return make_error(errc::unavailable, "the member is behind"); }};
+  }));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(member));
+  const auto server_env = environment::simulated(2, sys, env->now());
+  const auto monitor = own(spawn_fitness_monitor(*self.ptr(), server_env, dir, {1, "a", true}));
+  actors::notify(monitor, nodes_atom::value, share(node_list{{1, "a", true}, {2, "b", true}}));
+  pass(std::chrono::seconds(5));
+  EXPECT_FALSE(server_env->fitness()->is_impaired());
+  pass(std::chrono::seconds(4));
+  EXPECT_TRUE(server_env->fitness()->has(impairment::slow_network));
+  EXPECT_TRUE(server_env->fitness()->steps_aside());
+  offer_from(2, "fitness/2/no-quorum");
+  EXPECT_FALSE(server_env->fitness()->is_impaired()) << "a lost quorum is not this host's fault";
 }
 
 TEST_F(fitness_monitor_test, a_host_in_a_restart_loop_steps_aside_while_a_server_is_fit) {

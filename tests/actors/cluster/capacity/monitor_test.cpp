@@ -1,5 +1,5 @@
-#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/cluster/capacity/disk_monitor.hpp"
+#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/problems.hpp"
