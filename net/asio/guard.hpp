@@ -1,5 +1,6 @@
 #pragma once
 #include <exception>
+#include <pthread.h>
 #include <spdlog/spdlog.h>
 #include <string_view>
 
@@ -20,8 +21,9 @@ template <class Action> bool guarded(std::string_view component, Action&& action
 }
 
 /// Runs an `io_context` until it stops, whatever its handlers throw. A handler that throws does not start its next
-/// read or accept, so such handlers wrap their work in `guarded` as well.
-template <class Context> void run_guarded(std::string_view component, Context& context) {
+/// read or accept, so such handlers wrap their work in `guarded` as well. The thread is named after `component`.
+template <class Context> void run_guarded(const char* component, Context& context) {
+  ::pthread_setname_np(::pthread_self(), component);
   while (!guarded(component, [&] { context.run(); })) {
   }
 }

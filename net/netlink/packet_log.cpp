@@ -6,6 +6,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_log.h>
 #include <poll.h>
+#include <pthread.h>
 #include <sys/eventfd.h>
 
 namespace troupe::net::netlink {
@@ -83,6 +84,7 @@ packet_log::~packet_log() {
 }
 
 void packet_log::run(const handler& on_packet) const {
+  ::pthread_setname_np(::pthread_self(), "netlink");
   alignas(nlmsghdr) std::array<char, 8192> buffer{};
   std::array events{pollfd{socket_.number(), POLLIN, 0}, pollfd{stop_.number(), POLLIN, 0}};
   while (::poll(events.data(), events.size(), -1) < 0 || events[1].revents == 0) {

@@ -29,12 +29,15 @@ std::string path_of(const inspect_settings& s, const std::string& session) {
   return path;
 }
 
-/// "informer/pods 17", or "17 on host2" for one whose name the node does not know.
+/// "informer/pods 17", "store 17 on host2", or "http" for a thread. An older node may omit the name.
 std::string actor_text(const json::object& m, std::string_view which) {
   if (!api::find(m, {which})) return "-";
   auto name = api::string_at(m, {which, "name"}), node = api::string_at(m, {which, "node"});
   auto id = api::int_at(m, {which, "id"});
-  return fmt::format("{}{}{}{}", name, name.empty() ? "" : " ", id, node.empty() ? "" : fmt::format(" on {}", node));
+  std::string shown(name);
+  if (id != 0) shown += fmt::format("{}{}", name.empty() ? "" : " ", id);
+  if (!node.empty()) shown += fmt::format(" on {}", node);
+  return shown;
 }
 
 /// Fails if no node that responded has a matching actor, because the trace would stay empty.

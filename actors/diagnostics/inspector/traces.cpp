@@ -69,12 +69,12 @@ json::object describe(const traced_message& m, const actor_names& names,
   out.reserve(10);
   out["atNs"] = m.at.time_since_epoch().count();
   out["receiver"] = names.of(m.receiver, m.receiver_kind);
-  if (m.sender != 0) {
-    auto from = m.sender_node.empty() ? names.of(m.sender, "") : json::object{{"id", m.sender}};
-    auto node = nodes.find(m.sender_node);
-    if (node != nodes.end()) from["node"] = node->second;
-    else if (!m.sender_node.empty()) from["node"] = "another";
-    out["sender"] = std::move(from);
+  if (m.sender_node.empty()) {
+    out["sender"] = names.of(m.sender, m.sender_kind);
+  } else {
+    const auto node = nodes.find(m.sender_node);
+    const std::string node_name = node == nodes.end() ? "another" : node->second;
+    out["sender"] = json::object{{"id", m.sender}, {"name", m.sender_kind}, {"node", node_name}};
   }
   out["type"] = m.type;
   out["kind"] = m.kind == 'q' ? "request" : m.kind == 'a' ? "answer" : "message";

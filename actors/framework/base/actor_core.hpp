@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/activation.hpp"
 #include "actors/framework/base/deadlines.hpp"
 #include "actors/framework/base/monitors.hpp"
 #include "actors/framework/base/probe.hpp"
@@ -30,6 +31,12 @@ public:
   /// Whether an exception has stopped the actor.
   [[nodiscard]] bool crashed() const { return crashed_; }
 
+  [[nodiscard]] tracing::span_buffer& spans() const { return *spans_; }
+  /// Makes this actor the sender of everything that the thread sends while the result lives.
+  [[nodiscard]] tracing::activation activate();
+  /// Continues the trace of the code that spawned this actor.
+  void resume_spawn_trace();
+
   caf::invoke_message_result consume(caf::mailbox_element& mail);
   /// Must see each message before it enters the mailbox. It runs on the sender's thread.
   void before_enqueue(caf::mailbox_element_ptr& mail);
@@ -60,6 +67,7 @@ private:
   bool handle_provider(const caf::type_erased_tuple& message);
   caf::invoke_message_result handle(caf::mailbox_element& mail);
   caf::invoke_message_result dispatch(caf::mailbox_element& mail);
+  void resolve_response(caf::message_id id, message_stamp& stamp);
   caf::error crash(std::exception_ptr& thrown);
 
   caf::scheduled_actor& self_;
@@ -68,6 +76,10 @@ private:
   timer_table timers_;
   monitor_set monitors_;
   std::map<std::string, provider_callback, std::less<>> providers_;
+  std::shared_ptr<tracing::span_buffer> spans_;
+  std::map<std::uint64_t, tracing::context> traced_requests_; ///< By request ID
+  tracing::context spawn_cause_ = tracing::current();
+  const char* kind_ = nullptr;
   bool crashed_ = false;
 };
 

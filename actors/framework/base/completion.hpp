@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/task.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "policies/framework/invariant.hpp"
 #include <memory>
 #include <variant>
@@ -18,7 +19,9 @@ public:
   [[nodiscard]] auto callback() const {
     return [target = owner_](auto... value) {
       target->value.emplace(std::move(value)...);
-      if (auto* waiting = std::exchange(target->waiting, nullptr)) waiting->resume();
+      if (!target->waiting) return;
+      const tracing::scope traced(tracing::rejoin, target->cause, "resume");
+      std::exchange(target->waiting, nullptr)->resume();
     };
   }
 
@@ -26,6 +29,7 @@ public:
   template <class Promise> void await_suspend(std::coroutine_handle<Promise> waiting) {
     invariant(owner_.use_count() > 1, "a task waits only for a callback that can still run");
     slot_->waiting = &waiting.promise();
+    slot_->cause = tracing::current();
     owner_.reset();
   }
   T await_resume() const { return std::move(slot_->value.value()); }
@@ -37,6 +41,7 @@ private:
     }
     std::optional<T> value;
     internal::task_frame* waiting = nullptr;
+    tracing::context cause;
   };
 
   std::shared_ptr<slot> owner_ = std::make_shared<slot>();

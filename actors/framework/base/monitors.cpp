@@ -4,7 +4,6 @@
 #include <caf/mailbox_element.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/system_messages.hpp>
-#include <mutex>
 
 namespace troupe::actors {
 
@@ -22,56 +21,40 @@ bool is_sweep_due() {
 
 } // namespace
 
-class monitor_set::observer {
-public:
-  explicit observer(caf::actor_addr address) : address_(std::move(address)) {}
-
-  /// Returns null after the actor has exited.
-  caf::actor_addr address() const {
-    const std::lock_guard lock(mutex_);
-    return address_;
-  }
-  void expire() {
-    const std::lock_guard lock(mutex_);
-    address_ = nullptr;
-  }
-
-private:
-  mutable std::mutex mutex_;
-  caf::actor_addr address_;
-};
-
 class monitor_set::attachment final : public caf::attachable {
 public:
-  attachment(caf::actor_addr target, std::shared_ptr<observer> owner)
+  attachment(caf::actor_addr target, std::weak_ptr<caf::actor_addr> owner)
       : target_(std::move(target)), owner_(std::move(owner)) {}
 
   void actor_exited(const caf::error& reason, caf::execution_unit* context) override {
-    if (const auto to = caf::actor_cast<caf::strong_actor_ptr>(owner_->address()))
+    if (const auto to = caf::actor_cast<caf::strong_actor_ptr>(owner_address()))
       to->enqueue(caf::actor_cast<caf::strong_actor_ptr>(target_), caf::make_message_id(),
                   caf::make_message(caf::down_msg{target_, reason}), context);
   }
   bool matches(const token& wanted) override {
-    if (wanted.subtype == expired_monitors_token) return !owner_->address();
+    if (wanted.subtype == expired_monitors_token) return owner_.expired();
     if (wanted.subtype != token::observer) return false;
     const auto& bond = *static_cast<const caf::default_attachable::observe_token*>(wanted.ptr);
-    return bond.type == caf::default_attachable::monitor && bond.observer == owner_->address();
+    return bond.type == caf::default_attachable::monitor && bond.observer == owner_address();
   }
 
 private:
+  caf::actor_addr owner_address() const {
+    const auto address = owner_.lock();
+    return address ? *address : caf::actor_addr();
+  }
+
   caf::actor_addr target_;
-  std::shared_ptr<observer> owner_;
+  std::weak_ptr<caf::actor_addr> owner_;
 };
 
 void monitor_set::add(caf::scheduled_actor& self, caf::abstract_actor* target) {
   if (!target) return;
-  if (!observer_) observer_ = std::make_shared<observer>(self.address());
+  if (!observer_) observer_ = std::make_shared<caf::actor_addr>(self.address());
   if (is_sweep_due()) target->detach(caf::attachable::token(expired_monitors_token, nullptr));
   target->attach(std::make_unique<attachment>(target->address(), observer_));
 }
 
-void monitor_set::clear() {
-  if (observer_) observer_->expire();
-}
+void monitor_set::clear() { observer_.reset(); }
 
 } // namespace troupe::actors

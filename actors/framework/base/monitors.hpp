@@ -15,9 +15,8 @@ public:
   void clear();
 
 private:
-  class observer;
   class attachment;
-  std::shared_ptr<observer> observer_;
+  std::shared_ptr<caf::actor_addr> observer_; ///< Null after the actor has exited
 };
 
 } // namespace troupe::actors

@@ -1,6 +1,7 @@
 #include "actors/framework/base/observe.hpp"
 #include "actors/framework/base/message.hpp"
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/base/stamp.hpp"
 #include "actors/framework/base/timers.hpp"
 #include "actors/framework/base/trace_session.hpp"
 #include <caf/actor_system.hpp>
@@ -20,18 +21,6 @@ namespace {
 using clock = std::chrono::steady_clock;
 constexpr std::size_t objects_shown = 3;
 constexpr std::size_t objects_read = 1'000; ///< at most so many are compared
-
-/// When messages came, by their address. Collisions and messages that were never looked at again lose theirs.
-struct arrival {
-  std::atomic<const void*> mail{nullptr};
-  std::atomic<clock::rep> at{0};
-};
-constexpr std::size_t arrivals_size = 4'096;
-std::array<arrival, arrivals_size> arrivals;
-arrival& arrival_of(const void* mail) {
-  constexpr std::size_t spacing = 64; // Of elements in memory.
-  return arrivals[reinterpret_cast<std::uintptr_t>(mail) / spacing % arrivals_size];
-}
 
 std::atomic<object_reader> component_reader{nullptr};
 
@@ -141,12 +130,6 @@ const std::string& message_type(const caf::type_erased_tuple& content) { return 
 
 void set_object_reader(object_reader reader) { component_reader = reader; }
 
-void note_arrival(const caf::mailbox_element* mail) {
-  auto& a = arrival_of(mail);
-  a.at.store(clock::now().time_since_epoch().count(), std::memory_order_relaxed);
-  a.mail.store(mail, std::memory_order_release);
-}
-
 struct sighting::facts {
   traced_message what;
   std::array<std::uint64_t, traces_max> generations{}; ///< 0: not for that trace
@@ -196,15 +179,13 @@ std::uint64_t keeps(trace_session& s, const caf::type_erased_tuple& content, clo
 /// All but what the message carries.
 void add_facts(const probe& p, const caf::mailbox_element& mail, clock::time_point now, traced_message& what) {
   what.type = type_of(mail.content());
-  if (auto& a = arrival_of(&mail); a.mail.exchange(nullptr, std::memory_order_acquire) == &mail) {
-    auto waited = now.time_since_epoch().count() - a.at.load(std::memory_order_relaxed);
-    what.waited_ns = waited > 0 ? static_cast<std::uint64_t>(waited) : 0;
-  }
   what.receiver = p.id;
   what.receiver_kind = p.self->name();
-  if (mail.sender) { // A handler that answers later takes it along.
-    what.sender = mail.sender->id();
-    if (mail.sender->node() != p.self->node()) what.sender_node = caf::to_string(mail.sender->node());
+  if (const auto* stamp = stamp_of(mail)) {
+    what.waited_ns = static_cast<std::uint64_t>(std::max(now - stamp->enqueued, clock::duration::zero()).count());
+    what.sender = stamp->sender.id;
+    what.sender_kind = stamp->sender.kind;
+    if (stamp->node) what.sender_node = caf::to_string(stamp->node);
   }
   what.kind = mail.mid.is_response() ? 'a' : mail.mid.is_request() ? 'q' : 'm';
 }

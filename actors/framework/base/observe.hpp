@@ -13,9 +13,6 @@ struct traced_message;
 
 // What actors call for messages while somebody traces or holds them: when their probe's `attention` is not 0.
 
-/// Notes when a message came, so that its waiting time is known.
-void note_arrival(const caf::mailbox_element* mail);
-
 /// The result for a message that does not reach its handler: it stays in the mailbox of an actor that is paused, or was
 /// meant to wake it. Nothing for all others.
 [[nodiscard]] std::optional<caf::invoke_message_result> intercept(probe& p, caf::mailbox_element& mail);

@@ -20,6 +20,7 @@ struct untyped_promise::request {
 
   actor_core& owner;
   caf::response_promise open;
+  tracing::context cause = tracing::current();
 };
 
 untyped_promise::untyped_promise(actor_core& owner) : request_(std::make_shared<request>(owner)) {}
@@ -32,7 +33,9 @@ untyped_promise::~untyped_promise() = default;
 void untyped_promise::send(caf::message response) const {
   if (!request_) return;
   auto open = std::exchange(request_->open, {});
-  if (open.pending()) open.deliver(std::move(response));
+  if (!open.pending()) return;
+  const tracing::scope traced(tracing::rejoin, request_->cause, "respond");
+  open.deliver(std::move(response));
 }
 
 } // namespace troupe::actors

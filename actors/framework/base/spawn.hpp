@@ -86,6 +86,12 @@ public:
     Base::launch(unit, lazy, hide);
   }
 
+  void initialize() override {
+    const auto active = core_.activate();
+    core_.resume_spawn_trace();
+    Base::initialize();
+  }
+
   using Base::enqueue;
   void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit* unit) override {
     core_.before_enqueue(mail);
@@ -96,6 +102,7 @@ public:
   caf::resumable::resume_result resume(caf::execution_unit* unit, std::size_t max_throughput) override {
     TROUPE_ACQUIRE(this);
     current_actor_scope scope(core_.stats().id);
+    const auto active = core_.activate();
     auto result = Base::resume(unit, max_throughput);
     TROUPE_RELEASE(this);
     return result;

@@ -1,5 +1,6 @@
 #include "actors/framework/base/task.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include <memory>
 
 namespace troupe::actors {
@@ -81,6 +82,7 @@ bool task_frame::run_below(task_frame& parent) {
 }
 
 void task_frame::resume() {
+  const tracing::scope traced; // A task that changes its trace must not change that of its caller.
   auto& outermost = root();
   handle_.resume(); // This frame may be destroyed by now.
   if (!outermost.handle_.done()) return;

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/framework/tracing/context.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/fwd.hpp>
 #include <caf/mailbox_element.hpp>
@@ -49,14 +50,15 @@ private:
 class timer_table {
 public:
   /// The actor receives `content` with the ID `id` after `delay`.
-  void add(caf::scheduled_actor& self, caf::timespan delay, caf::message_id id, caf::message content);
+  void add(caf::scheduled_actor& self, caf::timespan delay, caf::message_id id, caf::message content,
+           const tracing::context& cause);
   /// If `mail` is the timeout of a timer, replaces it with the timer's message. Any thread can call this.
   void substitute(caf::scheduled_actor& self, caf::mailbox_element_ptr& mail);
   void clear();
 
 private:
   std::mutex mutex_;
-  std::map<std::uint64_t, std::pair<caf::message_id, caf::message>> pending_;
+  std::map<std::uint64_t, caf::mailbox_element_ptr> pending_;
 };
 
 } // namespace troupe::actors

@@ -24,14 +24,15 @@ struct trace_filter {
 /// A message that was handled. Nothing of what it says, but the keys of objects.
 struct traced_message {
   std::chrono::steady_clock::time_point at; ///< when its handler began
-  std::uint64_t receiver = 0, sender = 0;   ///< ids of actors; sender 0: nobody
+  std::uint64_t receiver = 0, sender = 0;   ///< ids of actors; sender 0: a thread that is not an actor
+  std::string sender_kind;                  ///< Or the name of that thread
   std::string receiver_kind, sender_node;   ///< node empty: this process
   std::string type;                         ///< "changed(informer::update)"
   char kind = 'm';                          ///< m: message, q: request, a: answer
   std::vector<std::string> objects;         ///< the first few
   std::uint64_t elements = 0;               ///< objects in it
   std::uint64_t bytes = 0;                  ///< of the strings in it
-  std::optional<std::uint64_t> waited_ns;   ///< in the mailbox; unknown for one that came before the trace
+  std::optional<std::uint64_t> waited_ns;   ///< in the mailbox
   std::uint64_t handled_ns = 0;
 };
 

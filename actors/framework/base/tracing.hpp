@@ -2,11 +2,26 @@
 #include "policies/framework/tracing/context.hpp"
 #include <caf/fwd.hpp>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 // Causal tracing. The context of the running code travels by itself with messages, responses, promises, tasks, timers,
 // spawns and blocking work. Code that batches or queues work keeps `current()` with the item, and opens a `scope`.
 namespace troupe::tracing {
+
+class span_buffer;
+struct open_span;
+
+/// An actor, or with ID 0 a thread that is not an actor.
+struct sender_info {
+  std::uint64_t id = 0;
+  const char* kind = nullptr; ///< Never freed
+};
+/// The running actor or thread. Its kind is never null.
+[[nodiscard]] sender_info current_sender();
+
+struct rejoin_tag {};
+inline constexpr rejoin_tag rejoin{};
 
 /// Whether the running code is traced. Check it before you build a `detail`.
 [[nodiscard]] bool is_active() noexcept;
@@ -21,9 +36,19 @@ public:
   scope(const context& cause, const char* name, category wait = category::queue);
   /// For a thread that is not running an actor.
   scope(caf::actor_system& system, const context& cause, const char* name, category wait = category::queue);
+  /// Returns to the trace of `saved` after a wait. If the running code is in that trace, its span continues.
+  scope(rejoin_tag, const context& saved, const char* name);
+  /// Continues the running span, and only limits the effect of `resume`.
+  scope() noexcept;
   ~scope();
   scope(const scope&) = delete;
   scope& operator=(const scope&) = delete;
+
+private:
+  open_span* outer_;
+  bool owned_outer_;
+  span_buffer* outer_buffer_;
+  std::shared_ptr<span_buffer> buffer_;
 };
 
 /// Like a `scope` that lasts until the enclosing scope or handler ends. Tasks use this.

@@ -20,7 +20,11 @@ void continue_in_owner(const caf::actor_addr& owner, std::function<void()> then)
 
 void background_job::submit(caf::local_actor& owner, const environment& env, work next) {
   if (!env.threads()) return next()();
-  latest_.set(std::move(next));
+  latest_.set([run = std::move(next), cause = tracing::current()] {
+    tracing::resume(cause, "job");
+    tracing::set_work(tracing::category::disk);
+    return run();
+  });
   if (pending_->fetch_add(1) > 0) return;
   auto helper = [latest = latest_, pending = pending_,
                  address = owner.address()](stateful<background_job_state, task_actor::base>* self) {

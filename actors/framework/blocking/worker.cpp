@@ -23,10 +23,12 @@ caf::behavior worker(stateful<worker_state>* self, caf::actor_addr owner) {
   tell_state(self, [id = owner.id()] { return api::json::object{{"owner", id}}; });
   return {
     [=](run_atom, std::uint32_t index, const std::string& lane, const work& w) {
+      tracing::set_work(tracing::category::disk);
       std::function<void()> then;
       try {
         then = w.call();
       } catch (...) {
+        tracing::set_failed();
         // Only the owner knows who waits for this job. It restarts, with new workers.
         then = [thrown = std::current_exception()] { std::rethrow_exception(thrown); };
       }
@@ -70,7 +72,7 @@ std::size_t worker_pool::jobs_in(const std::string& lane) const {
 
 void worker_pool::submit(const std::string& lane, job j, priority level) {
   auto& l = lanes_[lane];
-  l.jobs.push_back(std::move(j));
+  l.jobs.emplace_back(std::move(j), tracing::current());
   if (!l.busy && l.jobs.size() == 1) (level == priority::low ? ready_low_ : ready_).push_back(lane);
   pump();
 }
@@ -88,7 +90,8 @@ void worker_pool::pump() {
   while (has_ready_lane() && has_free_worker()) {
     auto lane = take_next_lane();
     auto& l = lanes_[lane];
-    auto j = std::move(l.jobs.front());
+    auto [j, cause] = std::move(l.jobs.front());
+    const tracing::scope traced(tracing::rejoin, cause, "job");
     l.jobs.pop_front();
     // Also while the job looks at the state: it may submit more jobs, to its own lane or others.
     l.busy = true;

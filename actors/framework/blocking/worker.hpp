@@ -17,7 +17,8 @@ namespace troupe::actors::runtime {
 struct continuation {
   std::function<void()> call;
 };
-/// Runs on a worker's thread and may block; gives what to do then in the owner.
+/// Runs on a worker's thread and may block; gives what to do then in the owner. Traces count it as disk time, unless
+/// it calls `tracing::set_work`.
 struct work {
   std::function<std::function<void()>()> call;
 };
@@ -58,7 +59,7 @@ public:
 
 private:
   struct line {
-    std::deque<job> jobs;
+    std::deque<std::pair<job, tracing::context>> jobs;
     bool busy = false;
   };
   void pump();

@@ -18,6 +18,8 @@ struct context {
   std::uint64_t span = 0;
   std::int64_t caused_ns = 0;  ///< On the monotonic clock of the host that ran `span`
   std::int64_t arrived_ns = 0; ///< When it came from another host, on this host's clock. 0 for a local cause.
+  std::uint16_t age = 0;       ///< Grows with each span and timer in the chain of causes, so that loops leave the trace
+  bool sampled = false;        ///< No user has requested the trace, so it is dropped first
 
   explicit operator bool() const { return static_cast<bool>(trace); }
 };
