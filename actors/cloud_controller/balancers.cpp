@@ -147,6 +147,7 @@ task<> controller_state::remove_stray(const work_item& t, std::string uid) {
   strays[t.key].erase(uid);
   if (strays[t.key].empty()) strays.erase(t.key);
   queue.add(t);
+  causes.add(t, tracing::current());
   done(t);
 }
 

@@ -4,6 +4,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/services/backends.hpp"
 #include "policies/api/services/balanced_service.hpp"
@@ -59,16 +60,20 @@ void controller_state::changed(const informer::update& u) {
   }
   for (auto& c : u.changes) {
     auto& object = c.after ? *c.after : *c.before;
+    const auto add_balancer = [&](const api::object_key& key) {
+      queue.add({work_item::kind::balancer, key});
+      causes.add({work_item::kind::balancer, key}, informer::cause_of(c));
+    };
     if (kind == "nodes") {
       node_changed(c);
     } else if (kind == "services") {
       if (policies::services::is_balanced(object) || rules::has_cleanup_finalizer(object) ||
           balancers.contains(object.key()))
-        queue.add({work_item::kind::balancer, object.key()});
+        add_balancer(object.key());
     } else {
       const auto key = policies::services::service_of_slice(object);
       auto service = balancers.contains(key) ? services.find(key) : nullptr;
-      if (service && policies::services::keeps_client_addresses(*service)) queue.add({work_item::kind::balancer, key});
+      if (service && policies::services::keeps_client_addresses(*service)) add_balancer(key);
     }
   }
   pump();
@@ -77,11 +82,14 @@ void controller_state::changed(const informer::update& u) {
 void controller_state::pump() {
   // A task without work ends at once and comes back here: the loop below takes the next.
   if (pumping || !api || !provider || synced.size() < followed.size()) return;
+  const tracing::scope untraced({}, "pump");
   pumping = true;
   const auto now = self->clock().now();
   while (now >= paused_until && queue.in_work() < config.in_work_max && synced.size() == followed.size()) {
     auto t = queue.take(now);
     if (!t) break;
+    const auto span = causes.take(*t, now, "reconcile");
+    if (tracing::is_active()) tracing::set_detail(t->subject());
     if (t->what == work_item::kind::describe)
       start_task(describe_provider(*t));
     else if (!facts)
@@ -142,6 +150,7 @@ void controller_state::retry(const work_item& t, std::string_view why) {
   problems.raise(t.what == work_item::kind::balancer ? health::balancer_sync_failing : health::cloud_sync_failing,
                  t.subject(), std::string(why.empty() ? "another client keeps changing the object" : why));
   queue.retry(t, self->clock().now());
+  causes.retry(t);
   queue.done(t);
   pump();
 }

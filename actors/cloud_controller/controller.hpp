@@ -7,6 +7,7 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/informer/pending_causes.hpp"
 #include "policies/cloud_controller/pod_routes.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/queueing/work_queue.hpp"
@@ -106,6 +107,7 @@ struct controller_state {
   std::set<api::object_key> doubted;                       ///< to be asked for although nothing has changed here
   std::map<api::object_key, std::set<std::string>> strays; ///< ids of load balancers that may have no Service
   policies::queueing::retry_queue<work_item> queue;
+  tracing::pending_causes<work_item> causes;
   policies::queueing::instant paused_until{};       ///< as the provider has asked
   std::optional<policies::queueing::instant> armed; ///< when the timer fires
   bool pumping = false;

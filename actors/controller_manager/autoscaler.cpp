@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "policies/api/editors/autoscaling_v1.hpp"
 #include "policies/api/editors/autoscaling_v2.hpp"
 #include "policies/api/schema/registry.hpp"
@@ -86,6 +87,8 @@ void autoscaler_state::changed(const informer::update& u) {
   for (auto& c : u.changes) {
     if (c.after) {
       present.insert(c.after->key());
+      const tracing::scope span(informer::cause_of(c), "reconcile");
+      if (tracing::is_active()) tracing::set_detail(u.type.text() + "/" + c.after->key().text());
       put(c.after);
     } else if (c.before) {
       all.erase(c.before->key());
@@ -108,6 +111,7 @@ void autoscaler_state::begin(const api::object_key& key) {
   if (found == all.end()) return;
   auto& e = found->second;
   self->after("sync", config.sync_period, [this, key, round = ++e.round] {
+    const tracing::scope untraced({}, "sync");
     const auto current = all.find(key);
     if (current != all.end() && current->second.round == round) begin(key);
   });

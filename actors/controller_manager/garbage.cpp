@@ -4,6 +4,7 @@
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -79,15 +80,20 @@ void garbage_state::process_backlog() {
   backlog.empty() ? pump() : self->defer("process_backlog", [this] { process_backlog(); });
 }
 
-void garbage_state::put(const api::group_resource& type, const api::object_ptr& object) {
-  for (auto& uid : graph.put(type, object)) queue.add(uid);
+void garbage_state::add_key(const std::string& uid, const tracing::context& cause) {
+  queue.add(uid);
+  causes.add(uid, cause);
 }
 
-void garbage_state::remove(const api::object& object) {
+void garbage_state::put(const api::group_resource& type, const api::object_ptr& object, const tracing::context& cause) {
+  for (auto& uid : graph.put(type, object)) add_key(uid, cause);
+}
+
+void garbage_state::remove(const api::object& object, const tracing::context& cause) {
   if (const std::string own(object.uid()); failing.contains(own)) queue.add(own);
   for (auto& uid : graph.erase(object)) {
     if (!graph.has_dependents(uid)) absent.erase(uid); // Nobody asks for it any more.
-    queue.add(uid);
+    add_key(uid, cause);
   }
 }
 
@@ -95,8 +101,9 @@ void garbage_state::changed(const informer::update& u) {
   if (u.replace && seen.contains(u.type))
     for (const auto& removal : informer::removals(graph.objects_of(u.type), u)) remove(*removal.before);
   for (auto& c : u.changes) {
-    if (c.before && (!c.after || c.after->uid() != c.before->uid())) remove(*c.before);
-    if (c.after) put(u.type, c.after.pointer());
+    const auto cause = informer::cause_of(c);
+    if (c.before && (!c.after || c.after->uid() != c.before->uid())) remove(*c.before, cause);
+    if (c.after) put(u.type, c.after.pointer(), cause);
   }
   // The deletion of an unreadable object arrives as an empty update, and owners may be waiting for it.
   if (u.changes.empty())
@@ -108,6 +115,7 @@ void garbage_state::pump() {
   // With a type missing, owners would look gone that are only not known yet. Where nothing is to be done, `work` ends
   // at once and comes back here: the loop below takes the next one.
   if (pumping || !types_known || seen.size() < expected.size() || !backlog.empty() || !api) return;
+  const tracing::scope untraced({}, "pump");
   pumping = true;
   auto now = self->clock().now();
   std::size_t begun = 0;
@@ -116,6 +124,9 @@ void garbage_state::pump() {
     if (!uid) break;
     ++in_work;
     ++begun;
+    const auto span = causes.take(*uid, now, "collect");
+    if (const auto* node = tracing::is_active() ? graph.find(*uid) : nullptr)
+      tracing::set_detail(node->type.text() + "/" + node->object->key().text());
     start_task(work(std::move(*uid)));
   }
   pumping = false;
@@ -147,7 +158,7 @@ task<> garbage_state::work(std::string uid) {
   const auto continuation = decided.steps.requeue_after;
   if (owner && owner->object->deleting() && !decided.steps.batches.empty() && !continuation) {
     const bool confirmed = co_await confirm_dependents(owner->object, error);
-    if (!confirmed && error.empty()) queue.add(uid);
+    if (!confirmed && error.empty()) add_key(uid, tracing::current());
     if (!confirmed) co_return done(uid, error);
   }
   for (const auto& batch : decided.steps.batches) {
@@ -156,7 +167,10 @@ task<> garbage_state::work(std::string uid) {
     co_await when_all(std::move(requests));
     if (!error.empty()) break;
   }
-  if (continuation && error.empty()) queue.add_after(uid, self->clock().now(), *continuation);
+  if (continuation && error.empty()) {
+    queue.add_after(uid, self->clock().now(), *continuation);
+    causes.retry(uid);
+  }
   done(uid, error);
 }
 
@@ -235,6 +249,7 @@ void garbage_state::done(const std::string& uid, const std::string& error) {
   --in_work;
   if (const auto* node = error.empty() ? nullptr : graph.find(uid)) {
     queue.retry(uid, self->clock().now());
+    causes.retry(uid);
     const auto& subject = failing[uid] = node->type.text() + "/" + node->object->key().text();
     problems.raise(health::garbage_collection_failing, subject, error, failure_grace);
   } else {

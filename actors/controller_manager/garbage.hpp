@@ -21,8 +21,9 @@ struct garbage_state {
 
   void process_backlog();
   void changed(const informer::update& u);
-  void put(const api::group_resource& type, const api::object_ptr& object);
-  void remove(const api::object& object);
+  void put(const api::group_resource& type, const api::object_ptr& object, const tracing::context& cause = {});
+  void remove(const api::object& object, const tracing::context& cause = {});
+  void add_key(const std::string& uid, const tracing::context& cause);
   void types_changed(const policies::schema::registry& types);
   [[nodiscard]] remote_objects::callbacks remote_callbacks();
   void pump();
@@ -51,6 +52,7 @@ struct garbage_state {
   remote_objects remote{self->core(), problems, api, graph, remote_callbacks()};
   std::set<api::group_resource> seen, expected;
   policies::queueing::retry_queue<std::string> queue;
+  tracing::pending_causes<std::string> causes;
   std::size_t in_work = 0;
   std::optional<policies::queueing::instant> armed; ///< When the queue's timer fires.
   bool types_known = true; ///< false: more are expected when the server has read all of its types

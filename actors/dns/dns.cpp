@@ -4,11 +4,13 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/asio/guard.hpp"
 #include "net/dns/handover.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/address.hpp"
+#include "policies/api/services/backends.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -18,6 +20,19 @@ namespace troupe::actors::dns {
 namespace {
 
 constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
+
+/// The name of a Service depends on its endpoints only if the Service is headless.
+void add_record_causes(tracing::batch_causes& causes, const informer::update& update) {
+  const bool is_service = update.type.resource == "services";
+  for (const auto& each : update.changes) {
+    const auto cause = informer::cause_of(each);
+    if (!cause) continue;
+    const auto& object = each.after ? *each.after : *each.before;
+    if (!is_service && !object.labels().contains("service.kubernetes.io/headless")) continue;
+    const tracing::scope span(cause, "Service changed");
+    causes.add((is_service ? object.key() : policies::services::service_of_slice(object)).text());
+  }
+}
 
 } // namespace
 
@@ -49,6 +64,7 @@ void dns_state::changed(const informer::update& u) {
   } else {
     informer::apply(kind == "services" ? services : kind == "namespaces" ? namespaces : slices, u);
     synced.insert(kind);
+    if (kind != "namespaces") add_record_causes(causes, u);
   }
   if (is_synced()) rebuild_timer.start(config.settle);
 }
@@ -118,10 +134,13 @@ void dns_state::close() {
 
 void dns_state::rebuild() {
   if (!is_synced()) return;
+  const auto span = causes.begin("build records");
   const bool first = !index;
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces,
                                              policies::services::node_hosts_of(nodes));
   if (server.publish) server.publish(index);
+  causes.finish("DNS records updated", tracing::category::handler);
+  const tracing::scope untraced({}, "announce");
   if (first) announce();
 }
 

@@ -7,6 +7,7 @@
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/informer/pending_causes.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/dns/dns_snapshot.hpp"
@@ -98,6 +99,7 @@ struct dns_state {
   api::object_table services, slices, namespaces, nodes;
   std::set<std::string> synced; ///< resources of which a first list came
   bool nodes_synced = false;
+  tracing::batch_causes causes;
   actor_timer rebuild_timer{self->core(), "rebuild", [this] { rebuild(); }};
   actor_timer listen_timer{self->core(), "listen", [this] { open(); }};
   std::shared_ptr<const policies::services::dns_index> index;

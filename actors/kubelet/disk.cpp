@@ -1,6 +1,7 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
@@ -44,6 +45,7 @@ void make_volumes(const pod_order& order, bool host_paths) {
 
 /// The pod's own files are written in the actor, so that they cannot reappear after the pod's removal.
 caf::result<void> make_all(const volume_workers& workers, const shared<pod_order>& order) {
+  tracing::set_work(tracing::category::disk);
   auto own = respond_with([&] { make_volumes(*order, false); });
   if (own.err || std::ranges::none_of(order->volumes, is_host_path)) return own;
   return workers.run(order->directory, [order] { make_volumes(*order, true); }, 4);
@@ -51,6 +53,7 @@ caf::result<void> make_all(const volume_workers& workers, const shared<pod_order
 
 caf::result<shared<resolved_mounts>> make_container(const volume_workers& workers,
                                                     const shared<container_order>& order) {
+  tracing::set_work(tracing::category::disk);
   const auto written = respond_with([&] {
     if (!order->hosts_file.empty()) write_file(order->hosts_file, order->hosts_text, 0644);
     if (!order->termination_file.empty()) write_file(order->termination_file, "", 0666);
@@ -137,6 +140,7 @@ disk_inside::behavior_type disk(stateful<disk_state, disk_inside::base>* self, c
       [=](write_atom, const shared<pod_order>& order) { return make_all(workers, order); },
       [=](start_atom, const shared<container_order>& order) { return make_container(workers, order); },
       [=](remove_atom, const std::string& directory, const std::string& logs) {
+        tracing::set_work(tracing::category::disk);
         return respond_with([&] {
           if (!directory.empty()) remove_pod_directory(pods_dir, path_below(pods_dir, directory));
           if (logs.empty()) return;

@@ -4,6 +4,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/watch/body_client.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include <set>
@@ -98,7 +99,9 @@ void sources_state::changed(const informer::update& u) {
       for (auto& c : u.changes) {
         auto& object = c.after ? c.after : c.before;
         auto found = list_of.find(watched_key(*object));
-        if (found != list_of.end()) tell(found->second);
+        if (found == list_of.end()) continue;
+        const tracing::scope span(informer::cause_of(c), "notify pods");
+        tell(found->second);
       }
     }
   }

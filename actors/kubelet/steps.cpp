@@ -1,6 +1,7 @@
 #include "actors/kubelet/steps.hpp"
 #include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/tracing.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -57,6 +58,7 @@ void task_workers::enqueue(const std::string& lane, const std::function<void()>&
     }
     running_[lane] = resume;
     return [=, this] {
+      tracing::set_work(tracing::category::outside);
       *failure = exception_of(work);
       return [this, lane, resume] {
         running_.erase(lane);

@@ -1,4 +1,5 @@
 #include "actors/runtime/backend.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/json_codec.hpp"
 #include "net/process/fd.hpp"
@@ -64,7 +65,7 @@ bool load_state_file(const std::string& file, Record& record, std::vector<health
 
 } // namespace
 
-operation_meter::operation_meter(const char* type) {
+operation_meter::operation_meter(const char* type) : type_(type) {
   auto& all = actors::metrics::instruments::instance();
   count_ = all.count({"kubelet_runtime_operations_total", "counter",
                       "[ALPHA] Cumulative number of runtime operations by operation type."},
@@ -79,6 +80,9 @@ operation_meter::operation_meter(const char* type) {
 }
 
 void operation_meter::record(std::chrono::steady_clock::time_point started, bool success) const {
+  tracing::set_work(tracing::category::outside);
+  tracing::set_detail(type_);
+  if (!success) tracing::set_failed();
   duration_->observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count());
   count_->fetch_add(1, std::memory_order_relaxed);
   if (!success) errors_->fetch_add(1, std::memory_order_relaxed);

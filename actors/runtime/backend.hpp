@@ -50,6 +50,7 @@ public:
 
 private:
   void record(std::chrono::steady_clock::time_point started, bool success) const;
+  const char* type_;
   std::shared_ptr<actors::metrics::cell> count_, errors_;
   std::shared_ptr<actors::metrics::histogram> duration_;
 };

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/runtime/backend.hpp"
 #include "actors/runtime/interface/interface.hpp"
@@ -68,6 +69,7 @@ struct pods_state {
   };
   struct container_entry {
     container_record record;
+    tracing::context exit_cause{};    ///< The latest traced signal
     bool signalled = false;           ///< the stop signal is sent
     bool removing = false;            ///< goes as soon as it is dead
     std::vector<promise> stopping;

@@ -78,6 +78,7 @@ void pods_state::signal(const std::string& id, int number) {
   pool->submit(lane_of(id), [=, this, m = machine]() -> job_work {
     if (!running(id)) return {};
     auto record = running(id)->record;
+    if (tracing::is_active()) running(id)->exit_cause = tracing::current();
     auto sent = number == 0 ? record.stop_signal : number;
     return [=]() -> then {
       m->report(m->meters.stop([&] { return m->signal(record, sent); }), "signal the container", id);
@@ -103,7 +104,10 @@ caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_se
     }
     if (!std::exchange(e.signalled, true)) signal(id, 0);
     // Several stops leave several timers; the first to fire kills, the others find nothing to do.
-    self->after("kill_container", std::chrono::seconds(grace_seconds), [this, id] { signal(id, SIGKILL); });
+    self->after("kill_container", std::chrono::seconds(grace_seconds), [this, id] {
+      tracing::set_detail("termination grace period");
+      signal(id, SIGKILL);
+    });
     return {};
   });
   return answer;
@@ -111,6 +115,9 @@ caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_se
 
 void pods_state::ended(const std::string& id) {
   if (sandboxes.contains(id)) return sandbox_broke(id);
+  const auto* entry = running(id);
+  const tracing::scope span(entry ? entry->exit_cause : tracing::context(), "exit", tracing::category::outside);
+  if (entry && tracing::is_active()) tracing::set_detail("container " + entry->record.status.config.name);
   collect(id, retry_clock::now() + std::chrono::seconds(3)); // By then, the backend reports the exit again.
 }
 

@@ -56,6 +56,7 @@ bool has_ports(const sandbox_record& s) {
 } // namespace
 
 void pods_state::update_qos() {
+  const tracing::scope untraced({}, "update_qos");
   const std::string lane = "qos";
   if (pool->jobs_in(lane) > 1) return; // The waiting job will see this change too.
   auto job = [this, m = machine]() -> job_work {
@@ -74,6 +75,7 @@ void pods_state::update_qos() {
 void pods_state::watch_ports() {
   constexpr std::chrono::seconds pause{5};
   auto any = std::any_of(sandboxes.begin(), sandboxes.end(), [](auto& s) { return has_ports(s.second.record); });
+  const tracing::scope untraced({}, "check_host_ports");
   if (any) port_timer.start(pause);
 }
 

@@ -62,6 +62,7 @@ void scheduler_state::assume(const scheduling::pod_ptr& pod, const std::string& 
 }
 
 bool scheduler_state::bind_or_reserve(const scheduling::pod_ptr& pod, const std::string& node) {
+  const tracing::scope span(tracing::rejoin, causes.find(pod->key), "bind pod");
   if (scheduling::claims_bound(*pod, all.storage)) {
     start_task(bind(pod, node));
     return true;
@@ -100,6 +101,7 @@ task<> scheduler_state::bind(scheduling::pod_ptr pod, std::string node) {
 }
 
 void scheduler_state::release(const scheduling::pod_ptr& pod, const std::string& node, std::string why) {
+  const tracing::scope span(tracing::rejoin, causes.find(pod->key), "release pod");
   volume_claims.forget(pod->key);
   device_claims.forget(pod->key, true);
   auto found = assumed.find(pod->key);
@@ -149,6 +151,7 @@ void scheduler_state::evict(const scheduling::pod_ptr& pod, const scheduling::pr
 }
 
 void scheduler_state::report(const scheduling::pod_ptr& pod, const scheduling::refusal& why) {
+  tracing::set_failed();
   env->note({"", "pods"}, pod->key, policies::inspection::stage::reported, "scheduler",
             "FailedScheduling: " + why.message);
   events::record(recorder, identity(), config.scheduler_name, "", *pod->object, true, "FailedScheduling", why.message);

@@ -1,5 +1,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
@@ -71,6 +72,7 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
   }
   const corev1::pod_spec spec = object->spec();
   if (!spec.node_name().empty()) {
+    causes.erase(key);
     bool news = assumed.erase(key) != 0 || !on_node || !text::equal_json(on_node->object->labels(), object->labels());
     queue.erase(key);
     volume_claims.forget(key);
@@ -98,6 +100,7 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
   auto pod = scheduling::make_pod_info(object);
   if (!pod->nominated_node.empty()) all.nominate(pod, pod->nominated_node);
   queue.put(pod, self->clock().now());
+  causes.add(key, informer::cause_of(*object));
 }
 
 void scheduler_state::retry_after(scheduling::cluster_event event) {
@@ -133,6 +136,7 @@ void scheduler_state::storage_changed(const informer::update& u) {
     auto* about = type == "csistoragecapacities" ? nullptr : &*c.after;
     retry_after({scheduling::cluster_event::kind::storage_changed, nullptr, nullptr, about});
   }
+  const tracing::scope span(informer::last_cause_in(u), "check volumes");
   volume_claims.check();
 }
 
@@ -193,6 +197,7 @@ void scheduler_state::wake_for_devices(const api::object* claim) {
 }
 
 void scheduler_state::pod_gone(const api::object_key& key) {
+  causes.erase(key);
   volume_claims.forget(key);
   device_claims.forget(key, true);
   assumed.erase(key);

@@ -75,6 +75,7 @@ const apiserver::user& identity() {
 void scheduler_state::wake() {
   if (run_sent || !api || !synced() || writes >= config.writes_max) return;
   run_sent = true;
+  const tracing::scope untraced({}, "schedule");
   self->defer("schedule", [this] { run(); });
 }
 
@@ -85,6 +86,9 @@ void scheduler_state::run() {
   for (std::size_t tried = 0; tried < config.batch_max && writes < config.writes_max; ++tried) {
     auto pod = queue.take(now);
     if (!pod) break;
+    const auto span = causes.take(pod->key, now, "schedule pod");
+    if (tracing::is_active()) tracing::set_detail("pods/" + pod->key.text());
+    causes.add(pod->key, tracing::current()); // The pod may wait for its claims or for another attempt.
     constexpr std::size_t storage_types = 6;
     bool early = (!pod->claims.empty() && storage_known.size() < storage_types) || !knows_devices_for(*pod);
     if (early)
@@ -107,6 +111,7 @@ void scheduler_state::arm() {
   timer_due = due;
   auto now = self->clock().now();
   auto delay = *due > now ? *due - now : policies::queueing::duration::zero();
+  const tracing::scope untraced({}, "end_backoff");
   timer.restart(delay);
 }
 

@@ -5,6 +5,7 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/informer/backlog.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/informer/pending_causes.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/scheduler/reservations.hpp"
 #include "policies/scheduler/interface/pod_info.hpp"
@@ -167,6 +168,7 @@ struct scheduler_state : pod_binder {
   policies::scheduling::cluster all;
   policies::scheduling::algorithm how{policies::scheduling::default_plugins()};
   policies::scheduling::scheduling_queue queue;
+  tracing::pending_causes<api::object_key> causes; ///< Of the pods that are not bound yet
   /// Pods that are on their node in `all` although the informer has not shown it yet, with their uids.
   std::unordered_map<api::object_key, std::string> assumed;
   deferred_resizes resizes{*this};

@@ -3,6 +3,7 @@
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -77,6 +78,7 @@ void controller_state::changed(const informer::update& u) {
 void controller_state::add_keys(const api::group_resource& type, const informer::change& c) {
   const auto* pod_owner =
       type.resource == "pods" && c.before && !what.creates_pods_once ? c.before->controller_owner() : nullptr;
+  const auto cause = informer::cause_of(c);
   try {
     what.keys(type, c, view, [&](const api::object_key& key) {
       if (const auto owner = pod_owner ? view.of(what.key_type()).find(key) : nullptr;
@@ -84,6 +86,7 @@ void controller_state::add_keys(const api::group_resource& type, const informer:
         loops.pod_changed(*owner, *c.before, c.after.pointer().get(), seen[type], env->now());
       if (!c.after && type == what.key_type() && key == c.before->key()) queue.cancel_delay(key);
       queue.add(key);
+      causes.add(key, cause);
       added.try_emplace(key, self->clock().now());
       meter->adds->fetch_add(1, std::memory_order_relaxed);
     });
@@ -95,6 +98,7 @@ void controller_state::add_keys(const api::group_resource& type, const informer:
 void controller_state::pump() {
   // A plan without work ends at once and comes back here: the loop below takes the next key.
   if (pumping || !synced() || !api) return;
+  const tracing::scope untraced({}, "pump");
   pumping = true;
   std::size_t begun = 0;
   while (jobs.size() < what.in_work_max && begun < plans_in_turn) {
@@ -144,15 +148,19 @@ policies::queueing::duration controller_state::capacity_backoff_left(const api::
 void controller_state::begin(const api::object_key& key) {
   job j;
   j.begun = self->clock().now();
+  const auto span = causes.take(key, j.begun, "reconcile");
+  if (tracing::is_active()) tracing::set_detail(subject_of(key));
   j.owner = view.of(what.key_type()).find(key);
   if (const auto left = capacity_backoff_left(key, j); left > policies::queueing::duration::zero()) {
     queue.add_after(key, j.begun, left);
+    causes.add_after(key, j.begun, left);
     return queue.done(key);
   }
   try {
     j.plan = what.plan(view, key, env->now());
   } catch (const std::exception& e) {
     report_exception(subject_of(key), e);
+    tracing::set_failed();
     queue.retry(key, self->clock().now());
     return queue.done(key);
   }

@@ -7,6 +7,7 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/backlog.hpp"
+#include "actors/framework/informer/pending_causes.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/types/interface.hpp"
 #include "policies/api/object_table.hpp"
@@ -196,6 +197,7 @@ struct controller_state {
   bool types_known = true; ///< false: `more_types` may name more when the server has read all of its types
   std::map<api::group_resource, std::int64_t> seen; ///< revision that each type's informer has told everything up to
   policies::queueing::retry_queue<api::object_key> queue;
+  tracing::pending_causes<api::object_key> causes;
   std::map<api::object_key, policies::queueing::instant> added; ///< since when keys of changed objects wait
   std::map<api::object_key, capacity_backoff> out_of_capacity;
   std::map<api::object_key, job> jobs;

@@ -287,6 +287,7 @@ void controller_state::step_failed(const api::object_key& key, const controllers
   auto& j = jobs.at(key);
   spdlog::debug("controller: step_failed name={} key={} type={} error=\"{}\"", what.name, key.text(), s.type.text(),
                 why);
+  tracing::set_failed();
   if (!j.error) j.error.emplace(code, why.empty() ? "failed" : why);
   if (s.on_failure) record(*s.on_failure, s.key.name, why);
 }
@@ -309,13 +310,19 @@ void controller_state::finish(const api::object_key& key) {
     queue.forget(key);
   } else {
     queue.retry(key, now);
+    causes.retry(key);
     meter->retries->fetch_add(1, std::memory_order_relaxed);
   }
   // After failures too: retries may be far apart.
-  if (j.plan.requeue_after)
-    queue.add_after(key, now, std::chrono::duration_cast<policies::queueing::duration>(*j.plan.requeue_after));
+  if (j.plan.requeue_after) {
+    const auto delay = std::chrono::duration_cast<policies::queueing::duration>(*j.plan.requeue_after);
+    queue.add_after(key, now, delay);
+    // The passes of nodes and of keys without an object are periodic.
+    if (j.owner && what.key_type().resource != "nodes") causes.add_after(key, now, delay);
+  }
   std::erase_if(j.echoes, [this](auto& e) { return shown(e); });
   if (j.echoes.empty()) return release(key);
+  const tracing::scope untraced({}, "echo_timeout");
   self->after("echo_timeout", config.echo_timeout, [this, key, round = j.round] { echo_timed_out(key, round); });
 }
 

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/framework/tunable.hpp"
@@ -152,6 +153,7 @@ void record(const recorder_actor& to, const apiserver::user& who, std::string_vi
   report r{who,
            {policies::node::reference_to(object, field_path), warning, std::string(reason), std::move(message),
             std::string(component), std::string(host)}};
+  const tracing::scope untraced({}, "event"); // The recorder writes the Events of all objects from one queue.
   actors::notify(to, event_atom::value, share(std::move(r)));
 }
 

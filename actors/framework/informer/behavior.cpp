@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/partial_object.hpp"
@@ -348,6 +349,8 @@ void informer_state::fail_readers(const caf::error& e) {
 void informer_state::publish(std::vector<change> changes) {
   // Those who see everything come first: the API server knows of a pod's references before its node asks for them.
   auto all = share(update{config.type, false, revision, std::move(changes), objects});
+  trace_changes(*all, "publish");
+  const tracing::scope untraced({}, "publish");
   const auto bytes = retained_bytes(*all);
   for (auto& s : subscribers)
     s.send(all, bytes, objects);
@@ -380,6 +383,7 @@ bool informer_state::withholds() const {
 }
 
 void informer_state::flush(bool even_if_busy) {
+  const tracing::scope untraced({}, "flush");
   const auto flush_all = [even_if_busy](std::vector<outbox>& outboxes) {
     for (auto& each : outboxes)
       if (even_if_busy || !each.is_full()) each.flush();

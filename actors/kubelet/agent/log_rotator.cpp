@@ -1,9 +1,11 @@
 #include "actors/kubelet/agent/log_rotator.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/tracing.hpp"
 
 namespace troupe::actors::kubelet {
 
 void log_rotator::add(const runtime::container_status& container) {
+  const tracing::scope untraced({}, "rotate_logs");
   logs_.emplace(container.id, container.config.log_path);
   if (!running_ && context_.config().disk && context_.config().log_bytes_max != 0) start_task(run());
 }

@@ -5,6 +5,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/kubelet/pod/pod.hpp"
 #include "policies/api/pod.hpp"
@@ -95,6 +96,8 @@ std::vector<object_handle> pod_manager::forward_changes(const informer::update& 
     auto& now_there = c.after;
     auto& object = now_there ? now_there : c.before;
     if (!object) continue;
+    const tracing::scope span(informer::cause_of(c), "pod changed");
+    if (tracing::is_active()) tracing::set_detail("pods/" + object->key().text());
     std::string uid(object->uid());
     if (now_there) present.insert(uid);
     // A pod of the same name with another uid takes the place of one that was deleted.
@@ -116,6 +119,7 @@ std::vector<object_handle> pod_manager::forward_changes(const informer::update& 
       }
       if (now_there->revision() == found->second.pod->revision()) continue;
       found->second.pod = now_there;
+      if (!found->second.actor) tracing::merge_cause(found->second.cause, tracing::current());
       actors::notify(found->second.actor, pod_updated_atom::value, now_there);
     } else {
       found->second.mark_gone();
@@ -150,11 +154,15 @@ void pod_manager::add(const object_handle& object, const shared<runtime::invento
   }
   if (api::is_terminal(*object) && sandboxes.empty() && !object->deleting()) return finished_.add(object);
   auto& added = pods_[uid] = {{}, object};
+  added.cause = informer::cause_of(*object);
   if (!sandboxes.empty()) start_pod_actor(added, {}, {std::move(sandboxes), std::move(runs)});
 }
 
 void pod_manager::start_pod_actor(entry& target, const std::optional<rules::refusal>& rejection,
                                   runtime::inventory existing) {
+  const tracing::scope span(std::exchange(target.cause, {}), "admit pod");
+  if (tracing::is_active()) tracing::set_detail("pods/" + target.pod->key().text());
+  if (rejection) tracing::set_failed();
   target.stage = rejection ? admission_stage::rejected : admission_stage::admitted;
   const bool host_users = corev1::pod(*target.pod).spec().host_users().value_or(true);
   const std::int64_t first_user = host_users ? 0 : context_.users.take(std::string(target.pod->uid()));
@@ -313,6 +321,7 @@ void pod_manager::on_node_changed() {
 }
 
 void pod_manager::admit_pods() {
+  const tracing::scope untraced({}, "admit_pods");
   std::erase_if(pods_, [](const auto& each) {
     const entry& e = each.second;
     return !e.actor && (e.gone || (api::is_terminal(*e.pod) && !e.pod->deleting()));
@@ -345,6 +354,7 @@ void pod_manager::publish_pods() {
 
 void pod_manager::subscribe_to_trust_bundles(const entry& pod) {
   if (!context_.config().disk || !policies::node::uses_trust_bundles(*pod.pod)) return;
+  const tracing::scope untraced({}, "trust_bundles");
   if (!trust_bundles_) trust_bundles_ = context_.self->spawn<caf::linked>(trust_bundles_actor, context_.host_directory);
   actors::notify(trust_bundles_, watch_atom::value, any_actor(pod.actor).handle());
 }

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/streams/interface.hpp"
 #include "actors/kubelet/agent/node_manager.hpp"
@@ -42,6 +43,7 @@ public:
     object_handle pod; ///< the newest version that the actor was sent
     bool gone = false; ///< the API has it no more
     admission_stage stage = admission_stage::arrived;
+    tracing::context cause{}; ///< Until the actor starts
     /// Notifies the actor once that the Pod was deleted.
     void mark_gone();
   };

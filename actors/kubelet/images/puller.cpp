@@ -84,7 +84,7 @@ caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& o
   if (queued != queue.end())
     queued->second.waiting.emplace(order->pod_uid, promise);
   else
-    queue.push_back({key, {order, {{order->pod_uid, promise}}}});
+    queue.push_back({key, {order, {{order->pod_uid, promise}}, false, tracing::current()}});
   next();
   if (!running.contains(key))
     self->after("pull_overdue", node::pull_queue_timeout, [this, order] { mark_overdue(order); });
@@ -121,6 +121,8 @@ void puller_state::next() {
     });
     if (found == queue.end()) return;
     const auto key = found->first;
+    const tracing::scope span(found->second.cause, "pull image");
+    tracing::set_detail(found->second.order->image);
     running.emplace(key, std::move(found->second));
     queue.erase(found);
     start_task(run(key));

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/kubelet/images/registry_access.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/images/image_access.hpp"
@@ -47,6 +48,7 @@ struct puller_state {
     shared<pull_order> order;
     std::multimap<std::string, response_promise<shared<pulled_image>>> waiting; ///< By the UID of the pod.
     bool is_overdue = false;
+    tracing::context cause{};
   };
   struct watcher {
     std::string image;

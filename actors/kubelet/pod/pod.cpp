@@ -50,6 +50,7 @@ void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_han
   context_.first_user = first_user;
   context_.kubelet = std::move(kubelet);
   context_.pod = std::move(object);
+  context_.trace = tracing::current();
   const auto first_seen = context_.now();
   status_.set_first_seen(first_seen);
   context_.seen_since = context_.steady_now();
@@ -88,6 +89,8 @@ void pod_state::admit(const std::optional<node::refusal>& rejection) {
 
 /// Runs after every change, and starts the steps that `plan_pod` finds necessary. Each step syncs again when it ends.
 void pod_state::sync() {
+  const auto span = context_.continue_trace();
+  if (context_.trace) context_.trace = tracing::current();
   if (context_.pod->deleting() || context_.gone) context_.record.ending = true;
   if (context_.record.ending) {
     images_.abort_pulls();
@@ -174,6 +177,7 @@ void pod_state::on_pod_changed(const object_handle& fresh) {
         !text::equal_json(fresh->labels(), context_.pod->labels()) ||
             !text::equal_json(fresh->annotations(), context_.pod->annotations());
     context_.pod = fresh;
+    tracing::merge_cause(context_.trace, tracing::current());
     if (relabeled) volumes_.refresh(); // Downward API volumes show both.
   }
   sync();
@@ -189,6 +193,11 @@ void pod_state::on_source_changed() {
 }
 
 void pod_state::on_runtime_event(const runtime::container_event& event) {
+  // The runtime knows no cause for a container that exits by itself.
+  if (context_.trace && !tracing::is_active()) {
+    tracing::resume(context_.trace, "container event", tracing::category::outside);
+    tracing::set_detail("container " + event.status.config.name);
+  }
   if (event.what != runtime::container_event::kind::broken) return containers_.on_event(event);
   if (event.status.sandbox != context_.record.sandbox_id) return;
   context_.record.sandbox_ready = false;
@@ -231,6 +240,7 @@ pod_actor::behavior_type pod_state::handlers() {
       [this](pod_updated_atom, const object_handle& fresh) { on_pod_changed(fresh); },
       [this](pod_deleted_atom) {
         context_.gone = true;
+        tracing::merge_cause(context_.trace, tracing::current());
         sync();
       },
       [this](evict_atom, const std::string& message) { eviction_.evict(node::evicted_reason, message); },

@@ -62,6 +62,7 @@ task<> pod_certificates::run() {
       const bool waits = std::ranges::any_of(states_, is_due);
       const auto delay = waits ? poll : certificate_check_interval;
       poll = waits ? std::min(poll * 3 / 2, signer_poll_max) : first_signer_poll;
+      if (!waits) tracing::resume({}, "check_certificates");
       co_await wait_for(context_.self->core(), delay);
     }
   } catch (const task_cancelled&) {

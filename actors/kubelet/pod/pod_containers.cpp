@@ -82,6 +82,7 @@ void pod_containers::on_running(const std::string& container, node::container_ru
   state.waiting_reason.clear();
   state.waiting_message.clear();
   state.hold_until = {};
+  if (tracing::is_active()) tracing::milestone("container started", context_.pod->key().text() + " " + container);
   if (state.hooked)
     start_task(run_post_start(container));
   else

@@ -3,7 +3,9 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
 #include <algorithm>
@@ -88,6 +90,19 @@ void pod_context::save_checkpoint() const {
 
 api::time_point pod_context::steady_now() const {
   return api::time_point(std::chrono::duration_cast<api::duration>(self->system().clock().now().time_since_epoch()));
+}
+
+bool pod_context::belongs_to_job() const {
+  const auto* owner = pod->controller_owner();
+  return owner && api::string_at(*owner, {"kind"}) == "Job";
+}
+
+tracing::scope pod_context::continue_trace() {
+  if (trace && !pod->deleting() && !gone) {
+    const bool ready = api::is_condition_true(view().status().conditions(), "Ready");
+    if (api::is_terminal(*pod) || (ready && !belongs_to_job())) trace = {};
+  }
+  return tracing::scope(tracing::rejoin, trace ? trace : tracing::current(), "sync pod");
 }
 
 void pod_context::wake_in(api::duration delay) {

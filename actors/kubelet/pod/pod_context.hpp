@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/informer/pending_causes.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/client.hpp"
@@ -65,6 +66,10 @@ public:
   [[nodiscard]] api::time_point now() const { return ctx->env->now(); }
   /// The monotonic clock, for backoffs. Its values have no meaning outside this process.
   [[nodiscard]] api::time_point steady_now() const;
+  /// Whether users wait for the end of the pod rather than for its readiness.
+  [[nodiscard]] bool belongs_to_job() const;
+  /// Returns to the trace that waits for this pod, because an untraced message can also start the pod's next step.
+  [[nodiscard]] tracing::scope continue_trace();
   /// Schedules a `sync`, unless an earlier one is already scheduled.
   void wake_in(api::duration delay);
   void wake_at(api::time_point when) { wake_in(when - now()); }
@@ -77,6 +82,7 @@ public:
   pod_parent_actor kubelet;
   object_handle pod; ///< The newest known version.
   policies::node::pod_record record;
+  tracing::context trace; ///< Empty once the pod is ready or has finished.
   policies::offline::checkpoint checkpoint; ///< Stays empty unless `saves_checkpoints`.
   api::time_point seen_since{};             ///< When this actor started, by `steady_now`.
   std::int64_t first_user = 0;              ///< The host's user that is root in the pod.

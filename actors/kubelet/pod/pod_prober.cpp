@@ -57,6 +57,7 @@ void pod_prober::start_probes(const std::string& container) {
     auto probe = node::probe_of(spec, kind);
     if (!probe || find(state.current->id, kind)) continue;
     jobs_.push_back({container, state.current->id, kind, std::move(*probe), {}, {}, {}});
+    if (kind != probe_kind::liveness) jobs_.back().cause = tracing::current();
     schedule(jobs_.back());
   }
 }
@@ -80,13 +81,23 @@ void pod_prober::schedule(const probe_job& job) {
   const auto due =
       job.early_retry.value_or(node::next_probe(job.spec, run ? run->started : context_.now(), job.previous));
   const auto delay = std::max<api::duration>(due - context_.now(), api::duration(0));
+  const tracing::scope untraced({}, "probe");
   context_.self->after("probe", delay, [this, id = job.run_id, kind = job.kind] { start_task(run_probe(id, kind)); });
+}
+
+/// Before the first check, the wait is the initial delay. After it, the pod waits for the application.
+void pod_prober::trace_check(probe_job& job) {
+  if (!job.cause) return;
+  tracing::resume(job.cause, "probe", job.previous ? tracing::category::outside : tracing::category::timer);
+  tracing::set_detail(fmt::format("{} probe of {}", node::probe_name(job.kind), job.container));
 }
 
 task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {
   auto* job = find(run_id, kind);
   if (!job || !context_.record.of(job->container).running()) co_return;
   if (context_.record.ending && kind != probe_kind::readiness) co_return;
+  constexpr int traced_checks_max = 5; // A probe that keeps failing must not fill the trace.
+  if (job->cause && job->traced_checks++ < traced_checks_max) trace_check(*job);
   job->previous = context_.now();
   const auto current = context_.record.of(job->container).current->id;
   const auto started = context_.self->clock().now();
@@ -128,6 +139,8 @@ void pod_prober::on_result(probe_job& job, bool success, bool errored, const std
 }
 
 void pod_prober::on_threshold(probe_job& job, bool passed) {
+  if (!tracing::is_active() && (passed || job.kind == probe_kind::startup)) trace_check(job);
+  if (passed) job.cause = {};
   // These are copies because the job may be erased.
   const auto container = job.container, run_id = job.run_id;
   const auto kind = job.kind;

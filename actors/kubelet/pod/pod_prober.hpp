@@ -40,11 +40,14 @@ private:
     policies::node::probe_fold fold;
     std::optional<api::time_point> previous;    ///< When the last check started.
     std::optional<api::time_point> early_retry; ///< Replaces the period while the container is starting.
+    tracing::context cause{};                   ///< Of the start, until the probe passes
+    int traced_checks = 0;
   };
 
   [[nodiscard]] probe_job* find(const std::string& run_id, policies::node::probe_kind kind);
   void schedule(const probe_job& job);
   task<> run_probe(std::string run_id, policies::node::probe_kind kind);
+  static void trace_check(probe_job& job);
   void on_result(probe_job& job, bool success, bool errored, const std::string& output);
   void on_threshold(probe_job& job, bool passed);
 

@@ -65,11 +65,14 @@ void pod_status_manager::report() {
   if (patch.empty()) return report_rejection("");
   const corev1::pod_status before = context_.view().status(), after(document);
   if (ended && !resource_claims_.ensure_released()) return;
-  if (is_ready(after) && !is_ready(before))
+  const char* milestone = ended && after.phase() != before.phase() ? "pod finished" : nullptr;
+  if (is_ready(after) && !is_ready(before)) {
     context_.ctx->env->note({"", "pods"}, context_.pod->key(), policies::inspection::stage::ready, "kubelet");
+    milestone = context_.belongs_to_job() ? "pod running" : "pod ready";
+  }
   if (after.phase() == "Running" && before.phase() == "Pending")
     context_.ctx->pod_starts->observe(std::chrono::duration<double>(context_.now() - first_seen_).count());
-  start_task(write(patch_call(std::move(patch)), content));
+  start_task(write(patch_call(std::move(patch)), content, milestone));
 }
 
 /// Delays a write that only restores what another client keeps changing. A new status is never delayed.
@@ -96,6 +99,7 @@ bool pod_status_manager::wait_to_settle(std::string_view phase) {
   auto until = first_seen_ + settle;
   if (!first || context_.now() >= until) until = last_image_change(*context_.pod, context_.record) + settle;
   if (context_.now() >= until) return false;
+  const tracing::scope untraced({}, "status_settled"); // The timer usually finds nothing to do.
   settle_timer_.start(std::min(until - context_.now(), settle));
   return true;
 }
@@ -115,7 +119,7 @@ shared<apiserver::call> pod_status_manager::patch_call(api::json::object patch) 
   return apiserver::merge_patch(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), document, "status");
 }
 
-task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t content) {
+task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t content, const char* milestone) {
   writing_ = true;
   const apiserver::call_timer timer(apiserver::verb::patch);
   const auto response = co_await context_.call_api(call).or_error();
@@ -131,6 +135,7 @@ task<> pod_status_manager::write(shared<apiserver::call> call, std::uint64_t con
   report_rejection("");
   writing_ = false;
   if (missing) co_return on_written_(false);
+  if (milestone && tracing::is_active()) tracing::milestone(milestone, context_.pod->key().text());
   backoff_.reset();
   if (std::exchange(written_, content) == content) repeats_.repeat(context_.self->clock().now());
   checkpoint_status();

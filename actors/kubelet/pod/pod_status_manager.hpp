@@ -25,7 +25,8 @@ private:
   [[nodiscard]] bool wait_to_settle(std::string_view phase);
   [[nodiscard]] bool wait_for_other_writer(bool is_repeat);
   [[nodiscard]] shared<apiserver::call> patch_call(api::json::object patch) const;
-  task<> write(shared<apiserver::call> call, std::uint64_t content);
+  /// `milestone` is recorded after a successful write, unless it is null.
+  task<> write(shared<apiserver::call> call, std::uint64_t content, const char* milestone);
   void on_settle_timer() const;
   void back_off();
   void report_rejection(std::string_view cause) const;

@@ -112,6 +112,7 @@ constexpr int idle_per_busy = 50;
 } // namespace
 
 void pod_eviction::schedule(caf::timespan delay) {
+  const tracing::scope untraced({}, "measure_disk_usage");
   if (context_.config().disk && node::has_disk_limits(*context_.pod)) timer_.start(delay);
 }
 

@@ -306,6 +306,7 @@ void pod_volumes::schedule_token_check() {
   for (const auto& each : tokens_)
     next = std::min(next, each.second.refresh_at);
   const auto delay = std::clamp<api::duration>(next - context_.now(), std::chrono::seconds(1), token_check_interval);
+  const tracing::scope untraced({}, "check_tokens");
   token_timer_.start(delay);
 }
 

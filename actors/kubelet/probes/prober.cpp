@@ -1,5 +1,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/kubelet/probes/http_fetch.hpp"
 #include "actors/kubelet/probes/prober.hpp"
 #include <algorithm>
@@ -16,7 +17,10 @@ struct prober_worker_state {
 };
 prober_actor::behavior_type prober_worker(stateful<prober_worker_state, prober_actor::base>* self) {
   tell_state(self, [] { return api::json::object{}; });
-  return {[](http_atom, const shared<network_check>& c) { return carry_out(*c); }};
+  return {[](http_atom, const shared<network_check>& c) {
+    tracing::set_work(tracing::category::outside);
+    return carry_out(*c);
+  }};
 }
 
 struct socket_prober_state {

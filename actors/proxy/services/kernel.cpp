@@ -1,6 +1,7 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/services/masquerade.hpp"
 #include "net/dns/loopback_address.hpp"
@@ -77,6 +78,7 @@ std::set<net::nftables::udp_flow> kernel_state::postpone_dns_flows(std::set<net:
     if (flow.address == dns_address) fading[flow] = fade_seconds;
     return flow.address == dns_address;
   });
+  const tracing::scope untraced({}, "fade");
   if (!was_fading && !fading.empty()) self->defer("fade", [this] { fade(); });
   return flows;
 }
@@ -94,6 +96,8 @@ void kernel_state::fade() {
 }
 
 caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
+  tracing::set_work(tracing::category::outside);
+  tracing::set_detail("nftables");
   if (!client) {
     client = std::make_unique<net::nftables::client>();
     for (const auto& each : writers) prepare_machine(each.first);

@@ -6,6 +6,7 @@
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/interface/subnet.hpp"
@@ -184,8 +185,14 @@ void proxy_state::changed(const informer::update& u) {
     for (auto& object : table)
       touch({object, {}});
   informer::apply(table, u);
-  for (auto& c : u.changes)
+  for (auto& c : u.changes) {
+    const tracing::scope span(informer::cause_of(c), "Service changed");
     touch(c);
+    if (!tracing::is_active()) continue;
+    const auto& object = c.after ? *c.after : *c.before;
+    const auto service = is_services ? object.key() : services_policy::service_of_slice(object);
+    if (dirty.contains(service)) causes.add(service.text());
+  }
   if (!is_services && !u.replace) status->endpoints_changed();
   (is_services ? services_synced : slices_synced) = true;
   settle();
@@ -211,6 +218,7 @@ void proxy_state::settle() {
   status->change_queued();
   if (config.awaits_dns) return;
   if (!services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
+  const tracing::scope untraced({}, "sync");
   loop.request();
 }
 
@@ -279,6 +287,7 @@ void proxy_state::report_problems(const api::object_key& key) {
 }
 
 void proxy_state::flush() {
+  const auto span = causes.begin("write rules");
   status->sync_started();
   update_reserved();
   // nft needs memory in proportion to a transaction. A whole new table is split by the script writer instead.
@@ -291,7 +300,11 @@ void proxy_state::flush() {
 void proxy_state::write(bool replace) {
   auto change = replace ? routes.take_all() : routes.take();
   auto now = outlying.all(), before = std::exchange(outlying_taken, now);
-  if (change.empty() && !replace && now == before) return status->sync_finished();
+  const bool is_complete = dirty.empty();
+  if (change.empty() && !replace && now == before) {
+    if (is_complete) causes.discard();
+    return status->sync_finished();
+  }
   loop.begin_job();
   auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed), to_kernel(change.added),
                                                               std::move(change.hairpins_removed),
@@ -300,7 +313,9 @@ void proxy_state::write(bool replace) {
                                                               {now.begin(), now.end()}});
   self->request(kernel, config.kernel_timeout, write_atom::value, kernel_job{what, replace})
       .then(
-          [this, replace](std::uint64_t) {
+          [this, replace, is_complete](std::uint64_t) {
+            if (is_complete) causes.finish("Service rules applied", tracing::category::outside);
+            const tracing::scope untraced({}, "node_condition");
             if (replace) spdlog::info("proxy: table_written frontends={}", routes.size());
             loop.end_job();
             known = true;
@@ -339,6 +354,8 @@ void proxy_state::check() {
 }
 
 void proxy_state::failed(const caf::error& e) {
+  tracing::set_failed();
+  const tracing::scope untraced({}, "node_condition");
   loop.end_job_with_backoff();
   spdlog::error("proxy: table_failed error=\"{}\" retry_ms={}", text_of(e), loop.retry_delay_ms());
   health::reporter(*self).set(health::service_rules_not_written, config.node_name, text_of(e));

@@ -7,6 +7,7 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/informer/pending_causes.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "actors/proxy/services/messages.hpp"
 #include "actors/proxy/services/proxy_status.hpp"
@@ -55,6 +56,7 @@ struct proxy_state {
   bool services_synced = false, slices_synced = false, nodes_synced = false;
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; without those labelled as headless
   std::set<api::object_key> dirty; ///< services whose rules may have changed
+  tracing::batch_causes causes;
   policies::services::route_table routes;
   policies::services::outlying_addresses outlying;
   std::set<policies::services::ip_address> outlying_taken; ///< what the kernel was told of them

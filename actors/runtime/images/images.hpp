@@ -2,6 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/interface.hpp"
@@ -32,6 +33,8 @@ struct images_state {
     auto answer = self->make_promise<T>();
     pool->submit(lane, [=]() -> std::function<std::function<void()>()> {
       return [=]() -> std::function<void()> {
+        tracing::set_work(tracing::category::outside);
+        tracing::set_detail(lane);
         return [answer, done = verb()] {
           if (!done)
             answer.deliver(make_error(errc::runtime_failed, done.error().message()));
