@@ -96,8 +96,11 @@ def test_session_affinity_does_not_hide_a_broken_pod(c):
 def test_redirects_and_pipes_do_not_hide_a_failure(c):
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         m.apply(pod("web", "touch /tmp/shop; httpd -f -p 8080 -h /tmp"), service("web", "web"))
-        file = write_scenario(m, [], [{"command": "false | tee /dev/null"}], run="10ms")
-        expect_in("'| tee'", run_scenario(m, file, "--cluster", "dev", status=3)["notProven"][0])
+        check = {"command": "test ! -e broken | sed s/a/b/", "every": "100ms"}
+        file = write_scenario(m, [{"fault": "command", "command": "touch broken"}], [check], run="500ms", converge="1s")
+        expect_in("exit status 1", run_scenario(m, file, "--cluster", "dev", status=1)["checks"][0]["failure"])
+        file = write_scenario(m, [], [{"command": "mkdir odd || ! rmdir odd", "every": "100ms"}], ready="5s")
+        expect_in("does not pass steadily", run_scenario(m, file, "--cluster", "dev", status=3)["notProven"][0])
         fault = {"fault": "command", "command": "troupe kubectl exec web -- sh -c 'rm /tmp/shop; mkdir /tmp/shop'"}
         file = write_scenario(m, [fault], [{"http": "http://web/shop", "errorBudget": "99%"}])
         expect_in("did not recover", run_scenario(m, file, "--cluster", "dev", status=1)["checks"][0]["failure"])

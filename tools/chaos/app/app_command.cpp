@@ -195,6 +195,13 @@ model::object_list read_application(init_settings& settings) {
     for (auto& each : objects_at(unwrap(client->get(path)), "items"))
       out.emplace_back(std::move(each))["kind"] = kind;
   }
+  const auto rules = client->get(fmt::format("/apis/networking.k8s.io/v1/namespaces/{}/networkpolicies", settings.ns));
+  if (!rules && rules.error().code == 403) {
+    fmt::print(stderr, "Warning: the checks ignore NetworkPolicies: {}\n", rules.error().message);
+    return out;
+  }
+  for (auto& each : objects_at(unwrap(rules), "items"))
+    out.emplace_back(std::move(each))["kind"] = "NetworkPolicy";
   return out;
 }
 

@@ -2,10 +2,12 @@
 #include "net/process/process.hpp"
 #include "policies/api/cli/text.hpp"
 #include "policies/diagnostics/chaos/app/defects.hpp"
+#include "policies/diagnostics/chaos/app/exemptions.hpp"
 #include "policies/diagnostics/chaos/app/scenario.hpp"
 #include "policies/diagnostics/chaos/app/settling.hpp"
 #include "policies/diagnostics/chaos/app/verdict.hpp"
 #include "policies/diagnostics/why/checks.hpp"
+#include "policies/diagnostics/why/codes.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/cluster.hpp"
@@ -25,7 +27,8 @@ namespace {
 struct defect_search {
   const target_cluster& cluster;
   const model::scenario& scenario;
-  std::set<std::string> defects{}, endpoints{}, notes{};
+  model::unready_objects unready{};
+  std::set<std::string> defects{}, endpoints{}, notes{}, ongoing_errors{}, remaining{};
   std::string error{};
 
   api::json::array diagnose(const std::string& ns, std::string_view object = {}) {
@@ -44,18 +47,44 @@ struct defect_search {
     return rows.get_array();
   }
 
-  /// Returns whether the problem fails the run.
-  bool add(const api::json::value& problem, const std::string& ns) {
-    if (!model::is_defect(problem)) return false;
-    const auto line = kubectl::printable(fmt::format("{} in the namespace {}: {}", model::defect_name(problem),
-                                                     api::string_at(problem, {"namespace"}, ns),
+  /// Tells errors that continue from those that were only logged during a fault. An unreadable log proves no recovery.
+  [[nodiscard]] bool still_logs_errors(const std::string& ns, const std::string& pod) const {
+    const auto log = cluster.run(
+        troupe_command({"kubectl", "logs", "-n", ns, pod, "--all-containers", "--since=10s", "--tail=1000"}));
+    return !log.ok() || model::has_logged_error(log.out);
+  }
+
+  /// Returns whether the problem fails the run. `is_cause` is true for the problems that a scan shows.
+  bool add(const api::json::value& problem, const std::string& scanned_ns, bool is_cause) {
+    namespace codes = policies::inspection::codes;
+    const bool is_defect = model::is_defect(problem), is_logged = model::is_logged_problem(problem);
+    if (!is_defect && !is_logged && !is_cause) return false;
+    const std::string ns(api::string_at(problem, {"namespace"}, scanned_ns)),
+        object(api::string_at(problem, {"object"}));
+    const auto line = kubectl::printable(fmt::format("{} in the namespace {}: {}", model::defect_name(problem), ns,
                                                      api::string_at(problem, {"message"})));
-    if (model::is_accepted(problem, scenario.accepted_problems)) {
+    const auto reason = api::string_at(problem, {"reason"});
+    const auto key = fmt::format("{}/{}", ns, object);
+    const bool is_by_design = reason == codes::no_endpoints || reason == codes::not_listening
+                                  ? unready.services.contains(key) || unready.pods.contains(key)
+                                  : !is_defect && !is_logged && unready.pods.contains(key);
+    if (is_by_design || model::is_accepted(problem, scenario.accepted_problems)) {
       notes.insert("Accepted: " + line);
       return false;
     }
-    defects.insert(line);
-    return true;
+    if (is_defect)
+      defects.insert(line);
+    else if (is_logged && (ongoing_errors.contains(line) || still_logs_errors(ns, object)))
+      ongoing_errors.insert(line);
+    else if (is_cause)
+      remaining.insert(line);
+    return is_defect;
+  }
+
+  [[nodiscard]] std::string doubt_text() const {
+    if (!error.empty() || ongoing_errors.empty()) return error;
+    return fmt::format("'troupe inspect why' reports {}. If that is harmless, list RepeatedErrors in 'acceptProblems'",
+                       text::join(ongoing_errors, "; "));
   }
 
   void probe_endpoints() try {
@@ -84,12 +113,14 @@ struct defect_search {
     static const std::set<std::string_view> kinds{"cronjob", "daemonset", "deployment",
                                                   "ingress", "service",   "statefulset"};
     for (const auto& problem : diagnose(ns)) {
-      if (add(problem, ns)) continue;
+      if (add(problem, ns, true)) continue;
       // A scan shows one cause for each object, so a trace of a fault can hide a defect.
       for (const auto object : api::string_list(api::find(problem, {"affected"})))
         if (kinds.contains(object.substr(0, object.find('/'))))
-          for (const auto& reason : diagnose(ns, object))
-            add(reason, ns);
+          for (auto& reason : diagnose(ns, object)) {
+            reason.as_object()["affected"] = api::list_at(problem, {"affected"});
+            add(reason, ns, false);
+          }
     }
   }
 
@@ -109,33 +140,37 @@ struct defect_search {
 
 /// Adds the check that fails if `troupe inspect why` finds a lasting defect in the namespaces.
 void add_final_diagnosis(model::run_result& result, const target_cluster& cluster, const model::scenario& scenario,
-                         const std::set<std::string>& namespaces) {
+                         const std::set<std::string>& namespaces, const model::unready_objects& unready) {
   // A pod without a readiness probe may still be starting.
   constexpr std::uint64_t grace_ms = 15'000;
   const auto deadline = now_ms() + static_cast<std::int64_t>(std::min(grace_ms, scenario.converge_ms));
   for (;;) {
     const bool is_last = now_ms() >= deadline;
-    defect_search search{cluster, scenario};
+    defect_search search{cluster, scenario, unready};
     for (const auto& ns : namespaces)
       search.scan(ns);
     search.probe_endpoints();
-    if ((!search.failure_text().empty() || !search.error.empty()) && !is_last && wait_until(now_ms() + 1'000)) continue;
+    if ((!search.failure_text().empty() || !search.doubt_text().empty()) && !is_last && wait_until(now_ms() + 1'000))
+      continue;
     result.interrupted = interrupted();
     if (result.interrupted) return;
     result.notes.insert(result.notes.end(), search.notes.begin(), search.notes.end());
-    auto& check = result.checks.emplace_back(model::check_result{.name = "final diagnosis", .doubt = search.error});
+    auto& check =
+        result.checks.emplace_back(model::check_result{.name = "final diagnosis", .doubt = search.doubt_text()});
+    result.remaining_problems.assign(search.remaining.begin(), search.remaining.end());
     check.failure = search.failure_text();
     check.failed_probes = check.failure.empty() ? 0 : 1;
-    check.probes.push_back({result.duration_ms, check.failure});
+    if (check.doubt.empty() || !check.failure.empty()) check.probes.push_back({result.duration_ms, check.failure});
     return;
   }
 }
 
 /// Returns why the pods that `next` may restart are not known to have recovered, or an empty string.
-std::string damage_before(const model::fault& next, const target_cluster& cluster, const model::scenario& scenario) {
+std::string damage_before(const model::fault& next, const target_cluster& cluster, const model::scenario& scenario,
+                          const model::unready_objects& unready) {
   constexpr int attempts_max = 3;
   for (int attempt = 1;; ++attempt) {
-    defect_search search{cluster, scenario};
+    defect_search search{cluster, scenario, unready};
     search.scan_targets(next);
     if (search.defects.empty() && search.error.empty()) return {};
     if (attempt < attempts_max && wait_until(now_ms() + 1'000)) continue;
@@ -181,21 +216,13 @@ public:
     result_.seed = seed;
     try {
       application_.install();
-      await_readiness();
-      origin_ms_ = now_ms();
-      const injector faults(cluster_, scenario_.fault_namespaces(), seed, origin_ms_);
-      inject_faults(faults);
-      if (!interrupted()) await_settling();
-      evaluate_checks();
-      for (auto& each : result_.events)
-        faults.conclude(each);
-      add_image_results();
-      check_for_defects();
+      if (await_readiness()) test_faults();
     } catch (const command_error& error) {
       result_.interrupted = interrupted();
       if (!result_.interrupted) result_.error = error.what();
     }
-    if (diagnosis_.valid() && (result_.outcome() == model::verdict::failed || !result_.error.empty())) {
+    const bool was_unsteady = origin_ms_ == 0 && !result_.interrupted;
+    if (diagnosis_.valid() && (result_.outcome() == model::verdict::failed || !result_.error.empty() || was_unsteady)) {
       auto found = diagnosis_.get();
       result_.diagnosis = std::move(found.text);
       result_.problems = std::move(found.problems);
@@ -204,17 +231,45 @@ public:
   }
 
 private:
-  [[nodiscard]] model::app_state read_state() const {
-    return model::state_of({.deployments = application_.list("apis/apps/v1", "deployments"),
-                            .stateful_sets = application_.list("apis/apps/v1", "statefulsets"),
-                            .daemon_sets = application_.list("apis/apps/v1", "daemonsets"),
-                            .jobs = application_.list("apis/batch/v1", "jobs"),
-                            .services = application_.list("api/v1", "services"),
-                            .pods = application_.list("api/v1", "pods")});
+  void test_faults() {
+    auto not_checked = describe_limits();
+    for (auto& each : samplers_)
+      each.begin_measuring();
+    origin_ms_ = now_ms();
+    const injector faults(cluster_, scenario_.fault_namespaces(), result_.seed, origin_ms_);
+    inject_faults(faults);
+    if (!interrupted()) await_settling();
+    evaluate_checks();
+    for (auto& each : result_.events)
+      faults.conclude(each);
+    add_image_results();
+    check_for_defects();
+    not_checked.push_back(fmt::format("Failures that begin more than {} after the recovery (see 'settle')",
+                                      model::seconds_text(result_.settled_ms.value_or(0))));
+    if (result_.outcome() == model::verdict::passed) result_.not_checked = std::move(not_checked);
+  }
+
+  [[nodiscard]] std::vector<std::string> describe_limits() const {
+    model::object_list services;
+    services.reserve(scenario_.checks.size());
+    for (const auto& check : scenario_.checks)
+      services.push_back(checked_service(cluster_, check, scenario_.ns).object());
+    return model::unchecked_parts(scenario_, read_objects(), services);
+  }
+
+  [[nodiscard]] model::app_objects read_objects() const {
+    return {.deployments = application_.list("apis/apps/v1", "deployments"),
+            .stateful_sets = application_.list("apis/apps/v1", "statefulsets"),
+            .daemon_sets = application_.list("apis/apps/v1", "daemonsets"),
+            .jobs = application_.list("apis/batch/v1", "jobs"),
+            .services = application_.list("api/v1", "services"),
+            .pods = application_.list("api/v1", "pods")};
   }
 
   [[nodiscard]] std::string read_baseline() try {
-    before_ = read_state();
+    auto objects = read_objects();
+    unready_ = accept_unready(objects, scenario_.unready_pods);
+    before_ = state_of(objects);
     return state_problems(before_, before_);
   } catch (const command_error& error) {
     return error.what();
@@ -225,6 +280,7 @@ private:
     model::app_objects objects;
     objects.jobs = application_.list("apis/batch/v1", "jobs");
     objects.pods = application_.list("api/v1", "pods");
+    accept_unready(objects, scenario_.unready_pods);
     history_.observe(state_of(objects), now_ms() - origin_ms_);
     return {};
   } catch (const command_error& error) {
@@ -233,7 +289,10 @@ private:
 
   /// A restart between two probes counts as a failure, even if both find the pod ready.
   [[nodiscard]] std::string probe_workloads() try {
-    auto state = read_state();
+    auto objects = read_objects();
+    // A Service that had a ready pod before the faults needs one afterwards, so only the pods are updated.
+    unready_.pods = accept_unready(objects, scenario_.unready_pods).pods;
+    auto state = state_of(objects);
     settle_ms_ = settle_time_ms(before_, state, scenario_.settle_ms);
     auto problem = state_problems(before_, state);
     if (problem.empty() && latest_) problem = pod_changes(*latest_, state);
@@ -302,26 +361,55 @@ private:
       if (check.only_after == only_after) samplers_.emplace_back(cluster_, check, scenario_.ns);
   }
 
-  void await_readiness() {
+  /// Returns why the application is not ready. If it is ready only at times, the result gets a doubt instead.
+  [[nodiscard]] std::string await_steady_checks(std::int64_t began_ms, std::int64_t deadline_ms) {
+    const auto window_ms = static_cast<std::int64_t>(
+        std::min<std::uint64_t>(scenario_.settle_ms.value_or(model::default_settle_ms), model::baseline_ms_max));
+    deadline_ms += window_ms;
+    std::vector<std::string> doubts;
+    const auto find_problem = [&]() -> std::string {
+      doubts.clear();
+      auto found = check_problem(began_ms);
+      for (const auto& each : samplers_) {
+        const auto baseline = model::assess_baseline(each.probes(0), window_ms, now_ms());
+        if (baseline.doubt.empty() || (!baseline.has_relapsed && !found.empty())) continue;
+        doubts.push_back(
+            fmt::format("the check \"{}\" does not pass steadily: {}", each.wanted().name, baseline.doubt));
+        if (baseline.has_relapsed && baseline.steady_at_ms > deadline_ms) return {}; // More waiting cannot help.
+      }
+      if (!found.empty()) return found;
+      return doubts.empty() ? read_baseline() : doubts.front(); // Operators create pods late.
+    };
+    auto problem = await_no(find_problem, deadline_ms);
+    if (doubts.empty() || must_stop()) return problem;
+    result_.doubts = doubts;
+    add_doubt("no fault was injected; fix the application or the check, look for a NetworkPolicy that drops the "
+              "check's requests, or raise 'ready'");
+    return {};
+  }
+
+  /// Returns whether the faults can start.
+  [[nodiscard]] bool await_readiness() {
     fmt::print(stderr, "Waiting for the application to pass its checks\n");
     const auto began = now_ms(), deadline = began + static_cast<std::int64_t>(scenario_.ready_ms);
     auto problem = await_no([&] { return read_baseline(); }, deadline);
     if (problem.empty()) {
       start_checks(false);
-      problem = await_no([&] { return check_problem(began); }, deadline);
+      problem = await_steady_checks(began, deadline);
+    } else if (problem.ends_with(" is not ready")) {
+      problem += ". If a pod is unready by design, list its labels in 'acceptUnready'";
     }
-    if (problem.empty()) problem = await_no([&] { return read_baseline(); }, deadline); // Operators create pods late.
     if (interrupted()) throw command_error("interrupted before the first fault");
-    if (!problem.empty()) {
+    if (!problem.empty() || !result_.doubts.empty()) {
       diagnose_final_state();
+      if (problem.empty()) return false;
       throw command_error("the application is not ready before the first fault: " + problem);
     }
     application_.verify_images();
     const bool installs = !scenario_.manifests.empty() || !scenario_.setup.empty();
     std::ranges::copy(before_.held_updates, std::back_inserter(installs ? result_.doubts : result_.notes));
     if (!scenario_.faults.empty()) watch_sticky_services();
-    for (auto& each : samplers_)
-      each.begin_measuring();
+    return true;
   }
 
   void watch_sticky_services() {
@@ -345,7 +433,7 @@ private:
       const auto due_ms = origin_ms_ + static_cast<std::int64_t>(fault.at_ms);
       if (can_hide_damage(scenario_.faults, started.size())) {
         watch_until(due_ms - diagnosis_lead_ms);
-        if (!interrupted()) add_doubt(damage_before(fault, cluster_, scenario_));
+        if (!interrupted()) add_doubt(damage_before(fault, cluster_, scenario_, unready_));
       }
       watch_until(due_ms);
       if (!interrupted()) started.push_back(std::async(std::launch::async, [&] { return faults.inject(fault); }));
@@ -363,7 +451,10 @@ private:
   }
 
   [[nodiscard]] model::check_result result_of(const sampler& check) const {
-    return evaluate(check.wanted(), check.probes(origin_ms_), causes_, phases_);
+    auto out = evaluate(check.wanted(), check.probes(origin_ms_), causes_, phases_);
+    if (!scenario_.faults.empty())
+      discount_unsteady(out, check.wanted(), static_cast<std::int64_t>(scenario_.faults.front().at_ms));
+    return out;
   }
 
   void await_settling() {
@@ -425,8 +516,6 @@ private:
                         std::back_inserter(result_.doubts));
     for (auto& each : endpoint_watches_)
       add_doubt(each.finish(origin_ms_, causes_, phases_));
-    for (const auto& each : scenario_.checks)
-      if (each.type == model::check_type::command) add_doubt(model::pipeline_doubt(each.target));
     if (auto warning = late_probe_warning(before_, settle_ms_); !warning.empty())
       result_.notes.push_back(std::move(warning));
     std::ranges::move(history_.hidden_failures(causes_), std::back_inserter(result_.doubts));
@@ -434,7 +523,7 @@ private:
 
   void check_for_defects() {
     if (!result_.settled_ms || result_.interrupted || result_.outcome() == model::verdict::failed) return;
-    add_final_diagnosis(result_, cluster_, scenario_, application_.namespaces());
+    add_final_diagnosis(result_, cluster_, scenario_, application_.namespaces(), unready_);
     if (result_.outcome() == model::verdict::failed) diagnose_final_state();
   }
 
@@ -456,6 +545,7 @@ private:
   model::run_result result_;
   model::app_state before_;
   std::optional<model::app_state> latest_; ///< Only the thread that probes the workloads uses it, until it stops.
+  model::unready_objects unready_;         ///< That thread also has this to itself while it runs.
   model::workload_history history_;        ///< One sampler at a time writes to it.
   std::atomic<std::int64_t> settle_ms_ = 0;
   std::list<sampler> samplers_;

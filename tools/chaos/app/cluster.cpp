@@ -4,6 +4,7 @@
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/diagnostics/chaos/app/coverage.hpp"
+#include "policies/diagnostics/chaos/app/pipeline.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/app/run_clock.hpp"
@@ -181,7 +182,9 @@ std::vector<int> processes_with(std::string_view variable) {
 } // namespace
 
 std::vector<std::string> user_command(const std::string& run_id, const std::string& script) {
-  return {"env", run_variable(run_id), "/bin/sh", "-ec", script, "sh"};
+  auto out = model::shell_command(script);
+  out.insert(out.begin(), {"env", run_variable(run_id)});
+  return out;
 }
 
 bool kill_user_commands(const std::string& run_id) {

@@ -10,6 +10,8 @@ class checked_service {
 public:
   checked_service(const target_cluster& cluster, model::check wanted, const std::string& default_ns);
 
+  /// The Service, which is empty if the check reaches none.
+  [[nodiscard]] const api::json::object& object() const { return service_; }
   /// Whether session affinity or topology settings can keep the check away from some pods.
   [[nodiscard]] bool is_sticky() const;
   /// Returns the pod's name for each ready address. The result is empty if the check reaches no Service.

@@ -50,19 +50,23 @@ sampler::sampler(const target_cluster& cluster, model::check wanted, const std::
           ? cluster.shell(wanted_.target)
           : troupe_command({"kubectl", "wait", "--timeout=0", "--namespace", wanted_.ns.empty() ? ns : wanted_.ns,
                             "--for", wanted_.condition, wanted_.target});
-  repeat([&cluster, command, timeout_ms = wanted_.timeout_ms] { return error_of(cluster.run(command, timeout_ms)); });
+  repeat([&cluster, command, timeout_ms = wanted_.timeout_ms] { return error_of(cluster.run(command, timeout_ms)); },
+         wanted_.only_after ? 0 : model::baseline_probes_min);
 }
 
 sampler::sampler(model::check wanted, probe_function probe) : wanted_(std::move(wanted)) { repeat(std::move(probe)); }
 
-void sampler::repeat(probe_function probe) {
-  thread_ = std::jthread([this, probe = std::move(probe)](const std::stop_token& stop) {
+void sampler::repeat(probe_function probe, std::int64_t quick_passes) {
+  thread_ = std::jthread([this, quick_passes, probe = std::move(probe)](const std::stop_token& stop) {
+    std::int64_t passes = 0;
     for (auto due = now_ms(); wait_until(due, stop);) {
       const auto began = now_ms();
       auto error = probe();
+      if (error.empty()) ++passes;
+      const bool is_quick = error.empty() && passes < quick_passes;
       // Ctrl-C also kills the command, which is not the application's fault.
       if (!interrupted()) add({began, std::move(error), now_ms() - began});
-      due = began + static_cast<std::int64_t>(wanted_.every_ms);
+      due = is_quick ? began : began + static_cast<std::int64_t>(wanted_.every_ms);
     }
   });
 }

@@ -34,7 +34,8 @@ public:
   [[nodiscard]] std::vector<model::probe> probes(std::int64_t origin_ms) const;
 
 private:
-  void repeat(probe_function probe);
+  /// The first `quick_passes` probes that pass follow each other without the usual interval.
+  void repeat(probe_function probe, std::int64_t quick_passes = 0);
   void read_http_results();
   void add(model::probe result);
 

@@ -20,8 +20,16 @@ std::string_view verdict_text(const run_result& run) {
   return run.outcome() == verdict::passed ? "passed" : run.outcome() == verdict::failed ? "failed" : "inconclusive";
 }
 
+std::string_view verdict_remark(const run_result& run) {
+  if (run.interrupted) return " (interrupted)";
+  if (run.outcome() != verdict::passed) return "";
+  if (run.events.empty()) return " (no fault was tested)";
+  return run.remaining_problems.empty() ? "" : " (but 'troupe inspect why' still reports problems)";
+}
+
 std::string result_text(const check_result& check) {
   if (!check.failure.empty()) return check.failure;
+  if (!check.doubt.empty() && check.probes.empty()) return check.doubt;
   if (!check.doubt.empty()) return fmt::format("{}, but {}", check.summary(), check.doubt);
   return check.summary() + (check.recovery_ms > 0 ? ", recovered within " + seconds_text(check.recovery_ms) : "");
 }
@@ -71,6 +79,8 @@ api::json::array text_array(const std::vector<std::string>& lines) {
 std::vector<std::pair<std::string, std::string>> closing_sections(const run_result& run) {
   std::vector<std::pair<std::string, std::string>> out{
       {"Evidence", text::join(evidence_lines(run), "\n")},
+      {"Still reported by 'troupe inspect why'", text::join(run.remaining_problems, "\n")},
+      {"Not checked", text::join(run.not_checked, "\n")},
       {"Not proven", run.error.empty() ? text::join(run.inconclusive_reasons(), "\n") : ""},
       {"Problems in the cluster during the failure", run.diagnosis}};
   std::erase_if(out, [](const auto& each) { return each.second.empty(); });
@@ -130,6 +140,8 @@ api::json::object run_document(const run_result& run) {
           {"result", verdict_text(run)},
           {"durationMs", run.duration_ms},
           {"notProven", text_array(run.inconclusive_reasons())},
+          {"notChecked", text_array(run.not_checked)},
+          {"remainingProblems", text_array(run.remaining_problems)},
           {"settledMs", run.settled_ms ? api::json::value(*run.settled_ms) : api::json::value()},
           {"notes", text_array(run.notes)},
           {"podChanges", run.pod_changes},
@@ -186,10 +198,7 @@ std::string timeline_of(const run_result& run) {
 } // namespace
 
 std::string app_text(const std::string& scenario, const run_result& run) {
-  auto out = fmt::format("{}, seed {}: {}{}\n", scenario, run.seed, verdict_text(run),
-                         run.interrupted                                          ? " (interrupted)"
-                         : run.events.empty() && run.outcome() == verdict::passed ? " (no fault was tested)"
-                                                                                  : "");
+  auto out = fmt::format("{}, seed {}: {}{}\n", scenario, run.seed, verdict_text(run), verdict_remark(run));
   if (!run.error.empty()) out += fmt::format("  ERROR   {}\n", run.error);
   for (const auto& each : run.checks)
     out += fmt::format("  {}  {}: {}\n{}",
@@ -228,6 +237,10 @@ std::string app_junit(const std::string& scenario, const app_runs& runs) {
         cases.emplace_back(test_case{.name = fmt::format("all faults were injected (seed {})", run.seed)});
     injection.error = text::join(run.inconclusive_reasons(), "\n");
     injection.output = run.error.empty() ? text::join(evidence_lines(run), "\n") : run.diagnosis;
+    for (const auto& each : run.remaining_problems)
+      injection.output += "\nStill reported by 'troupe inspect why': " + each;
+    for (const auto& each : run.not_checked)
+      injection.output += "\nNot checked: " + each;
   }
   return junit_of(scenario, cases);
 }

@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/app/defects.hpp"
 #include "policies/diagnostics/why/codes.hpp"
+#include "policies/diagnostics/why/log_errors.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -41,10 +42,26 @@ bool is_defect(const api::json::value& problem) {
          detail != inspection::details::headless_service && !detail.starts_with(inspection::details::logged);
 }
 
-bool is_accepted(const api::json::value& problem, const std::vector<std::string>& accepted) {
-  return std::ranges::any_of(accepted, [&](const std::string& each) {
-    return each == api::string_at(problem, {"reason"}) || each == defect_name(problem);
+bool is_logged_problem(const api::json::value& problem) {
+  const auto detail = api::string_at(problem, {"detail"});
+  return !api::bool_at(problem, {"notice"}) &&
+         (detail == inspection::details::logged || detail == inspection::details::logged_symptom);
+}
+
+bool has_logged_error(std::string_view log) {
+  return std::ranges::any_of(inspection::parse_logged_lines(log), [](const inspection::logged_line& line) {
+    return !inspection::final_errors(std::vector<inspection::logged_line>(1, line)).empty();
   });
+}
+
+bool is_accepted(const api::json::value& problem, const std::vector<std::string>& accepted) {
+  std::set<std::string> names{std::string(api::string_at(problem, {"reason"})), defect_name(problem)};
+  if (is_logged_problem(problem)) {
+    names.emplace(inspection::codes::repeated_errors);
+    for (const auto& object : api::strings_at(problem, {"affected"}))
+      names.insert(fmt::format("{} {}", inspection::codes::repeated_errors, object));
+  }
+  return std::ranges::any_of(accepted, [&](const std::string& each) { return names.contains(each); });
 }
 
 std::string defect_name(const api::json::value& problem) {

@@ -1,13 +1,14 @@
 #include "policies/diagnostics/chaos/app/scenario.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/api/selector.hpp"
 #include "policies/diagnostics/chaos/app/defects.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
 #include "policies/diagnostics/chaos/reader.hpp"
+#include "policies/diagnostics/why/codes.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 namespace troupe::policies::chaos::app {
 
@@ -28,6 +29,17 @@ reader::field selector_field(reader& r, std::string& to) {
     if (!v.is_object()) return r.text(to)(path, v);
     for (const auto& label : v.get_object())
       to += fmt::format("{}{}={}", to.empty() ? "" : ",", std::string_view(label.key()), scalar_text(label.value()));
+  };
+}
+
+reader::field selectors_field(reader& r, std::vector<std::string>& to) {
+  return [&](const std::string& path, const json::value& v) {
+    const reader::field item = [&](const std::string& at, const json::value& each) {
+      selector_field(r, to.emplace_back())(at, each);
+      if (const auto parsed = api::label_selector::parse(to.back()); !parsed || parsed->selects_everything())
+        r.fail(at, "is not a label selector such as role=standby");
+    };
+    v.is_array() ? r.list(item)(path, v) : item(path, v);
   };
 }
 
@@ -235,6 +247,7 @@ error_or<scenario> read_scenario(const documents::document& document) {
                         {"manifests", strings_field(r, out.manifests)},
                         {"setup", r.text(out.setup)}})},
        {"acceptProblems", strings_field(r, out.accepted_problems)},
+       {"acceptUnready", selectors_field(r, out.unready_pods)},
        {"run", r.duration(out.run_ms)},
        {"ready", r.duration(out.ready_ms)},
        {"converge", r.duration(out.converge_ms)},
@@ -245,7 +258,8 @@ error_or<scenario> read_scenario(const documents::document& document) {
   if (out.name.empty()) r.fail("name", "is missing");
   if (out.checks.empty()) r.fail("checks", "is missing", "add a check such as {http: \"http://web/\"}");
   for (const auto& each : out.accepted_problems)
-    if (!is_defect_reason(each.substr(0, each.find(' '))))
+    if (const auto reason = each.substr(0, each.find(' '));
+        !is_defect_reason(reason) && reason != inspection::codes::repeated_errors)
       r.fail("acceptProblems", fmt::format("has '{}', which is not a problem that fails a run", each),
              "write a reason and optionally an object, such as 'NoEndpoints service/web'");
   check_intervals(r, out);
@@ -263,18 +277,6 @@ json::object rewritten(json::object original, const scenario& reduced) {
   original["run"] = duration_text(reduced.duration_ms());
   original["app"].as_object()["directory"] = reduced.directory;
   return original;
-}
-
-std::string pipeline_doubt(std::string_view command) {
-  // The arguments must be plain or fully quoted, so that a pipe inside "$(...)" does not match.
-  const RE2 last_stage(R"re([^|]\|\s*(tee|cat|head|tail|wc|sort|uniq|cut|tr))re"
-                       R"re((?: (?:[^|;&()`"'\n]|"[^"]*"|'[^']*')*)?\s*$)re");
-  std::string filter;
-  if (command.find("pipefail") != command.npos || !RE2::PartialMatch(std::string(command), last_stage, &filter))
-    return {};
-  return fmt::format("A check ends with '| {}', which hides the exit status of the command before it. Remove that "
-                     "pipe, or test the output with grep",
-                     filter);
 }
 
 } // namespace troupe::policies::chaos::app

@@ -49,6 +49,7 @@ struct scenario {
   std::vector<fault> faults; ///< In the order of their start.
   std::vector<check> checks;
   std::vector<std::string> accepted_problems{}; ///< See `is_accepted`.
+  std::vector<std::string> unready_pods{};      ///< Label selectors of the pods that are unready by design.
 
   /// The time from the first probe until the wait for recovery begins. It is never shorter than the faults.
   [[nodiscard]] std::uint64_t duration_ms() const;
@@ -62,9 +63,5 @@ struct scenario {
 [[nodiscard]] error_or<scenario> read_scenario(const documents::document& document);
 /// Returns the scenario file `original` with the faults, duration and directory of `reduced`.
 [[nodiscard]] api::json::object rewritten(api::json::object original, const scenario& reduced);
-
-/// Explains why a check proves nothing if its command ends in a pipe to a filter that accepts any input, such as `tee`.
-/// Returns an empty string otherwise. `pipefail` is no alternative: it breaks `| grep -q`, and not every sh has it.
-[[nodiscard]] std::string pipeline_doubt(std::string_view command);
 
 } // namespace troupe::policies::chaos::app

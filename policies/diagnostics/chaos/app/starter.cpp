@@ -1,10 +1,12 @@
 #include "policies/diagnostics/chaos/app/starter.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/diagnostics/chaos/app/settling.hpp"
+#include "policies/proxy/interface/verdict.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
 #include <set>
 
 namespace troupe::policies::chaos::app {
@@ -75,6 +77,20 @@ std::int64_t replacement_seconds(const json::object& workload) {
   return out + start_seconds;
 }
 
+/// The source address of a check is not known yet, so only a rule that admits every address is certain to admit it.
+json::object without_restricted_rules(json::object policy) {
+  const auto is_everyone = [](const json::value& peer) {
+    return api::string_at(peer, {"ipBlock", "cidr"}) == "0.0.0.0/0" &&
+           api::list_at(peer, {"ipBlock", "except"}).empty();
+  };
+  json::array open;
+  for (const auto& rule : api::list_at(policy, {"spec", "ingress"}))
+    if (const auto& peers = api::list_at(rule, {"from"}); peers.empty() || std::ranges::any_of(peers, is_everyone))
+      open.push_back(rule);
+  api::set_at(policy, {"spec", "ingress"}, std::move(open));
+  return policy;
+}
+
 class starter_builder {
 public:
   explicit starter_builder(const json::object& app) : app_(app), ns_(api::string_at(app, {"namespace"})) {}
@@ -103,13 +119,15 @@ public:
         images_.emplace(api::string_at(container, {"image"}));
   }
 
-  /// All workloads must have been added.
+  void add_policy(const json::object& policy) {
+    policies_[namespace_of(policy)].push_back(without_restricted_rules(policy));
+  }
+
+  /// All workloads and NetworkPolicies must have been added.
   void add_service(const json::object& service) {
     const auto selector = api::label_selector::from_map(api::object_or_empty(service, {"spec", "selector"}));
-    const auto backend = std::ranges::find_if(workloads_, [&](const json::object* each) {
-      return namespace_of(*each) == namespace_of(service) &&
-             selector.matches(api::object_or_empty(*each, {"spec", "template", "metadata", "labels"}));
-    });
+    const auto backend =
+        std::ranges::find_if(workloads_, [&](const json::object* each) { return is_backend(service, *each); });
     if (selector.selects_everything() || api::string_at(service, {"spec", "type"}) == "ExternalName") return;
     if (backend == workloads_.end()) return warn(service, "has no check: it selects none of the workloads.");
     for (const auto& port : api::list_at(service, {"spec", "ports"}))
@@ -145,6 +163,27 @@ private:
     return own.empty() ? ns_ : own;
   }
 
+  [[nodiscard]] bool is_backend(const json::object& service, const json::object& workload) const {
+    return namespace_of(workload) == namespace_of(service) &&
+           api::label_selector::from_map(api::object_or_empty(service, {"spec", "selector"}))
+               .matches(api::object_or_empty(workload, {"spec", "template", "metadata", "labels"}));
+  }
+
+  /// Returns the NetworkPolicies that can drop a node's requests to some pod behind the port.
+  [[nodiscard]] std::vector<std::string> blocking_policies(const json::object& service, const json::value& port) const {
+    const auto own = policies_.find(namespace_of(service));
+    if (own == policies_.end()) return {};
+    const auto* target = api::find(port, {api::find(port, {"targetPort"}) ? "targetPort" : "port"});
+    for (const auto* workload : workloads_) {
+      if (!is_backend(service, *workload)) continue;
+      network_policy::pod_port to{.pod = corev1::pod(api::object_or_empty(*workload, {"spec", "template"}))};
+      for (const auto& container : template_containers(*workload))
+        to.number = std::max(to.number, container_port(container, target));
+      if (auto names = network_policy::policies_denying_nodes(to, own->second); !names.empty()) return names;
+    }
+    return {};
+  }
+
   void note(const json::object& object, std::string_view text) {
     notes_.push_back(fmt::format("{} {} {}", api::string_at(object, {"kind"}), object_name(object), text));
   }
@@ -176,6 +215,12 @@ private:
   void add_http_checks(const json::object& service, const json::value& port, const json::object& workload) {
     const auto* first = probe_request(workload, port, {"readinessProbe", "livenessProbe", "startupProbe"});
     const auto* liveness = probe_request(workload, port, {"livenessProbe"});
+    if (!first && guessed_scheme(port).empty()) return;
+    if (const auto names = blocking_policies(service, port); !names.empty())
+      return note(service,
+                  fmt::format("has no HTTP check for port {}: the NetworkPolicy {} may drop its requests. Check "
+                              "it with 'kubectl exec' in an allowed client.",
+                              api::int_at(port, {"port"}), troupe::text::join(names, ", ")));
     add_http_check(service, port, workload, first);
     if (first && liveness && probe_path(*first) != probe_path(*liveness))
       add_http_check(service, port, workload, liveness);
@@ -218,6 +263,7 @@ private:
   std::string_view ns_;
   std::vector<const json::object*> workloads_;
   std::set<const json::object*> checked_;
+  std::map<std::string_view, object_list> policies_; ///< By namespace
   std::set<std::string> images_;
   json::array faults_, checks_;
   std::vector<std::string> notes_, warnings_;
@@ -234,6 +280,8 @@ error_or<starter_scenario> derive_scenario(const object_list& objects, const jso
     if (const auto kind = api::string_at(each, {"kind"});
         kind == "Deployment" || kind == "StatefulSet" || kind == "DaemonSet")
       builder.add_workload(each);
+    else if (kind == "NetworkPolicy")
+      builder.add_policy(each);
   for (const auto& each : objects)
     if (api::string_at(each, {"kind"}) == "Service") builder.add_service(each);
   return builder.finish();

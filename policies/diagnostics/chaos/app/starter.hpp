@@ -10,8 +10,8 @@ struct starter_scenario {
   std::vector<std::string> warnings{}; ///< The notes that describe probable errors in the application.
 };
 
-/// Derives a first scenario from the workloads and Services among `objects`, which need a `kind`. `app` becomes the
-/// scenario's `app`, and its `namespace` applies to objects without one.
+/// Derives a first scenario from the workloads, Services and NetworkPolicies among `objects`, which need a `kind`.
+/// `app` becomes the scenario's `app`, and its `namespace` applies to objects without one.
 [[nodiscard]] error_or<starter_scenario> derive_scenario(const object_list& objects, const api::json::object& app);
 
 } // namespace troupe::policies::chaos::app

@@ -201,7 +201,7 @@ std::vector<std::string> run_result::inconclusive_reasons() const {
       out.push_back(fmt::format("{}: {}", each.text(), reason));
   for (const auto& each : checks)
     if (!each.doubt.empty()) out.push_back(fmt::format("{}: {}", each.name, each.doubt));
-  if (!settled_ms && !has_failed_check(*this))
+  if (out.empty() && !settled_ms && !has_failed_check(*this))
     out.emplace_back("too few probes finished to show that the application settled");
   return out;
 }
@@ -216,6 +216,39 @@ std::vector<event> as_causes(std::vector<event> events, const std::vector<fault>
     if (faults.at(i).type == fault_type::kill || faults.at(i).type == fault_type::remove)
       events[i].to_ms = events[i].from_ms;
   return events;
+}
+
+check_baseline assess_baseline(const std::vector<probe>& probes, std::int64_t window_ms, std::int64_t now_ms) {
+  constexpr std::int64_t relapse_ms_min = 3'000;
+  const auto has_failed = [](const probe& each) { return !each.error.empty(); };
+  const auto first_pass = std::ranges::find_if_not(probes, has_failed);
+  if (first_pass == probes.end()) return {.doubt = "no probe has passed"};
+  const auto streak = std::find_if(probes.rbegin(), probes.rend(), has_failed).base();
+  const auto passes = probes.end() - streak;
+  const auto since_ms = passes > 0 ? streak->at_ms : probes.back().at_ms;
+  check_baseline out{.has_relapsed = streak != first_pass};
+  auto needed_ms = passes < baseline_probes_min ? baseline_ms_max : window_ms;
+  if (out.has_relapsed) needed_ms = std::max({relapse_ms_min, 2 * window_ms, 3 * (since_ms - first_pass->at_ms)});
+  out.steady_at_ms = since_ms + needed_ms;
+  if (passes > 0 && now_ms >= out.steady_at_ms) return out;
+  out.doubt = out.has_relapsed ? fmt::format("{} of {} probes failed without a fault: {}",
+                                             std::count_if(first_pass, probes.end(), has_failed),
+                                             probes.end() - first_pass, std::prev(streak)->error)
+                               : "it has passed for only " + seconds_text(now_ms - since_ms);
+  return out;
+}
+
+void discount_unsteady(check_result& result, const check& wanted, std::int64_t first_fault_ms) {
+  const auto early = std::ranges::find_if(result.probes, [&](const probe& each) {
+    const auto took_ms = wanted.type == check_type::http ? static_cast<std::int64_t>(wanted.timeout_ms) : each.took_ms;
+    return !each.error.empty() && each.at_ms + took_ms < first_fault_ms;
+  });
+  if (early == result.probes.end()) return;
+  result.doubt =
+      fmt::format("it already failed at {}, before the first fault: {}", seconds_text(early->at_ms), early->error);
+  result.exceeds_limit = true;
+  result.failure.clear();
+  result.possible_causes.clear();
 }
 
 std::int64_t relapse_settle_ms(const std::vector<probe>& probes, const std::vector<event>& events) {

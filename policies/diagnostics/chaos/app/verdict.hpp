@@ -51,6 +51,9 @@ struct run_result {
   std::vector<std::string> doubts{}; ///< Gaps in the evidence that belong to no single check, fault or image.
   std::vector<std::string> notes{};  ///< Limits of the verdict that do not change it.
 
+  std::vector<std::string> not_checked{};        ///< What a pass does not show.
+  std::vector<std::string> remaining_problems{}; ///< `troupe inspect why` reports them, but they do not fail the run.
+
   /// Returns everything that keeps the run from passing, other than failed checks.
   [[nodiscard]] std::vector<std::string> inconclusive_reasons() const;
   [[nodiscard]] verdict outcome() const;
@@ -70,6 +73,23 @@ struct run_phases {
 /// Both lists are in the order of their start.
 [[nodiscard]] check_result evaluate(const check& wanted, std::vector<probe> probes, const std::vector<event>& events,
                                     const run_phases& phases);
+
+inline constexpr std::int64_t baseline_ms_max = 5'000, baseline_probes_min = 3;
+
+/// How a check behaves before the first fault.
+struct check_baseline {
+  std::string doubt{};           ///< Empty if it passes steadily.
+  bool has_relapsed = false;     ///< It has failed after it had passed.
+  std::int64_t steady_at_ms = 0; ///< It cannot become steady earlier.
+};
+
+/// A check must pass for `window_ms`. After a relapse, it must pass three times as long as it was unsteady, so that a
+/// series of lucky probes does not start the faults.
+[[nodiscard]] check_baseline assess_baseline(const std::vector<probe>& probes, std::int64_t window_ms,
+                                             std::int64_t now_ms);
+
+/// Makes the result inconclusive if a probe failed too early for the first fault to be the cause.
+void discount_unsteady(check_result& result, const check& wanted, std::int64_t first_fault_ms);
 
 /// Returns how long a check must keep passing if it has passed after the faults and then failed again.
 [[nodiscard]] std::int64_t relapse_settle_ms(const std::vector<probe>& probes, const std::vector<event>& events);

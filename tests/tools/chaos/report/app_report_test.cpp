@@ -33,12 +33,14 @@ TEST(app_report, every_format_has_the_evidence_and_its_gaps) {
   auto runs = failed_app_run();
   runs[0].checks.clear();
   runs[0].images = {{.name = "web:1", .id = "sha256:12", .pods = {"shop/web-0"}}, {.name = "db:1", .error = "unused"}};
+  runs[0].not_checked = {"The worker"};
+  runs[0].remaining_problems = {"LookupFailed"};
   runs[0].pod_changes = "Pod shop/web-0 restarted once";
   for (const auto& report : {app_text("shop", runs[0]), app_junit("shop", runs), app_page({}, runs),
                              api::json::serialize(app_document("shop", runs, {}))}) {
-    EXPECT_THAT(report,
-                testing::AllOf(HasSubstr("2 processes stopped"), HasSubstr("sha256:12"), HasSubstr("restarted once"),
-                               HasSubstr("the image db:1 was not tested: unused")));
+    EXPECT_THAT(report, testing::AllOf(HasSubstr("2 processes stopped"), HasSubstr("sha256:12"),
+                                       HasSubstr("restarted once"), HasSubstr("the image db:1 was not tested: unused"),
+                                       HasSubstr("The worker"), HasSubstr("LookupFailed")));
   }
   EXPECT_THAT(app_junit("shop", runs), HasSubstr(R"(failures="0" errors="1")"));
 }

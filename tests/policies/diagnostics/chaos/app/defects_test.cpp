@@ -23,5 +23,15 @@ TEST(app_defects, a_late_restart_of_the_same_pods_can_hide_damage) {
   EXPECT_FALSE(after_kill({.at_ms = 30'000, .pods = "app=web"}));
 }
 
+TEST(app_defects, logged_errors_are_accepted_by_their_workload) {
+  const auto problem = api::parse_or_null(
+      R"({"reason": "WrongAddress", "detail": "Logged", "object": "pod/a-1", "affected": ["deployment/a"]})");
+  EXPECT_TRUE(is_logged_problem(problem));
+  EXPECT_TRUE(is_accepted(problem, {"RepeatedErrors deployment/a"}));
+  EXPECT_FALSE(is_accepted(problem, {"RepeatedErrors deployment/b"}));
+  EXPECT_TRUE(has_logged_error("FATAL: the consumer died\n1\n2\n3\n4\n5\n6\n"));
+  EXPECT_FALSE(has_logged_error("connected\n"));
+}
+
 } // namespace
 } // namespace troupe::policies::chaos::app

@@ -1,14 +1,64 @@
-#include "policies/diagnostics/chaos/app/scenario.hpp"
+#include "policies/diagnostics/chaos/app/pipeline.hpp"
+#include "policies/text/strings.hpp"
+#include <cstdlib>
 #include <gtest/gtest.h>
+#include <random>
+#include <sys/wait.h>
 
 namespace troupe::policies::chaos::app {
+namespace {
 
-TEST(pipeline_doubt, finds_a_last_stage_that_cannot_fail) {
-  for (const auto* command : {"curl -f web | tee \"$LOG\"", "./check|tail -1\n", "a | grep b | cat"})
-    EXPECT_NE(pipeline_doubt(command), "") << command;
-  for (const auto* command : {"a | tee log | grep -q ok", "test \"$(a | wc -l)\" = 3", "a | tee log\ngrep ok log",
-                              "set -o pipefail; a | tee log", "a | troupe kubectl diff -f -", "a || cat file"})
-    EXPECT_EQ(pipeline_doubt(command), "") << command;
+int script_status(const std::string& script) {
+  std::string line = "exec >/dev/null 2>&1;";
+  for (const auto& word : shell_command(script))
+    line.append(" '").append(troupe::text::replace_all(word, "'", R"('\'')")).append("'");
+  const int status = std::system(line.c_str());
+  return WEXITSTATUS(status);
 }
 
+TEST(app_pipeline, neither_a_filter_nor_a_broken_pipe_hides_a_failure) {
+  for (const auto* script : {"false | sed p", "false|cat|cat && true", "x=$(false | cat)", "{ false; true; } | cat",
+                             "yes | head -1; false", "! yes | grep -q y", "false | yes | head -1", "yes | false",
+                             "(seq 99999; false) | head -1", "eval 'false | cat'"})
+    EXPECT_EQ(script_status(script), 1) << script;
+}
+
+TEST(app_pipeline, a_broken_pipe_is_tolerated_with_any_status) {
+  for (const auto* script :
+       {"yes|cat|head -1", "seq 99999 | grep -q 1 && true", "(yes || exit 23) | head -1", "x=\"$(yes | head -1)\"",
+        "x=`yes | head -1`", "f() { yes 2>&1 |\n head -1; }; f", "for i in 1; do yes; done | head -1",
+        "if (true) then yes | head -1; fi", "false | cat || true"})
+    EXPECT_EQ(script_status(script), 0) << script;
+}
+
+TEST(app_pipeline, other_bars_keep_their_meaning) {
+  for (const std::string script : {"test 'a|b' = a\\|b", "x=\"'|\"; test ${#x} = 2", "test $(((1|2)|4)) = 7",
+                                   "x=${u:-a|b}; test ${#x} = 3", "case b in c|d) false;; (a|b) yes | head -1;; esac",
+                                   "true >|/dev/null # it's | no pipe", "cat <<'END' | grep -x a.b\na|b\nEND"})
+    EXPECT_EQ(script_status(script + "\nyes | head -1"), 0) << script;
+}
+
+TEST(app_pipeline, any_input_keeps_its_characters) {
+  const std::vector<std::string> tokens{"|", "(",  ")",  "$(", "${", "}",   "{ ", "'",     "\"",    "`",
+                                        ";", "\\", "\n", "<<", "#",  "[[ ", "a ", "case ", "esac ", "&"};
+  std::mt19937 generator(1);
+  for (int i = 0; i < 5'000; ++i) {
+    std::string script = "a|";
+    for (auto count = generator() % 12; count > 0; --count)
+      script += tokens[generator() % tokens.size()];
+    const auto command = shell_command(script);
+    std::size_t kept = 0;
+    for (const char each : command.back())
+      if (kept < script.size() && script[kept] == each) ++kept;
+    ASSERT_EQ(kept, script.size()) << script;
+  }
+}
+
+TEST(app_pipeline, finds_pipes_in_another_shell) {
+  EXPECT_TRUE(has_nested_pipeline("kubectl exec a -- sh -ec 'wget b | cat'"));
+  for (const auto* script : {"sh -c 'a || b' | jq '.a | .b'", "sh -c \"set -o pipefail; a | b\""})
+    EXPECT_FALSE(has_nested_pipeline(script)) << script;
+}
+
+} // namespace
 } // namespace troupe::policies::chaos::app

@@ -61,5 +61,31 @@ TEST(app_starter, the_liveness_path_has_its_own_check) {
   EXPECT_THAT(starter.warnings, testing::ElementsAre(testing::HasSubstr("180s")));
 }
 
+TEST(app_starter, http_checks_respect_network_policies) {
+  const auto has_http_check = [](const std::string& policy) {
+    const auto manifests = R"(
+- {kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80, targetPort: main}]}}
+- kind: Deployment
+  metadata: {name: web}
+  spec:
+    selector: {matchLabels: {app: web}}
+    template: {metadata: {labels: {app: web}}, spec: {containers: [{ports: [{name: main, containerPort: 8080}]}]}}
+- {kind: NetworkPolicy, )" +
+                           policy + "}";
+    const auto objects = documents::document::read(manifests).value();
+    const auto app = api::parse_or_empty(R"({"namespace": "shop"})");
+    const auto starter = derive_scenario(api::json::value_to<object_list>(objects.value()), app).value();
+    return api::find(api::list_at(starter.document, {"checks"}).at(0), {"http"}) != nullptr;
+  };
+  for (const auto* policy :
+       {"spec: {podSelector: {}}", "spec: {ingress: [{from: [{namespaceSelector: {}}]}]}",
+        "spec: {ingress: [{ports: [{port: 80}]}]}", "spec: {ingress: [{from: [{ipBlock: {cidr: 192.0.2.0/24}}]}]}"})
+    EXPECT_FALSE(has_http_check(policy)) << policy;
+  for (const auto* policy :
+       {"metadata: {namespace: other}", "spec: {policyTypes: [Egress]}", "spec: {ingress: [{ports: [{port: main}]}]}",
+        "spec: {podSelector: {matchLabels: {app: db}}}", "spec: {ingress: [{from: [{ipBlock: {cidr: 0.0.0.0/0}}]}]}"})
+    EXPECT_TRUE(has_http_check(policy)) << policy;
+}
+
 } // namespace
 } // namespace troupe::policies::chaos::app

@@ -146,5 +146,27 @@ TEST(app_verdict, an_outage_that_lasts_until_a_late_repetition_is_no_recovery) {
   EXPECT_EQ(doubt(""), "");
 }
 
+TEST(app_verdict, checks_must_pass_steadily_before_the_faults) {
+  const auto doubt_of = [](std::string_view pattern, std::int64_t window_ms = baseline_ms_max) {
+    const auto probes = result_of(pattern, {}).probes;
+    return assess_baseline(probes, window_ms, probes.back().at_ms).doubt;
+  };
+  EXPECT_EQ(doubt_of("xx......"), "");
+  EXPECT_EQ(doubt_of("xx..."), "it has passed for only 2.0 s");
+  EXPECT_EQ(doubt_of("...", 0), "");
+  EXPECT_NE(doubt_of(".", 0), "");
+  EXPECT_EQ(doubt_of(".x..........."), "");
+  EXPECT_EQ(doubt_of(".x.x.x..........."), "3 of 17 probes failed without a fault: refused");
+}
+
+TEST(app_verdict, a_check_that_failed_before_the_first_fault_blames_no_fault) {
+  auto result = result_of(".xx.......", {});
+  discount_unsteady(result, {.timeout_ms = 1'500}, 2'000);
+  EXPECT_NE(result.failure, "") << "the fault may have hit the request in progress";
+  discount_unsteady(result, {.timeout_ms = 500}, 2'000);
+  EXPECT_EQ(result.failure, "");
+  EXPECT_THAT(result.doubt, testing::HasSubstr("before the first fault"));
+}
+
 } // namespace
 } // namespace troupe::policies::chaos::app
