@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::int64_t span_ns(std::chrono::nanoseconds time) { return time.count(); }
 
-/// A cause is forwarded for less time than it is kept, so a host recognizes one that comes back.
-constexpr auto cause_forwarding_ns = span_ns(std::chrono::seconds(30));
+/// An evicted cause counts as lost if it is younger than this, because its change may still be on its way.
+constexpr auto cause_transit_ns = span_ns(std::chrono::seconds(5));
 constexpr auto cause_retention_ns = span_ns(std::chrono::minutes(2));
 constexpr std::size_t span_index_bytes = 96, max_removed_traces = 1'024;
 
@@ -76,7 +76,7 @@ struct span_buffer::tables {
   trace_map traces;
   std::map<std::uint64_t, span> spans;                     ///< By position
   std::deque<std::pair<trace_id, std::uint64_t>> removed;  ///< With the number of lost spans
-  std::map<std::uint64_t, logged_cause> causes;            ///< By position
+  std::deque<logged_cause> sampled, requested;             ///< Separate, so that samples evict only each other
   std::multimap<std::uint64_t, logged_cause*> cause_index; ///< By key, oldest first
   std::uint64_t last_id = 0, last_position = 0;
   buffer_stats totals;
@@ -140,26 +140,17 @@ struct span_buffer::tables {
     return true;
   }
 
-  void remove_oldest_cause() {
-    const auto& oldest = causes.begin()->second;
-    cause_index.erase(cause_index.lower_bound(oldest.noted.key));
-    causes.erase(causes.begin());
-  }
-
-  /// Samples can use half of the table, and never displace a cause that may still be on its way.
-  bool make_room_for_cause(buffered_trace& trace, std::int64_t now) {
-    if (causes.size() < (trace.is_sampled() ? max_causes / 2 : max_causes)) return true;
-    const auto& oldest = causes.begin()->second;
-    if (now - oldest.at_ns < cause_forwarding_ns) {
+  void remove_oldest_cause(std::deque<logged_cause>& log, std::int64_t now) {
+    const auto& oldest = log.front();
+    if (now - oldest.at_ns < cause_transit_ns) {
       ++totals.dropped_causes;
-      if (trace.is_sampled()) {
-        ++trace.dropped;
-        return false;
-      }
       if (const auto owner = traces.find(oldest.noted.cause.trace); owner != traces.end()) ++owner->second.dropped;
     }
-    remove_oldest_cause();
-    return true;
+    auto entry = cause_index.lower_bound(oldest.noted.key);
+    while (entry->second != &oldest)
+      ++entry;
+    cause_index.erase(entry);
+    log.pop_front();
   }
 };
 
@@ -276,10 +267,10 @@ void span_buffer::add_cause(std::uint64_t key, const context& cause) {
     if (cause.arrived_ns == 0) known = cause;
     return;
   }
-  if (!tables_->make_room_for_cause(*trace, now)) return;
-  auto& logged = tables_->causes[++cause_cursor_];
-  logged = {{key, cause}, now};
-  tables_->cause_index.emplace(key, &logged);
+  auto& log = trace->is_sampled() ? tables_->sampled : tables_->requested;
+  if (log.size() >= max_causes) tables_->remove_oldest_cause(log, now);
+  log.push_back({{key, cause}, now});
+  tables_->cause_index.emplace(key, &log.back());
   has_causes_ = true;
 }
 
@@ -289,20 +280,6 @@ context span_buffer::find_cause(std::uint64_t key) const {
   return first == last ? context{} : std::prev(last)->second->noted.cause;
 }
 
-std::vector<noted_cause> span_buffer::causes_since(std::uint64_t& cursor, std::size_t limit) const {
-  std::vector<noted_cause> result;
-  if (cursor == cause_cursor_) return result;
-  const auto now = now_ns();
-  const std::lock_guard lock(tables_->mutex);
-  for (auto at = tables_->causes.upper_bound(cursor); at != tables_->causes.end(); ++at) {
-    if (result.size() >= limit) return result;
-    cursor = at->first;
-    if (now - at->second.at_ns < cause_forwarding_ns) result.push_back(at->second.noted);
-  }
-  cursor = cause_cursor_;
-  return result;
-}
-
 void span_buffer::expire(std::int64_t now) {
   if (now < next_expiry_.load(std::memory_order_relaxed)) return;
   next_expiry_ = now + span_ns(std::chrono::seconds(1));
@@ -310,10 +287,10 @@ void span_buffer::expire(std::int64_t now) {
   auto& traces = tables_->traces;
   for (auto at = traces.begin(); at != traces.end();)
     at = now - at->second.until_ns >= span_ns(retention) ? tables_->remove(at) : std::next(at);
-  const auto& causes = tables_->causes;
-  while (!causes.empty() && (traces.empty() || now - causes.begin()->second.at_ns >= cause_retention_ns))
-    tables_->remove_oldest_cause();
-  has_causes_ = !causes.empty();
+  for (auto* log : {&tables_->sampled, &tables_->requested})
+    while (!log->empty() && (traces.empty() || now - log->front().at_ns >= cause_retention_ns))
+      tables_->remove_oldest_cause(*log, now);
+  has_causes_ = !tables_->cause_index.empty();
   is_empty_ = traces.empty();
 }
 

@@ -54,10 +54,6 @@ public:
   [[nodiscard]] span_batch read(trace_id trace, std::uint64_t cursor = 0, std::size_t limit = 2'000) const;
   [[nodiscard]] buffer_stats stats() const;
 
-  /// Takes no lock. A link has nothing to send while its cursor equals this.
-  [[nodiscard]] std::uint64_t cause_cursor() const noexcept { return cause_cursor_; }
-  /// Returns the recent causes after `cursor`, and advances it.
-  [[nodiscard]] std::vector<noted_cause> causes_since(std::uint64_t& cursor, std::size_t limit = max_causes) const;
   /// If the key is known in this trace, a local cause replaces it, and one with `arrived_ns` is ignored.
   void add_cause(std::uint64_t key, const context& cause);
   [[nodiscard]] context find_cause(std::uint64_t key) const;
@@ -76,7 +72,6 @@ private:
   caf::actor_system& system_;
   std::unique_ptr<tables> tables_;
   std::atomic<bool> is_empty_{true}, has_causes_{false};
-  std::atomic<std::uint64_t> cause_cursor_{0};
   std::atomic<std::int64_t> next_expiry_{0};
 };
 

@@ -160,13 +160,10 @@ TEST_F(causal_tracing, a_queued_job_keeps_its_own_trace) {
               testing::Contains(testing::Field(&tracing::span::work, tracing::category::disk)));
 }
 
-TEST_F(causal_tracing, a_cause_is_forwarded_once_and_expires_with_its_trace) {
-  std::uint64_t cursor = 0;
+TEST_F(causal_tracing, a_local_cause_wins_and_expires_with_its_trace) {
   spans_->add_cause(5, remote(1));
-  EXPECT_EQ(spans_->causes_since(cursor).size(), 1U);
   in_trace(1, [] { tracing::note_cause(5); });
   spans_->add_cause(5, remote(1));
-  EXPECT_TRUE(spans_->causes_since(cursor).empty());
   EXPECT_EQ(spans_->find_cause(5).arrived_ns, 0);
   spans_->end({0, 1});
   advance(tracing::span_buffer::retention);
