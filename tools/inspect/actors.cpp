@@ -4,6 +4,7 @@
 #include "policies/diagnostics/inspector/placement.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/inspect/screen.hpp"
 #include "tools/options/output.hpp"
@@ -12,6 +13,8 @@
 #include <cstdio>
 #include <fmt/format.h>
 #include <thread>
+#include <tuple>
+#include <utility>
 
 namespace troupe::tools::inspect {
 
@@ -37,6 +40,7 @@ using samples = std::vector<inspection::node_sample>;
 
 samples sample(api_client& cluster, const inspect_settings& s) {
   auto path = fmt::format("/troupe/v1/inspect/actors?all={}", s.all);
+  if (s.group_by == "type") path += "&types=true";
   if (!s.node.empty()) path += "&node=" + net::http::percent_encode(s.node);
   return inspection::read_nodes(response_of(cluster.get(path), s));
 }
@@ -81,34 +85,142 @@ std::string summary(const samples& all, const std::vector<inspection::actor_row>
     else
       out += fmt::format("{}: {}", n.name, n.error);
     out += n.components ? fmt::format(" ({})\n", inspection::components_text(n)) : "\n";
+    if (n.error.empty() && n.window_ns == 0)
+      out += fmt::format("{}: this version does not support recent timings; P50 and P99 are of all time\n", n.name);
   }
   return out;
 }
 
-/// Keys choose a column by their number: a screen has no room for more.
-std::string key_line(inspection::sort_key by) {
-  std::string out;
-  for (std::size_t i = 0; i < std::size(inspection::sort_keys); ++i) {
-    bool chosen = i == static_cast<std::size_t>(by);
-    out += fmt::format("{}{} {}{}  ", chosen ? "[" : "", i + 1, inspection::sort_keys[i], chosen ? "]" : "");
-  }
-  return out + "q quit\n";
+std::vector<inspection::actor_row> top_rows(std::vector<inspection::actor_row> rows, const inspect_settings& s) {
+  if (s.group_by == "type") rows = inspection::rows_by_type(std::move(rows));
+  inspection::sort_rows(rows, inspection::parse_sort_key(s.sort).value_or(inspection::sort_key::delay));
+  if (s.rows > 0 && rows.size() > s.rows) rows.resize(s.rows);
+  return rows;
 }
 
-/// Waits until the next sample is due; keys choose the column for it. True if one ends the command.
-bool ended_by_key(const screen& on, const inspect_settings& s, inspection::sort_key& by) {
-  using clock = std::chrono::steady_clock;
-  std::chrono::duration<double> interval(s.interval_seconds);
-  auto due = clock::now() + std::chrono::duration_cast<clock::duration>(interval);
-  for (auto now = clock::now(); now < due; now = clock::now()) {
-    auto key = on.key(std::chrono::ceil<std::chrono::milliseconds>(due - now));
-    constexpr char interrupt = 3;
-    if (key == 'q' || key == interrupt) return true;
-    if (key && *key >= '1' && *key < '1' + static_cast<char>(std::size(inspection::sort_keys)))
-      by = static_cast<inspection::sort_key>(*key - '1');
-  }
-  return false;
+std::string top_findings(const std::vector<inspection::actor_row>& rows) {
+  return inspection::slow_actors_text(rows) +
+         "\nLast 15-30s: QUEUE50/99 in the mailbox, P50/99 in the handler. NOW: unfinished.\n";
 }
+
+/// `margin` is the number of the terminal's columns that the table must leave free.
+std::string top_text(const std::vector<inspection::actor_row>& rows, const inspect_settings& s, std::size_t margin) {
+  auto cells = s.group_by == "type" ? inspection::type_table(rows) : inspection::top_table(rows);
+  const auto by = inspection::parse_sort_key(s.sort).value_or(inspection::sort_key::delay);
+  if (const auto columns = terminal_columns(); columns > margin) inspection::fit_top(cells, columns - margin, by);
+  return inspection::rendered(cells);
+}
+
+/// `top` in a terminal. It shows the list, or the actor that the user has opened.
+class top_browser {
+public:
+  top_browser(api_client& client, inspect_settings settings, const screen& terminal, samples first)
+      : client_(client), settings_(std::move(settings)), terminal_(terminal), nodes_(std::move(first)) {}
+
+  void run() {
+    using std::chrono::milliseconds, std::chrono::steady_clock;
+    const auto interval = std::chrono::ceil<milliseconds>(std::chrono::duration<double>(settings_.interval_seconds));
+    for (actors_ = inspection::rows_of({}, nodes_);; refresh()) {
+      draw();
+      const auto due = steady_clock::now() + interval;
+      for (auto now = steady_clock::now(); now < due; now = steady_clock::now()) {
+        const auto key = terminal_.key(std::chrono::ceil<milliseconds>(due - now));
+        if (!key) continue;
+        if (*key == 'q' || *key == '\003') return;
+        if (details_.empty())
+          press_in_list(*key);
+        else
+          press_in_details(*key);
+        draw();
+      }
+    }
+  }
+
+private:
+  /// An open actor is not polled, because the queries would replace its last messages.
+  void refresh() {
+    if (!details_.empty()) return;
+    const auto before = std::exchange(nodes_, sample(client_, settings_));
+    actors_ = inspection::rows_of(before, nodes_);
+  }
+
+  void open_selected() {
+    const auto& row = rows_[cursor_];
+    auto response = client_.get(
+        fmt::format("/troupe/v1/inspect/actors/{}?node={}", row.actor.id, net::http::percent_encode(row.node_name)));
+    details_ = fmt::format("{} (actor {}) on {}\n\n{}", row.actor.shown_name(), row.actor.id, row.node_name,
+                           response ? actor_details_text(std::move(*response)) : in_words(response.error(), settings_));
+    scroll_ = 0;
+  }
+
+  void press_in_list(char key) {
+    static_assert(std::size(inspection::sort_keys) == 10);
+    if (key >= '0' && key <= '9') {
+      settings_.sort = inspection::sort_keys[(key - '0' + 9) % 10];
+      cursor_ = 0;
+    } else if (key == 't') {
+      settings_.group_by = settings_.group_by == "type" ? "actor" : "type";
+      cursor_ = 0;
+      refresh();
+    } else if (key == 'j' && cursor_ + 1 < rows_.size()) {
+      ++cursor_;
+    } else if (key == 'k' && cursor_ > 0) {
+      --cursor_;
+    } else if ((key == '\n' || key == '\r' || key == 'l') && !rows_.empty()) {
+      open_selected();
+    }
+  }
+
+  void press_in_details(char key) {
+    if (key == '\033' || key == 'h' || key == '\177') details_.clear();
+    if (key == 'r') open_selected();
+    if (key == 'j' && scroll_ + 1 < std::ranges::count(details_, '\n')) ++scroll_;
+    if (key == 'k' && scroll_ > 0) --scroll_;
+  }
+
+  /// Below the first row, the cursor stays with its actor when the order changes.
+  void arrange() {
+    const auto before = std::exchange(rows_, top_rows(actors_, settings_));
+    if (cursor_ == 0) return;
+    const auto key_of = [](const inspection::actor_row& row) { return std::tie(row.node, row.actor.id, row.type); };
+    const auto found = std::ranges::find(rows_, key_of(before[cursor_]), key_of);
+    cursor_ = found == rows_.end() ? 0 : static_cast<std::size_t>(found - rows_.begin());
+  }
+
+  std::string list_page() {
+    arrange();
+    std::string head = "Up/Down select  Enter open  t by actor or message type  q quit  Sort by:\n";
+    for (std::size_t i = 0; i < std::size(inspection::sort_keys); ++i) {
+      const auto name = inspection::sort_keys[i];
+      head += fmt::format("{} {}{} ", (i + 1) % 10, name, name == settings_.sort ? "*" : "");
+    }
+    const auto lines = terminal_lines();
+    // The nodes of a large cluster must not push the table off the screen.
+    head += "\n" + fitted(summary(nodes_, actors_), (lines / 4) + 1, std::string::npos);
+    if (!head.ends_with('\n')) head += "\n";
+    head += top_findings(actors_);
+    const auto used = static_cast<std::size_t>(std::ranges::count(head, '\n')) + 1;
+    return head + with_cursor(top_text(rows_, settings_, 2), cursor_, lines > used ? lines - used : 1);
+  }
+
+  [[nodiscard]] std::string details_page() const {
+    std::size_t start = 0;
+    for (std::ptrdiff_t i = 0; i < scroll_; ++i)
+      start = details_.find('\n', start) + 1;
+    return "Esc back  Up/Down scroll  r reload  q quit\n" + details_.substr(start);
+  }
+
+  void draw() { terminal_.show(text::escape_controls(details_.empty() ? list_page() : details_page())); }
+
+  api_client& client_;
+  inspect_settings settings_;
+  const screen& terminal_;
+  samples nodes_;
+  std::vector<inspection::actor_row> actors_, rows_;
+  std::size_t cursor_ = 0;
+  std::string details_; ///< Empty while the list is shown
+  std::ptrdiff_t scroll_ = 0;
+};
 
 } // namespace
 
@@ -138,29 +250,22 @@ int show_tree(const inspect_settings& s) {
 int show_top(const inspect_settings& s) {
   const auto cluster = unwrap(open_inspector(s));
   auto before = sample(*cluster, s);
-  auto by = inspection::parse_sort_key(s.sort).value_or(inspection::sort_key::busy);
-  bool table = s.where.format == "table";
-  auto whole = table && s.rounds == 0 ? screen::open() : nullptr;
+  const bool table = s.where.format == "table";
+  if (const auto terminal = table && s.rounds == 0 ? screen::open() : nullptr) {
+    top_browser(*cluster, s, *terminal, std::move(before)).run();
+    return 0;
+  }
   for (std::uint32_t round = 1; s.rounds == 0 || round <= s.rounds; ++round) {
-    if (!whole)
-      pause(s);
-    else if (ended_by_key(*whole, s, by))
-      return 0;
+    pause(s);
     auto after = sample(*cluster, s);
-    auto rows = inspection::rows_of(before, after);
-    auto head = table ? summary(after, rows) : std::string();
-    inspection::sort_rows(rows, by);
-    if (s.rows > 0 && rows.size() > s.rows) rows.resize(s.rows);
-    auto cells = table ? inspection::top_table(rows) : inspection::cells();
-    if (auto columns = terminal_columns(); columns > 0) inspection::fit_top(cells, columns);
-    auto text = fmt::format("{}\n{}", head, inspection::rendered(cells));
-    if (whole)
-      whole->show(key_line(by) + text);
-    else if (table)
-      fmt::print("{}", text);
-    else
+    const auto all = inspection::rows_of(before, after);
+    const auto rows = top_rows(all, s);
+    if (table) {
+      fmt::print("{}", text::escape_controls(summary(after, all) + top_findings(all) + top_text(rows, s, 0)));
+    } else {
       print_documents(documents(rows), s.where.format);
-    if (!table) tell_missing(after);
+      tell_missing(after);
+    }
     std::fflush(stdout);
     before = std::move(after);
   }

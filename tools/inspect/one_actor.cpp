@@ -1,6 +1,9 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/inspect/harvest.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/options/output.hpp"
@@ -77,11 +80,21 @@ file make(const std::string& name) {
 
 } // namespace
 
+std::string actor_details_text(json::object response) {
+  const auto tables = policies::inspection::actor_activity_text(response);
+  std::string out;
+  for (const auto line : text::split(tables, '\n')) out += line.empty() ? "\n" : fmt::format("# {}\n", line);
+  api::erase_at(response, {"lastMessages"});
+  api::erase_at(response, {"actor", "types"});
+  return text::escape_controls(out + document_text(response, "yaml"));
+}
+
 int show_actor(const inspect_settings& s) {
   const auto cluster = unwrap(open_inspector(s));
   auto path = path_of(*cluster, s, "");
   auto found = response_of(cluster->get(path), s);
-  print_document(found, s.where.format == "table" ? "yaml" : s.where.format);
+  if (s.where.format == "table") fmt::print("{}", actor_details_text(std::move(found)));
+  else print_document(found, s.where.format);
   return 0;
 }
 

@@ -15,7 +15,7 @@ struct inspect_settings {
   std::string node;                ///< only this one; empty: all
   bool all = false;                ///< also the inspectors
   double interval_seconds = 1;     ///< between two samples
-  std::string sort = "busy";
+  std::string sort = "delay";
   std::uint32_t rows = 0;          ///< at most so many; 0: all
   std::uint32_t rounds = 0;        ///< of `top`; 0: until it is ended
   std::string actor;               ///< An ID or a name
@@ -31,6 +31,7 @@ struct inspect_settings {
   std::uint32_t shard = 0;
   std::string out;                 ///< file for the messages of a mailbox
   std::uint64_t messages_max = 1'000'000;
+  std::string group_by = "actor";  ///< Of `top` and `flows`
 };
 using settings_ptr = std::shared_ptr<inspect_settings>;
 
@@ -51,6 +52,9 @@ using settings_ptr = std::shared_ptr<inspect_settings>;
 [[nodiscard]] int take_snapshot(const inspect_settings& s);
 [[nodiscard]] int show_why(const inspect_settings& s);
 [[nodiscard]] int show_follow(const inspect_settings& s);
+
+/// Formats a response of `GET actors/ID` as YAML. Its timings and last messages come first, as tables in a comment.
+[[nodiscard]] std::string actor_details_text(api::json::object response);
 
 /// Whom to ask, and as whom, where a user wants a node itself instead of an API server: one that --direct names, or the
 /// worker whose data directory --data-dir is. Nothing where he wants an API server. The error is a sentence.

@@ -1,4 +1,5 @@
 #include "tools/inspect/screen.hpp"
+#include "policies/text/strings.hpp"
 #include <cstdio>
 #include <fmt/format.h>
 #include <poll.h>
@@ -27,18 +28,45 @@ std::unique_ptr<screen> screen::open() {
 }
 
 void screen::show(std::string_view text) const {
-  winsize size{};
-  bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0;
-  constexpr std::size_t usual_lines = 24, usual_columns = 80;
-  fmt::print("\033[H\033[2J{}", fitted(text, known ? size.ws_row : usual_lines, known ? size.ws_col : usual_columns));
+  constexpr std::size_t usual_columns = 80;
+  const auto columns = terminal_columns();
+  fmt::print("\033[H\033[2J{}", fitted(text, terminal_lines(), columns > 0 ? columns : usual_columns));
   std::fflush(stdout);
 }
 
 std::optional<char> screen::key(std::chrono::milliseconds limit) const {
-  pollfd in{STDIN_FILENO, POLLIN, 0};
-  char c = 0;
-  if (poll(&in, 1, static_cast<int>(limit.count())) <= 0 || read(STDIN_FILENO, &c, 1) != 1) return std::nullopt;
-  return c;
+  const auto next_byte = [](int timeout_ms) -> std::optional<char> {
+    pollfd in{STDIN_FILENO, POLLIN, 0};
+    char c = 0;
+    if (poll(&in, 1, timeout_ms) <= 0 || read(STDIN_FILENO, &c, 1) != 1) return std::nullopt;
+    return c;
+  };
+  constexpr int sequence_ms = 30;
+  const auto first = next_byte(static_cast<int>(limit.count()));
+  if (first != '\033' || !next_byte(sequence_ms)) return first;
+  // The digits within an escape sequence must not count as keys.
+  while (const auto c = next_byte(sequence_ms)) {
+    if (*c >= 'A' && *c <= 'D') return "kjlh"[*c - 'A'];
+    if (*c >= '@') break;
+  }
+  return std::nullopt;
+}
+
+std::size_t terminal_lines() {
+  winsize size{};
+  return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 ? size.ws_row : 24;
+}
+
+std::string with_cursor(std::string_view table, std::size_t selected, std::size_t height) {
+  const auto skipped = selected < height ? 0 : selected + 1 - height;
+  std::string out;
+  std::size_t number = 0;
+  for (const auto line : text::split(table, '\n')) {
+    if (!line.empty() && (number == 0 || (number > skipped && number <= skipped + height)))
+      out += fmt::format("{} {}\n", number == selected + 1 ? '>' : ' ', line);
+    ++number;
+  }
+  return out;
 }
 
 std::size_t terminal_columns() {

@@ -3,6 +3,7 @@
 #include "actors/framework/base/actor_core.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/task.hpp"
+#include "actors/framework/base/vitals.hpp"
 #include "policies/cluster/slow_links.hpp"
 #include <caf/actor.hpp>
 
@@ -25,9 +26,13 @@ private:
     policies::cluster::node_identity peer;
     caf::actor own_gateway;
     net::link::channel_ptr connection;
+    link_stats stats;
+    std::chrono::steady_clock::time_point counted_at;
   };
   void check();
   task<> send_probe(std::uint64_t node, std::uint64_t traffic);
+  void note_traffic(monitored_link& target, std::uint64_t bytes) const;
+  void note_round_trip(std::uint64_t node, caf::timespan elapsed, bool timed_out);
   void report_overflow(const monitored_link& target) const;
 
   actor_core& owner_;

@@ -7,6 +7,7 @@
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vitals.hpp"
 #include "actors/store/interface/client.hpp"
+#include "policies/diagnostics/inspector/component_tree.hpp"
 #include "policies/diagnostics/inspector/redact.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include <algorithm>
@@ -30,6 +31,20 @@ std::uint64_t memory_bytes() {
 
 std::uint64_t since(std::chrono::steady_clock::time_point begun, std::chrono::steady_clock::time_point now) {
   return begun < now ? static_cast<std::uint64_t>((now - begun).count()) : 0;
+}
+
+void add_recent_timings(inspection::node_sample& node) {
+  const auto groups = inspection::components_by_actor(node);
+  std::uint64_t uptime_ns = 1;
+  for (auto& a : node.actors) {
+    const auto activity = recent_activity_of(a.id, node.at_ns);
+    a.component = groups.at(a.id);
+    a.recent = activity.total();
+    a.types = activity.by_type();
+    if (!a.types.empty()) a.slowest_type = a.types.front().type;
+    uptime_ns = std::max(uptime_ns, a.age_ns);
+  }
+  node.window_ns = std::min(uptime_ns, inspection::recent_activity::window_ns(node.at_ns));
 }
 
 /// Whom the actor has to do with, by id and name.
@@ -153,6 +168,9 @@ inspection::node_sample local_actors::sample(bool all) const {
     a.mailbox = row.mailbox_depth;
     a.handled = row.handled;
     a.busy_ns = row.busy_ns;
+    a.waiting_ns = row.waiting_ns;
+    a.running_ns = row.running_ns;
+    if (row.running_ns > 0) a.running_type = row.running_type;
     a.paused = paused.contains(row.id);
     if (auto v = known.find(row.id); v != known.end()) {
       a.age_ns = since(v->second.begun, now);
@@ -166,6 +184,7 @@ inspection::node_sample local_actors::sample(bool all) const {
     for (auto it = from; it != to; ++it) a.roles.push_back(*it->second);
     out.actors.push_back(std::move(a));
   }
+  add_recent_timings(out);
   if (!all) inspection::hide_inspectors(out);
   return out;
 }
@@ -185,6 +204,8 @@ task<json::object> local_actors::describe_actor(std::uint64_t id) const {
   bool paused = row->paused;
   now.actors = {inspection::actor_sample(*row)};
   out["actor"] = document(now)["actors"].as_array()[0];
+  out["windowNs"] = now.window_ns;
+  out["lastMessages"] = last_messages(id);
   if (!target || target == self_) {
     out["stateError"] = target ? "this actor is handling the request" : "the actor has exited";
     co_return out;

@@ -14,6 +14,7 @@
 #include <deque>
 #include <fmt/format.h>
 #include <unordered_map>
+#include <utility>
 
 // Actors that are held. Their messages are skipped, so that the mailbox keeps them; one that is not skipped makes it
 // look at them again. For that there is a message that wakes, which the actor's behavior never sees.
@@ -36,8 +37,9 @@ struct hold {
   std::uint64_t lease = 0;       ///< the newest one
   std::uint64_t outstanding = 0; ///< messages that wake, on their way: it is attended until all are there
   std::optional<draining> drain;
-  std::chrono::nanoseconds each{0}; ///< after a message; 0: it is not slow
+  std::chrono::nanoseconds each{0}; ///< before a message; 0: it is not slow
   std::uint64_t slow = 0;           ///< the lease with which that ends
+  std::int64_t delay_ns = 0;        ///< Not 0 while the actor is held only because it is slow
 };
 struct holds {
   std::mutex mutex;
@@ -100,6 +102,7 @@ bool pause(const caf::actor& of, std::chrono::nanoseconds lease) {
     number = next_lease();
     auto& h = held().all[p];
     h.held = true;
+    h.delay_ns = 0;
     h.lease = number;
     ++h.outstanding;
     p->attention.fetch_or(pause_attention, std::memory_order_relaxed);
@@ -134,7 +137,7 @@ bool wake(const caf::actor& of) {
     auto* p = probe_of(of);
     std::lock_guard guard(held().mutex);
     auto found = held().all.find(p);
-    if (found == held().all.end() || !found->second.held) return false;
+    if (found == held().all.end() || !found->second.held || found->second.delay_ns != 0) return false;
     ++found->second.outstanding;
     number = found->second.lease;
   }
@@ -146,7 +149,7 @@ std::set<std::uint64_t> paused_actors() {
   std::set<std::uint64_t> out;
   std::lock_guard guard(held().mutex);
   for (auto& [p, h] : held().all)
-    if (h.held) out.insert(p->id);
+    if (h.held && h.delay_ns == 0) out.insert(p->id);
   return out;
 }
 
@@ -234,8 +237,9 @@ std::optional<caf::invoke_message_result> intercept(probe& p, caf::mailbox_eleme
       drained = h.drain.has_value();
       if (!drained) return caf::invoke_message_result::skipped;
     } else if (!awakening) {
-      if (h.each.count() == 0) return std::nullopt;
-      // This one it handles now; then it is as if it were still at it.
+      if (h.each.count() == 0 || p.held_ns != 0) return std::nullopt;
+      // The delay comes before the handler, so that the effects of a lone message are late too.
+      h.delay_ns = h.each.count();
       h.held = true;
       number = h.lease = next_lease();
       ++h.outstanding;
@@ -246,6 +250,7 @@ std::optional<caf::invoke_message_result> intercept(probe& p, caf::mailbox_eleme
       if (*awakening == h.slow) h.each = {};
       if (h.held && *awakening == h.lease) {
         h.held = false;
+        p.held_ns = std::exchange(h.delay_ns, 0);
         h.drain.reset();
         ++h.outstanding;
         again = true;
@@ -258,7 +263,7 @@ std::optional<caf::invoke_message_result> intercept(probe& p, caf::mailbox_eleme
   }
   if (number != 0) {
     caf::delayed_anon_send(caf::actor_cast<caf::actor>(p.self->ctrl()), rest, awaken_atom::value, number);
-    return std::nullopt;
+    return caf::invoke_message_result::skipped;
   }
   if (drained && !taken_out(p, mail)) return caf::invoke_message_result::skipped;
   ++p.handled;

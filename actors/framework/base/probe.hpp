@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/framework/tracing/handled_message.hpp"
 #include <array>
 #include <atomic>
 #include <caf/actor_control_block.hpp>
@@ -16,6 +17,14 @@ namespace troupe::actors {
 
 struct insight;
 struct vital_record;
+using policies::inspection::handled_message;
+
+/// The machine's monotonic clock, which all actor stats use.
+[[nodiscard]] std::int64_t stats_now_ns() noexcept;
+/// The type of a message as text that lives as long as the process. Only a type's first message allocates.
+[[nodiscard]] const char* message_label(const caf::type_erased_tuple& content);
+/// Identifies another process in stats. It is never 0.
+[[nodiscard]] std::uint32_t process_key(const caf::node_id& process) noexcept;
 
 /// Counters of one actor, written by the actor itself, read from anywhere.
 struct probe {
@@ -33,9 +42,22 @@ struct probe {
   std::uint32_t asked_next = 0;
   static constexpr std::uint64_t elsewhere = ~std::uint64_t{0}; ///< stands for all in other processes
   std::shared_ptr<vital_record> vitals; ///< from the start of the actor on
+  std::atomic<std::int64_t> running_since_ns{0}; ///< 0 between handlers
+  std::atomic<const char*> running_type{""};
+  std::atomic<int> running_thread{0}; ///< The kernel's ID of the thread that ran the latest handler
+  std::atomic<std::int64_t> filled_ns{0};   ///< When a message last entered an empty mailbox
+  std::atomic<std::int64_t> advanced_ns{0}; ///< When the last finished handler started
+  std::int64_t held_ns = 0;                 ///< How long `slow` has held the next message. Only the actor uses it.
 
-  /// A handler has taken so long; `done` unless it left the message in the mailbox. By the actor itself.
-  void count(std::chrono::steady_clock::duration busy, bool done) noexcept;
+  /// Runs on the sender's thread.
+  void note_enqueued(std::int64_t now_ns) noexcept;
+  void begin(const handled_message& message) noexcept;
+  /// `consumed` is false if the handler left the message in the mailbox.
+  void finish(handled_message message, std::int64_t now_ns, bool consumed) noexcept;
+  /// How long the current handler has run, or 0.
+  [[nodiscard]] std::uint64_t running_ns(std::int64_t now_ns) const noexcept;
+  /// How long the next message has been first in the mailbox, or 0.
+  [[nodiscard]] std::uint64_t waiting_ns(std::int64_t now_ns) const noexcept;
   void asks(std::uint64_t whom) noexcept {
     for (auto& known : asked)
       if (known.load(std::memory_order_relaxed) == whom) return;
@@ -48,6 +70,8 @@ struct actor_row {
   std::uint64_t id, parent;
   std::string name;
   std::uint64_t mailbox_depth, handled, busy_ns;
+  std::uint64_t waiting_ns = 0, running_ns = 0;
+  const char* running_type = "";
 };
 
 /// All living actors of a process. One per process, shared by several actor systems in tests.

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/framework/tracing/latency.hpp"
+#include "policies/framework/tracing/recent_activity.hpp"
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -22,5 +23,29 @@ struct actor_vitals {
 
 /// A supervisor has made a child, which had ended before with `last_error` if that is not empty.
 void note_child(std::uint64_t supervisor, std::string_view label, std::uint64_t child, std::string_view last_error);
+
+// Any thread can call the following functions, even while the actor is stuck in a handler.
+
+/// Returns a copy, which is empty if the actor has exited.
+[[nodiscard]] policies::inspection::recent_activity recent_activity_of(std::uint64_t actor, std::int64_t now_ns);
+/// Returns the messages whose handlers finished last, oldest first and without their contents.
+[[nodiscard]] api::json::array last_messages(std::uint64_t actor);
+/// Counts a message that has arrived on a link. `process` is the `process_key` of the peer.
+void note_received_bytes(std::uint64_t receiver, std::uint64_t sender, std::uint32_t process, std::uint64_t bytes);
+
+struct link_stats {
+  std::string peer;
+  std::uint32_t process = 0;
+  std::array<std::uint64_t, 6> round_trips_ns{}; ///< Oldest first, and 0 until measured
+  bool timed_out = false;                        ///< The latest round trip is only a lower bound.
+  std::uint64_t bytes_per_second = 0;            ///< In both directions
+};
+
+/// Publishes the stats of a link until they are withdrawn, or the actor `owner` exits.
+void publish_link_stats(std::uint64_t owner, const link_stats& stats);
+void withdraw_link_stats(std::uint64_t owner, std::uint32_t process);
+[[nodiscard]] std::vector<link_stats> all_link_stats();
+/// Returns "(unknown)" if there is no link to that process.
+[[nodiscard]] std::string linked_node_name(std::uint32_t process);
 
 } // namespace troupe::actors

@@ -93,11 +93,10 @@ void fold_children(tree_entry& parent) {
 
 /// `rows` are the actors of one node, sorted by ID. A parent therefore comes before its children.
 std::map<std::string_view, tree_entry> groups_of(std::span<const actor_row> rows) {
-  std::map<std::uint64_t, std::string_view> group_by_id;
-  for (const auto& row : rows) {
-    const auto parent = group_by_id.find(row.actor.parent);
-    group_by_id[row.actor.id] = group_of(row.actor, parent == group_by_id.end() ? shared_group : parent->second);
-  }
+  node_sample node;
+  for (const auto& row : rows)
+    node.actors.push_back(row.actor);
+  auto group_by_id = components_by_actor(node);
   std::map<std::pair<std::string_view, std::uint64_t>, std::vector<const actor_row*>> children;
   for (const auto& row : rows) {
     const auto group = group_by_id[row.actor.id];
@@ -146,6 +145,18 @@ cells component_tree(std::vector<actor_row> rows, std::string_view only) {
     }
     if (!node.children.empty()) add_lines(out, node, "", "");
     first = end;
+  }
+  return out;
+}
+
+std::map<std::uint64_t, std::string_view> components_by_actor(const node_sample& node) {
+  std::map<std::uint64_t, const actor_sample*> parents_first;
+  for (const auto& actor : node.actors)
+    parents_first[actor.id] = &actor;
+  std::map<std::uint64_t, std::string_view> out;
+  for (const auto& [id, actor] : parents_first) {
+    const auto parent = out.find(actor->parent);
+    out[id] = group_of(*actor, parent == out.end() ? shared_group : parent->second);
   }
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/diagnostics/inspector/table.hpp"
+#include <map>
 
 /// The default output of `troupe inspect tree`.
 namespace troupe::policies::inspection {
@@ -13,5 +14,8 @@ inline constexpr std::string_view actor_groups[] = {
 /// their statistics, except for those that are paused or have restarted. If `only` names a group, the table has just
 /// that group, and a row for each actor.
 [[nodiscard]] cells component_tree(std::vector<actor_row> rows, std::string_view only = {});
+
+/// Returns the group of each actor by its ID.
+[[nodiscard]] std::map<std::uint64_t, std::string_view> components_by_actor(const node_sample& node);
 
 } // namespace troupe::policies::inspection

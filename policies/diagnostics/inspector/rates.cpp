@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 namespace troupe::policies::inspection {
 
@@ -27,6 +28,7 @@ void add_rows(std::vector<actor_row>& out, const node_sample* before, const node
     for (auto& a : before->actors) earlier[a.id] = &a;
   for (auto& a : after.actors) {
     actor_row r{after.node, after.name, a};
+    r.window_ns = after.window_ns;
     auto then = earlier.find(a.id);
     bool same = then != earlier.end() && then->second->handled <= a.handled && then->second->busy_ns <= a.busy_ns;
     if (same) set_rates(r, a.handled - then->second->handled, a.busy_ns - then->second->busy_ns, over);
@@ -43,6 +45,32 @@ std::vector<actor_row> rows_of(const std::vector<node_sample>& before, const std
   return out;
 }
 
+message_timing actor_row::timing() const {
+  return window_ns > 0 ? actor.recent : message_timing{.handler_p50_ns = actor.p50_ns, .handler_p99_ns = actor.p99_ns};
+}
+
+std::uint64_t actor_row::delay_ns() const {
+  return std::max({actor.recent.delay_ns(), actor.waiting_ns, actor.running_ns});
+}
+
+std::vector<actor_row> rows_by_type(std::vector<actor_row> actors) {
+  std::vector<actor_row> out;
+  for (auto& whole : actors) {
+    auto types = std::exchange(whole.actor.types, {});
+    if (whole.actor.running_ns > 0 && std::ranges::count(types, whole.actor.running_type, &type_timing::type) == 0)
+      types.push_back({whole.actor.running_type, {}});
+    for (const auto& entry : types) {
+      auto& row = out.emplace_back(whole);
+      row.type = entry.type;
+      row.actor.recent = entry.timing;
+      row.actor.waiting_ns = 0; // The type of a waiting message is not known.
+      if (entry.type != whole.actor.running_type) row.actor.running_ns = 0;
+      set_rates(row, entry.timing.count, entry.timing.busy_ns, static_cast<double>(whole.window_ns));
+    }
+  }
+  return out;
+}
+
 std::optional<sort_key> parse_sort_key(std::string_view text) {
   auto found = std::find(std::begin(sort_keys), std::end(sort_keys), text);
   if (found == std::end(sort_keys)) return std::nullopt;
@@ -55,7 +83,9 @@ void sort_rows(std::vector<actor_row>& rows, sort_key by) {
       case sort_key::busy: return r.busy;
       case sort_key::rate: return r.per_second;
       case sort_key::mailbox: return static_cast<double>(r.actor.mailbox);
-      case sort_key::p99: return static_cast<double>(r.actor.p99_ns);
+      case sort_key::p99: return static_cast<double>(r.timing().handler_p99_ns);
+      case sort_key::delay: return static_cast<double>(r.delay_ns());
+      case sort_key::queue: return static_cast<double>(std::max(r.actor.recent.queue_p99_ns, r.actor.waiting_ns));
       case sort_key::handled: return static_cast<double>(r.actor.handled);
       case sort_key::restarts: return static_cast<double>(r.actor.restarts);
       case sort_key::age: return static_cast<double>(r.actor.age_ns);
@@ -67,7 +97,7 @@ void sort_rows(std::vector<actor_row>& rows, sort_key by) {
     if (auto x = value(a), y = value(b); x != y) return x > y;
     if (by == sort_key::name && a.actor.shown_name() != b.actor.shown_name())
       return a.actor.shown_name() < b.actor.shown_name();
-    return std::tie(a.node, a.actor.id) < std::tie(b.node, b.actor.id);
+    return std::tie(a.node, a.actor.id, a.type) < std::tie(b.node, b.actor.id, b.type);
   });
 }
 
@@ -79,6 +109,7 @@ api::json::object document(const actor_row& r) {
   for (auto& m : whole["actors"].as_array()[0].as_object()) out[m.key()] = m.value();
   out["messagesPerSecond"] = r.per_second;
   out["busy"] = r.busy;
+  if (!r.type.empty()) out["type"] = r.type;
   return out;
 }
 

@@ -27,11 +27,35 @@ constexpr auto actor_sample_fields = [](auto& actor, auto field) {
   field.omit_empty("roles", actor.roles);
   field.omit_empty("lastError", actor.last_error);
   field.omit_empty("paused", actor.paused);
+  field.omit_empty("component", actor.component);
+  field.omit_empty("slowestType", actor.slowest_type);
+  field.omit_empty("waitingNs", actor.waiting_ns);
+  field.omit_empty("runningNs", actor.running_ns);
+  field.omit_empty("runningType", actor.running_type);
+};
+
+constexpr auto message_timing_fields = [](auto& timing, auto field) {
+  field.count("count", timing.count);
+  field.count("queueP50Ns", timing.queue_p50_ns);
+  field.count("queueP99Ns", timing.queue_p99_ns);
+  field.count("queueMaxNs", timing.queue_max_ns);
+  field.count("handlerP50Ns", timing.handler_p50_ns);
+  field.count("handlerP99Ns", timing.handler_p99_ns);
+  field.count("handlerMaxNs", timing.handler_max_ns);
+  field.count("busyNs", timing.busy_ns);
+};
+
+constexpr auto type_timing_fields = [](auto& entry, auto field) {
+  field("type", entry.type);
+  message_timing_fields(entry.timing, field);
 };
 
 json::object document(const actor_sample& a) {
   auto out = api::encode_fields(a, actor_sample_fields);
   if (auto former = former_name(a.name); !former.empty()) out["alias"] = former;
+  if (a.recent.count > 0) out["recent"] = api::encode_fields(a.recent, message_timing_fields);
+  for (const auto& entry : a.types)
+    api::ensure_array(out, "types").push_back(api::encode_fields(entry, type_timing_fields));
   return out;
 }
 
@@ -67,10 +91,26 @@ json::object document(const node_sample& s) {
   }
   out["atNs"] = s.at_ns;
   out["memoryBytes"] = s.memory_bytes;
+  if (s.window_ns > 0) out["windowNs"] = s.window_ns;
   json::array actors;
   for (auto& a : s.actors)
     actors.push_back(document(a));
   out["actors"] = std::move(actors);
+  return out;
+}
+
+node_sample with_types(node_sample s, bool keep) {
+  if (!keep)
+    for (auto& actor : s.actors)
+      actor.types.clear();
+  return s;
+}
+
+actor_sample read_actor(const json::object& encoded) {
+  auto out = api::decode_fields<actor_sample>(encoded, actor_sample_fields);
+  out.recent = api::decode_fields<message_timing>(api::object_or_empty(encoded, {"recent"}), message_timing_fields);
+  for (const auto& entry : api::list_at(encoded, {"types"}))
+    out.types.push_back(api::decode_fields<type_timing>(entry, type_timing_fields));
   return out;
 }
 
@@ -81,10 +121,11 @@ node_sample read_node(const json::value& v) {
   s.error = api::string_at(v, {"error"});
   s.at_ns = api::int_at(v, {"atNs"});
   s.memory_bytes = count_at(v, "memoryBytes");
+  s.window_ns = count_at(v, "windowNs");
   if (api::array_at(v, {"components"})) s.components = components_at(v, "components");
   s.disabled = components_at(v, "disabled");
   for (auto& a : api::list_at(v, {"actors"}))
-    s.actors.push_back(api::decode_fields<actor_sample>(a, actor_sample_fields));
+    s.actors.push_back(read_actor(api::object_or_empty(a, {})));
   return s;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/framework/tracing/recent_activity.hpp"
 #include "policies/text/error.hpp"
 #include <cstdint>
 #include <optional>
@@ -21,8 +22,14 @@ struct actor_sample {
   std::uint64_t handled = 0, busy_ns = 0;
   std::uint64_t age_ns = 0, p50_ns = 0, p99_ns = 0;
   std::uint64_t restarts = 0;
-  std::string last_error; ///< why it ended before it was made again
-  bool paused = false;    ///< by somebody's order
+  std::string last_error;           ///< why it ended before it was made again
+  bool paused = false;              ///< by somebody's order
+  std::string component{};          ///< One of `actor_groups`
+  message_timing recent{};          ///< Of the node's window
+  std::vector<type_timing> types{}; ///< The same by message type, slowest first
+  std::string slowest_type{};
+  std::uint64_t waiting_ns = 0, running_ns = 0; ///< Of a message that still waits, and a handler that still runs
+  std::string running_type{};
 
   [[nodiscard]] const std::string& shown_name() const noexcept { return label.empty() ? name : label; }
   bool operator==(const actor_sample&) const = default;
@@ -39,6 +46,7 @@ struct node_sample {
   /// From the node's record, so it is known even if there is an error. Unset if an older release responded.
   std::optional<cluster::component_set> components{};
   cluster::component_set disabled{}; ///< Assigned to the node, but disabled and not in `components`
+  std::uint64_t window_ns = 0;       ///< The time that recent timings cover. It is 0 for an older release.
   bool operator==(const node_sample&) const = default;
 };
 
@@ -47,6 +55,9 @@ struct node_sample {
 void add_components(const node_sample& s, api::json::object& to);
 
 [[nodiscard]] api::json::object document(const node_sample& s);
+/// Removes the timings by message type, which are most of a sample's size, unless `keep` is set.
+[[nodiscard]] node_sample with_types(node_sample s, bool keep);
+[[nodiscard]] actor_sample read_actor(const api::json::object& encoded);
 /// What is missing or of another type is left at its default.
 [[nodiscard]] node_sample read_node(const api::json::value& v);
 

@@ -16,28 +16,14 @@ std::string scaled(double value, std::string_view unit) {
   return value < 9.95 ? fmt::format("{:.1f}{}", value, unit) : fmt::format("{:.0f}{}", value, unit);
 }
 
-/// What a terminal may be shown of a text of whatever origin: one line, without control characters, not too long.
-std::string short_line(std::string_view text) {
-  constexpr std::size_t bytes_max = 60;
-  std::string out(text);
-  if (out.size() > bytes_max) {
-    auto end = bytes_max - 3;
-    while (end > 0 && (static_cast<unsigned char>(out[end]) & 0xC0) == 0x80) --end; // Not within a code point.
-    out = out.substr(0, end) + "...";
-  }
-  for (auto& c : out)
-    if (static_cast<unsigned char>(c) < ' ' || c == 127) c = ' ';
-  return out;
-}
-
 std::vector<std::string> numbers(const actor_row& r) {
   auto& a = r.actor;
   auto error = short_line(a.last_error);
   return {std::to_string(a.mailbox),
           fmt::format("{:.1f}", r.per_second),
           fmt::format("{:.1f}%", r.busy * 100),
-          a.p50_ns == 0 ? "-" : short_duration(a.p50_ns),
-          a.p99_ns == 0 ? "-" : short_duration(a.p99_ns),
+          duration_cell(a.p50_ns),
+          duration_cell(a.p99_ns),
           std::to_string(a.restarts),
           short_duration(a.age_ns),
           error.empty() ? "-" : error};
@@ -51,6 +37,7 @@ std::string roles_of(const actor_sample& a) { return a.roles.empty() ? "-" : tex
 std::size_t width(std::string_view text) { return text::count_characters(text); }
 
 constexpr std::size_t gap = 2; ///< between columns
+constexpr std::size_t top_name_width = 20; ///< Enough to recognize an actor or a message type
 
 std::vector<std::size_t> widths_of(const cells& rows) {
   std::vector<std::size_t> widths;
@@ -69,7 +56,68 @@ std::string shortened(std::string_view text, std::size_t columns) {
   return std::string(text.substr(0, end)) + "…";
 }
 
+std::string unfinished_cell(const actor_sample& a) {
+  if (std::max(a.running_ns, a.waiting_ns) < 1'000'000) return "-";
+  return a.running_ns >= a.waiting_ns ? "run " + short_duration(a.running_ns) : "wait " + short_duration(a.waiting_ns);
+}
+
+/// The first columns of both tables of `top`. They differ only in what `count` is.
+std::vector<std::string> timing_cells(const actor_row& r, std::uint64_t count) {
+  const auto times = r.timing();
+  return {r.node_name,
+          std::to_string(r.actor.id),
+          name_cell(r.actor),
+          std::to_string(count),
+          fmt::format("{:.1f}", r.per_second),
+          fmt::format("{:.1f}%", r.busy * 100),
+          duration_cell(times.queue_p50_ns),
+          duration_cell(times.queue_p99_ns),
+          duration_cell(times.handler_p50_ns),
+          duration_cell(times.handler_p99_ns),
+          unfinished_cell(r.actor)};
+}
+
+std::string slowness_text(const actor_row& r) {
+  const auto& a = r.actor;
+  if (a.running_ns == r.delay_ns())
+    return fmt::format("a handler has run for {}: {}", short_duration(a.running_ns), short_line(a.running_type));
+  if (a.waiting_ns == r.delay_ns())
+    return fmt::format("a message has waited for {} ({} in the mailbox)", short_duration(a.waiting_ns), a.mailbox);
+  return fmt::format("handler {}, queue {} (p99 of {}), slowest: {}", short_duration(a.recent.handler_p99_ns),
+                     short_duration(a.recent.queue_p99_ns), a.recent.count, short_line(a.slowest_type));
+}
+
+void drop_minor_columns(cells& rows, std::size_t columns, sort_key sorted_by) {
+  for (const std::string_view title : {"AGE", "RESTARTS", "QUEUE50", "SLOWEST TYPE", "P50", "COUNT"}) {
+    const auto widths = widths_of(rows);
+    std::size_t needed = rows[0].back() == "TYPE" ? top_name_width : 0;
+    for (std::size_t i = 0; i + 1 < widths.size(); ++i)
+      needed += (rows[0][i] == "ACTOR" ? std::min(widths[i], top_name_width) : widths[i]) + gap;
+    if (needed <= columns + gap) return;
+    const auto position = std::find(rows[0].begin(), rows[0].end(), title) - rows[0].begin();
+    if (position == std::ssize(rows[0]) || (title == "AGE" && sorted_by == sort_key::age) ||
+        (title == "RESTARTS" && sorted_by == sort_key::restarts))
+      continue;
+    for (auto& row : rows) row.erase(row.begin() + position);
+  }
+}
+
 } // namespace
+
+std::string short_line(std::string_view text) {
+  constexpr std::size_t bytes_max = 60;
+  std::string out(text);
+  if (out.size() > bytes_max) {
+    auto end = bytes_max - 3;
+    while (end > 0 && (static_cast<unsigned char>(out[end]) & 0xC0) == 0x80) --end; // Not within a code point.
+    out = out.substr(0, end) + "...";
+  }
+  for (auto& c : out)
+    if (static_cast<unsigned char>(c) < ' ' || c == 127) c = ' ';
+  return out;
+}
+
+std::string duration_cell(std::uint64_t ns) { return ns == 0 ? "-" : short_duration(ns); }
 
 std::string short_duration(std::uint64_t ns) {
   auto d = static_cast<double>(ns);
@@ -103,13 +151,61 @@ cells tree_table(const std::vector<tree_row>& rows) {
 }
 
 cells top_table(const std::vector<actor_row>& rows) {
-  cells out{{"NODE", "ID", "ACTOR", "MAIL", "MSG/S", "BUSY", "P50", "P99", "RESTARTS", "AGE", "LAST ERROR"}};
+  constexpr std::size_t type_width = 28;
+  cells out{{"NODE", "ID", "ACTOR", "MAIL", "MSG/S", "BUSY", "QUEUE50", "QUEUE99", "P50", "P99", "NOW", "SLOWEST TYPE",
+             "RESTARTS", "AGE", "LAST ERROR"}};
   for (auto& r : rows) {
-    std::vector<std::string> line{r.node_name, std::to_string(r.actor.id), name_cell(r.actor)};
-    for (auto& n : numbers(r)) line.push_back(std::move(n));
-    out.push_back(std::move(line));
+    auto& a = r.actor;
+    auto& line = out.emplace_back(timing_cells(r, a.mailbox));
+    line.push_back(a.slowest_type.empty() ? "-" : shortened(short_line(a.slowest_type), type_width));
+    line.push_back(std::to_string(a.restarts));
+    line.push_back(short_duration(a.age_ns));
+    line.push_back(a.last_error.empty() ? "-" : short_line(a.last_error));
   }
   return out;
+}
+
+cells type_table(const std::vector<actor_row>& rows) {
+  cells out{{"NODE", "ID", "ACTOR", "COUNT", "MSG/S", "BUSY", "QUEUE50", "QUEUE99", "P50", "P99", "NOW", "TYPE"}};
+  for (auto& r : rows) out.emplace_back(timing_cells(r, r.actor.recent.count)).push_back(short_line(r.type));
+  return out;
+}
+
+std::string slow_actors_text(std::vector<actor_row> rows) {
+  constexpr std::size_t slowest_listed = 3;
+  if (std::ranges::none_of(rows, [](const actor_row& r) { return r.window_ns > 0; })) return {};
+  std::erase_if(rows, [](const actor_row& r) { return r.delay_ns() < slow_delay_ns; });
+  if (rows.empty())
+    return fmt::format("No delay reaches {}. For links, run 'troupe inspect flows'.\n", short_duration(slow_delay_ns));
+  sort_rows(rows, sort_key::delay);
+  std::string out;
+  for (std::size_t i = 0; i < std::min(rows.size(), slowest_listed); ++i)
+    out += fmt::format("SLOW {}{} on {}: {}\n", short_line(name_cell(rows[i].actor)),
+                       rows[i].actor.name == "log_writer" ? " (writes to the disk)" : "", rows[i].node_name,
+                       slowness_text(rows[i]));
+  if (rows.size() > slowest_listed) out += fmt::format("... and {} more\n", rows.size() - slowest_listed);
+  return out;
+}
+
+std::string actor_activity_text(const api::json::object& response) {
+  actor_row whole{.actor = read_actor(api::object_or_empty(response, {"actor"})),
+                  .window_ns = static_cast<std::uint64_t>(api::int_at(response, {"windowNs"}))};
+  if (whole.window_ns == 0) return "This node's version does not support recent timings.\n";
+  auto types = type_table(rows_by_type({whole}));
+  for (auto& line : types) line.erase(line.begin(), line.begin() + 3); // All rows are of the same actor.
+  cells messages{{"AGO", "QUEUE", "HANDLER", "SENDER", "TYPE"}};
+  for (const auto& message : api::list_at(response, {"lastMessages"})) {
+    const auto duration = [&](std::string_view field) {
+      return duration_cell(static_cast<std::uint64_t>(api::int_at(message, {field})));
+    };
+    std::string sender(api::string_at(message, {"senderName"}));
+    if (const auto node = api::string_at(message, {"senderNode"}); !node.empty())
+      sender = fmt::format("{} ({}) on {}", sender, api::int_at(message, {"sender"}), node);
+    messages.push_back({duration("ageNs"), duration("queueNs"), duration("handlerNs"), short_line(sender),
+                        short_line(api::string_at(message, {"type"}))});
+  }
+  return fmt::format("Messages of the last {}:\n{}\nLast messages:\n{}", short_duration(whole.window_ns),
+                     rendered(types), rendered(messages));
 }
 
 std::string short_name(std::string_view name, std::size_t columns) {
@@ -123,10 +219,11 @@ std::string short_name(std::string_view name, std::size_t columns) {
   return first + "/" + shortened(tail, columns - 1 - width(first));
 }
 
-void fit_top(cells& rows, std::size_t columns) {
+void fit_top(cells& rows, std::size_t columns, sort_key sorted_by) {
+  if (rows.empty()) return;
+  drop_minor_columns(rows, columns, sorted_by);
   auto widths = widths_of(rows);
-  if (widths.empty()) return;
-  std::size_t all = 0;
+  std::size_t all = rows[0].back() == "TYPE" ? top_name_width : 0;
   for (std::size_t i = 0; i + 1 < widths.size(); ++i) all += widths[i] + gap;
   constexpr std::size_t node = 0, actor = 2, least = 10;
   for (auto names : {actor, node}) {

@@ -18,5 +18,11 @@ TEST(screen, there_is_none_without_a_terminal) {
   EXPECT_FALSE(screen::open());
 }
 
+TEST(screen, the_table_scrolls_to_the_selected_row) {
+  EXPECT_EQ(with_cursor("HEAD\na\nb\nc\n", 0, 2), "  HEAD\n> a\n  b\n");
+  EXPECT_EQ(with_cursor("HEAD\na\nb\nc\n", 2, 2), "  HEAD\n  b\n> c\n");
+  EXPECT_EQ(with_cursor("HEAD\n", 0, 2), "  HEAD\n");
+}
+
 } // namespace
 } // namespace troupe::tools::inspect

@@ -194,9 +194,9 @@ TEST_F(chaos_test, a_slow_actor_does_one_message_at_a_time) {
   begin({{"fault", "slowActor"}, {"actor", "counter"}, {"forMs", 1'000}, {"byMs", 200}});
   for (int n = 0; n < 20; ++n) actors::notify(slow_one, tick_atom::value);
   run();
-  EXPECT_EQ(seen(), 1);
+  EXPECT_EQ(seen(), 0) << "the first message is delayed too";
   pass(500ms);
-  EXPECT_EQ(seen(), 3);
+  EXPECT_EQ(seen(), 2);
   pass(1s);
   EXPECT_EQ(seen(), 20) << "it has caught up";
 }

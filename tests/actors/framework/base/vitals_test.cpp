@@ -1,6 +1,7 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vitals.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
@@ -64,6 +65,33 @@ TEST_F(vitals_test, a_supervisor_tells_what_it_calls_a_child_and_how_often_it_ma
   run();
   note_child(supervisor, "informer/pods", next.id(), "late news of one that has ended");
   EXPECT_FALSE(vitals().contains(next.id()));
+}
+
+TEST_F(vitals_test, a_slowed_actor_delays_a_lone_message_and_shows_it_as_handler_time) {
+  const auto waiting_ns = [&] {
+    std::uint64_t out = 0;
+    probe_table::instance().for_each(sys, [&](probe& stats) { out += stats.waiting_ns(stats_now_ns() + 1); });
+    return out;
+  };
+  ASSERT_TRUE(actors::slow(one, std::chrono::milliseconds(100), std::chrono::seconds(1)));
+  actors::notify(one, 1);
+  run();
+  EXPECT_TRUE(last_messages(one.id()).empty());
+  EXPECT_GT(waiting_ns(), 0U);
+  EXPECT_FALSE(paused_actors().contains(one.id()));
+  sched.advance_time(std::chrono::seconds(1));
+  run();
+  EXPECT_EQ(last_messages(one.id()).size(), 1U);
+  EXPECT_EQ(waiting_ns(), 0U);
+  EXPECT_GE(recent_activity_of(one.id(), stats_now_ns()).total().handler_p50_ns, 100'000'000U);
+}
+
+TEST_F(vitals_test, a_label_depends_on_the_type_and_not_on_the_content) {
+  const auto label = [](const caf::message& message) { return message_label(message.content()); };
+  const auto* first = label(caf::make_message(stop_atom::value, std::string("secret")));
+  EXPECT_STREQ(first, "stop(string)");
+  EXPECT_EQ(label(caf::make_message(stop_atom::value, std::string("other"))), first);
+  EXPECT_STREQ(label(caf::make_message(stop_atom::value)), "stop");
 }
 
 } // namespace

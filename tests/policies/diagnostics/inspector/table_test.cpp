@@ -81,5 +81,29 @@ TEST(table, something_is_left_of_both_parts_of_a_short_name) {
   EXPECT_EQ(short_name("a_long_name", 6), "a_lon…");
 }
 
+TEST(table, slow_actors_stand_out_from_busy_ones) {
+  const message_timing lone{.count = 1, .handler_p99_ns = second / 10};
+  node_sample node{.name = "a", .window_ns = 20 * second};
+  node.actors.push_back({.id = 1, .name = "busy", .recent = {.count = 90'000, .handler_p99_ns = 900}});
+  node.actors.push_back({.id = 2, .name = "sparse", .recent = lone, .types = {{"put", lone}}, .slowest_type = "put"});
+  node.actors.push_back({.id = 3, .name = "stuck", .running_ns = 3 * second, .running_type = "sync"});
+  node.actors.push_back({.id = 4, .name = "held", .mailbox = 1, .waiting_ns = second});
+  const auto rows = rows_of({}, {read_node(document(node))});
+  EXPECT_EQ(slow_actors_text(rows), "SLOW stuck on a: a handler has run for 3.0s: sync\n"
+                                    "SLOW held on a: a message has waited for 1.0s (1 in the mailbox)\n"
+                                    "SLOW sparse on a: handler 100ms, queue 0ns (p99 of 1), slowest: put\n");
+  const auto types = type_table(rows_by_type(rows));
+  ASSERT_EQ(types.size(), 3U);
+  EXPECT_THAT(types[1], testing::Contains("100ms"));
+  EXPECT_THAT(types[2], testing::Contains("run 3.0s"));
+}
+
+TEST(table, a_node_of_an_older_release_shows_its_lifetime_percentiles) {
+  const actor_row row{.actor = {.name = "old", .p99_ns = second}};
+  EXPECT_THAT(top_table({row})[1], testing::Contains("1.0s"));
+  EXPECT_EQ(slow_actors_text({row}), "");
+  EXPECT_THAT(actor_activity_text({}), testing::HasSubstr("does not support"));
+}
+
 } // namespace
 } // namespace troupe::policies::inspection

@@ -1,0 +1,54 @@
+#include "policies/diagnostics/inspector/flows.hpp"
+#include <gmock/gmock.h>
+#include <random>
+
+namespace troupe::policies::inspection {
+namespace {
+
+constexpr std::string_view flow_reports = R"([
+  {"name": "a", "windowNs": 20000000000, "links": [{"peer": "b", "roundTripNs": 200000000}],
+   "actors": [{"id": 1, "name": "node_api", "kind": "node_api", "component": "apiserver"}],
+   "received": [{"receiver": 1, "sender": 1, "senderNode": "b", "count": 60, "bytes": 3000},
+                {"receiver": 1, "sender": 2, "senderNode": "b", "count": 40, "bytes": 1000},
+                {"receiver": 1, "senderKind": "http", "count": 20}]},
+  {"name": "b", "actors": [{"id": 1, "name": "kubelet/b", "kind": "kubelet", "component": "kubelet"},
+                           {"id": 2, "name": "pod", "kind": "pod", "component": "kubelet"}]},
+  {"name": "old", "error": "unsupported"}])";
+
+api::json::object example_flows(std::string_view level) {
+  return join_flows(api::json::parse(flow_reports).as_array(), level);
+}
+
+TEST(flows, names_remote_senders_and_sums_components) {
+  const auto by_actor = example_flows("actor");
+  EXPECT_EQ(api::string_at(by_actor.at("flows").at(0), {"from", "actor"}), "kubelet/b");
+  EXPECT_EQ(api::string_at(by_actor.at("nodes").at(2), {"error"}), "unsupported");
+  const auto grouped = example_flows("component");
+  const auto& found = api::list_at(grouped, {"flows"});
+  ASSERT_EQ(found.size(), 2U);
+  EXPECT_DOUBLE_EQ(found[0].at("messagesPerSecond").as_double(), 5);
+  EXPECT_DOUBLE_EQ(found[0].at("bytesPerSecond").as_double(), 200);
+  EXPECT_EQ(api::string_at(found[1], {"from", "component"}), "external");
+  EXPECT_TRUE(found[1].at("bytesPerSecond").is_null());
+}
+
+TEST(flows, shows_a_slow_link_and_the_number_of_hidden_rows) {
+  auto response = example_flows("actor");
+  select_flows(response, "b");
+  EXPECT_THAT(flows_text(response, 1), testing::ContainsRegex("200ms.*SLOW"));
+  EXPECT_THAT(flows_text(response, 1), testing::HasSubstr("1 of 2 flows"));
+}
+
+TEST(flows, tolerates_damaged_reports) {
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    std::mt19937 generator(seed);
+    std::string damaged(flow_reports);
+    const auto position = generator() % damaged.size();
+    damaged[position] = "-9.ex"[generator() % 5];
+    const auto parsed = api::parse_or_null(damaged);
+    EXPECT_FALSE(flows_text(join_flows(api::list_at(parsed, {}), "actor"), 0).empty()) << seed;
+  }
+}
+
+} // namespace
+} // namespace troupe::policies::inspection
