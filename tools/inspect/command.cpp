@@ -1,5 +1,5 @@
 #include "policies/diagnostics/inspector/component_tree.hpp"
-#include "tools/inspect/reach.hpp"
+#include "tools/inspect/subcommand.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -11,6 +11,15 @@ namespace {
 
 constexpr double interval_min = 0.1, interval_max = 3600;
 constexpr const char* actor_help = "Name, role or ID of the actor, as shown by 'troupe inspect tree'";
+
+using subcommand_declaration = subcommand (*)(CLI::App&, const settings_ptr&);
+constexpr subcommand_declaration subcommand_table[] = {
+    declare_recording,
+    declare_flows,
+    declare_request,
+};
+
+} // namespace
 
 CLI::App* add(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
               const std::string& examples) {
@@ -42,6 +51,8 @@ void add_sampling(CLI::App* c, const settings_ptr& s) {
   c->add_flag("--all", s->all, "Include the inspector's own actors");
 }
 
+namespace {
+
 CLI::App* add_tree(CLI::App& to, const settings_ptr& s) {
   auto* c = add(to, s, "tree", "Show the actors of every node, grouped by component",
                 "  troupe inspect tree\n  troupe inspect tree --node host2 --component kubelet\n"
@@ -54,12 +65,15 @@ CLI::App* add_tree(CLI::App& to, const settings_ptr& s) {
 }
 
 CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
-  auto* c = add(to, s, "top", "Continuously show the busiest actors",
+  auto* c = add(to, s, "top", "Continuously show the slowest actors. In a terminal, Enter opens one",
                 "  troupe inspect top\n  troupe inspect top --sort mailbox --node host2\n"
+                "  troupe inspect top --by type --rounds 1 --rows 10\n"
                 "  troupe inspect top --rounds 1 --rows 5 -o json");
   add_sampling(c, s);
   std::vector<std::string> keys(std::begin(policies::inspection::sort_keys), std::end(policies::inspection::sort_keys));
-  add_with_default(*c, "--sort", s->sort, "Column to sort by", CLI::IsMember(keys));
+  add_with_default(*c, "--sort", s->sort, "Value to sort by; delay is queue plus handler time", CLI::IsMember(keys));
+  add_with_default(*c, "--by", s->group_by, "Show a row for each actor, or for each of its message types",
+                   CLI::IsMember({"actor", "type"}));
   c->add_option("--rows", s->rows, "Maximum number of rows, or 0 for all");
   c->add_option("--rounds", s->rounds, "Number of updates before exiting, or 0 to run until interrupted");
   return c;
@@ -83,6 +97,17 @@ CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name
   add_direct(c, s);
   c->add_option("--node", s->node, "Node that runs the actor. Required if several nodes can have that name or ID");
   return c;
+}
+
+CLI::App* add_drain(CLI::App& to, const settings_ptr& s) {
+  auto* drain = add(to, s, "drain", "Move the messages in an actor's mailbox to a file",
+                    "  troupe inspect drain informer/pods --node host2 --out mailbox.jsonl");
+  drain->add_option("actor", s->actor, actor_help)->required();
+  add_node(drain, s);
+  drain->add_option("--out", s->out, "File to create. It gets one line of JSON per message")->required();
+  add_with_default(*drain, "--max", s->messages_max, "Maximum number of messages to move. The actor processes the rest",
+                   CLI::PositiveNumber);
+  return drain;
 }
 
 CLI::App* add_trace(CLI::App& to, const settings_ptr& s) {
@@ -161,13 +186,7 @@ command_runner declare(CLI::App& app) {
   add_with_default(*pause, "--seconds", s->pause_seconds, "Maximum duration of the pause, in seconds",
                    CLI::Range(1, 600));
   auto* resume = add_order(*inspect, s, "resume", "Resume a paused actor");
-  auto* drain = add(*inspect, s, "drain", "Move the messages in an actor's mailbox to a file",
-                    "  troupe inspect drain informer/pods --node host2 --out mailbox.jsonl");
-  drain->add_option("actor", s->actor, actor_help)->required();
-  add_node(drain, s);
-  drain->add_option("--out", s->out, "File to create. It gets one line of JSON per message")->required();
-  add_with_default(*drain, "--max", s->messages_max, "Maximum number of messages to move. The actor processes the rest",
-                   CLI::PositiveNumber);
+  auto* drain = add_drain(*inspect, s);
   auto* trace = add_trace(*inspect, s);
   auto* level = add(*inspect, s, "log-level", "Change the log level of running nodes",
                     "  troupe inspect log-level debug --node host2\n  troupe inspect log-level info");
@@ -184,7 +203,11 @@ command_runner declare(CLI::App& app) {
   auto* why = add_why(*inspect, s);
   auto* follow = add_object(*inspect, s, "follow", "Show a timeline of an object's path through the components",
                             "  troupe inspect follow pod/web-1\n  troupe inspect follow deploy/web -o jsonl");
+  std::vector<subcommand> others;
+  for (const auto declaration : subcommand_table) others.push_back(declaration(*inspect, s));
   return [=]() -> std::optional<int> {
+    for (const auto& other : others)
+      if (*other.app) return other.run();
     if (*components) return show_components(*s);
     if (*problems) return show_problems(*s);
     if (*memory) return show_memory(*s);

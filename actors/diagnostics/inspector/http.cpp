@@ -1,6 +1,8 @@
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/diagnostics/inspector/asked.hpp"
+#include "actors/diagnostics/inspector/node_queries.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
+#include "actors/diagnostics/inspector/requests.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/apiserver/interface/query.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
@@ -49,6 +51,11 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
     return asked{.question = {{"what", "snapshot"}, {"shard", number(net::http::first(query, "shard")).value_or(0)}},
                  .changes = true,
                  .work_timeout = config.snapshot_timeout};
+  if (find_node_query(path)) {
+    json::object parameters;
+    for (const auto& [name, value] : query) parameters.emplace(name, value);
+    return asked{node_question(path, std::move(parameters))};
+  }
   constexpr std::string_view one = "actors/";
   if (!path.starts_with(one)) return tl::unexpected(api::unknown_resource());
   auto text = path.substr(one.size());
@@ -171,6 +178,8 @@ void route(inspector_state& state, const apiserver::http_exchange_ptr& x, const 
   bool way = path == "/troupe/v1/inspect/follow";
   if (way || path == "/troupe/v1/inspect/why")
     return r.method == "GET" ? start_task(serve_object(state, x, who, way)) : refuse(*x, apiserver::wrong_method());
+  if (path == "/troupe/v1/inspect/waterfall")
+    return r.method == "GET" ? start_task(serve_waterfall(state, x, node)) : refuse(*x, apiserver::wrong_method());
   auto q = path.starts_with(upgrade_prefix)
              ? parse_upgrade_request(state.config(), path.substr(upgrade_prefix.size()), query, r.body)
            : path.starts_with(chaos_prefix) ? chaos_asked_by(state.peers(), path.substr(chaos_prefix.size()), query)

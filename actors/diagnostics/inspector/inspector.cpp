@@ -1,8 +1,11 @@
 #include "actors/diagnostics/inspector/inspector.hpp"
 #include "actors/diagnostics/inspector/asked.hpp"
+#include "actors/diagnostics/inspector/node_queries.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
+#include "actors/diagnostics/inspector/requests.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/span_buffer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/process.hpp"
 #include "policies/api/untrusted_json.hpp"
@@ -156,6 +159,8 @@ task<json::array> inspector_state::gather(json::object question, std::string nod
 task<> inspector_state::query_node(std::uint64_t id, const json::object& question, caf::timespan timeout,
                                    json::value& result) {
   const auto node = peers_.nodes().at(id);
+  const auto spans = tracing::span_buffer::of(self_->home_system());
+  const auto sent_ns = spans->now_ns();
   json::object response;
   if (id == config_.node_id) {
     response = co_await query_self(question);
@@ -164,6 +169,11 @@ task<> inspector_state::query_node(std::uint64_t id, const json::object& questio
     response = co_await query_peer(self_, id, node, std::move(encoded), timeout);
   }
   if (api::string_at(question, {"what"}) == "actors") add_components(node.placement, response);
+  if (api::string_at(question, {"what"}) == "spans") { // The round trip bounds the offset of the node's clock.
+    response["sentNs"] = sent_ns;
+    response["receivedNs"] = spans->now_ns();
+    response["collector"] = id == config_.node_id;
+  }
   result = std::move(response);
 }
 
@@ -201,6 +211,10 @@ task<json::object> inspector_state::execute(const json::object& question) {
   if (kind == "chaos") co_return co_await order_chaos(question);
   if (kind == "upgrade") co_return co_await run_upgrade_job(question);
   if (kind == "logLevel") co_return set_log_level(word("level"), by);
+  if (kind == "spanReports") co_return co_await gather_span_reports(*this, question);
+  const auto* query = find_node_query(kind);
+  if (query && query->report) co_return query->report(*this, question);
+  if (query) co_return co_await query->report_later(*this, question);
   json::object out;
   if (kind == "problems") out["problems"] = inspection::problem_documents(health::problems_of(self_->home_system()));
   else if (kind == "steps") out["steps"] = steps_of(question);

@@ -150,6 +150,7 @@ public:
   void record(events::report event);
   [[nodiscard]] const inspector_config& config() const { return config_; }
   [[nodiscard]] const peer_table& peers() const { return peers_; }
+  [[nodiscard]] const local_actors& local() const { return local_; }
   [[nodiscard]] bool has_api_server() const;
   [[nodiscard]] apiserver::client api_client() const;
   [[nodiscard]] self_pointer actor() const { return self_; }

@@ -1,0 +1,208 @@
+#include "policies/diagnostics/inspector/waterfall.hpp"
+#include "policies/diagnostics/inspector/critical_path.hpp"
+#include <fmt/format.h>
+#include <map>
+#include <set>
+#include <span>
+#include <tuple>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+constexpr std::size_t max_critical_rows = 36, max_milestone_rows = 10, max_side_rows = 6, max_contributors = 8;
+constexpr std::string_view waterfall_categories[] = {"unknown", "queue",   "handler", "disk",
+                                                     "network", "outside", "timer"};
+
+std::string_view waterfall_category(tracing::category category) {
+  return waterfall_categories[static_cast<std::size_t>(category)];
+}
+
+/// The consecutive steps that share a row.
+using step_group = std::span<const trace_step>;
+
+/// Returns groups that last at most `limit`, unless they have one step.
+std::vector<step_group> group_steps(step_group steps, std::int64_t limit, const std::set<std::size_t>& separate) {
+  std::vector<step_group> out;
+  for (std::size_t first = 0, next = 1; first < steps.size(); ++next) {
+    if (next < steps.size() && !separate.contains(first) && !separate.contains(next) &&
+        steps[next].end_ns - steps[first].start_ns <= limit)
+      continue;
+    out.push_back(steps.subspan(first, next - first));
+    first = next;
+  }
+  return out;
+}
+
+/// Long steps and the last milestones keep their own rows.
+std::vector<step_group> fold_steps(step_group steps) {
+  static_assert(2 * max_milestone_rows < max_critical_rows, "the search for a limit must end");
+  std::set<std::size_t> separate;
+  for (auto i = steps.size(); i > 0 && separate.size() < max_milestone_rows; --i)
+    if (steps[i - 1].span && steps[i - 1].span->milestone) separate.insert(i - 1);
+  for (std::int64_t limit = 10'000;; limit += limit / 4)
+    if (auto groups = group_steps(steps, limit, separate); groups.size() <= max_critical_rows) return groups;
+}
+
+/// Selects from the steps beside the critical path: the last milestones and failures of each kind on each node, and
+/// the slowest step of each slow actor.
+std::vector<trace_step> notable_steps(std::vector<trace_step> steps) {
+  constexpr std::int64_t slow_ns = 50'000'000;
+  std::vector<trace_step> out;
+  std::set<std::pair<std::string_view, std::string_view>> results, actors;
+  const auto is_result = [](const trace_step& step) { return step.span->milestone || step.span->failed; };
+  std::ranges::stable_sort(steps, std::greater(), &trace_step::end_ns);
+  for (const auto& step : steps)
+    if (is_result(step) && results.size() < max_milestone_rows &&
+        results.emplace(step.span->node, step.span->name).second)
+      out.push_back(step);
+  std::erase_if(steps, [&](const trace_step& step) { return is_result(step) || step.internal_ns() < slow_ns; });
+  std::ranges::stable_sort(steps, std::greater(), &trace_step::internal_ns);
+  for (const auto& step : steps)
+    if (actors.size() < max_side_rows && actors.emplace(step.span->node, step.span->actor_name).second)
+      out.push_back(step);
+  return out;
+}
+
+/// Returns the labels of a step. A gap gets invented ones.
+aligned_span labels_of_step(const trace_step& step) {
+  if (step.span) return *step.span;
+  const bool is_client = step.intervals.front().category == tracing::category::outside;
+  aligned_span out;
+  out.actor_name = is_client ? "client" : "unknown";
+  out.name = is_client ? "between requests" : "spans are missing";
+  return out;
+}
+
+/// The longest step gives the row its name.
+api::json::object waterfall_row(step_group steps, std::int64_t origin, bool critical) {
+  const auto longest = labels_of_step(*std::ranges::max_element(steps, {}, &trace_step::duration_ns));
+  std::vector<trace_interval> sums;
+  std::set<std::string_view> actors{longest.actor_name};
+  api::json::array others, segments;
+  std::int64_t spans = 0;
+  for (const auto& step : steps) {
+    for (const auto& interval : step.intervals) {
+      const auto same = std::ranges::find(sums, interval.category, &trace_interval::category);
+      if (same == sums.end()) sums.push_back(interval);
+      else same->duration_ns += interval.duration_ns;
+    }
+    if (!step.span) continue;
+    ++spans;
+    if (actors.insert(step.span->actor_name).second) others.emplace_back(step.span->actor_name);
+  }
+  for (const auto& [category, duration] : sums)
+    segments.push_back(api::json::object{{"category", waterfall_category(category)}, {"durationNs", duration}});
+  return {{"node", longest.node},
+          {"actor", longest.actor_name},
+          {"actorId", longest.actor},
+          {"name", longest.name},
+          {"detail", longest.detail},
+          {"startNs", steps.front().start_ns - origin},
+          {"durationNs", steps.back().end_ns - steps.front().start_ns},
+          {"critical", critical},
+          {"milestone", longest.milestone && steps.size() == 1},
+          {"failed", longest.failed},
+          {"spans", spans},
+          {"otherActors", std::move(others)},
+          {"segments", std::move(segments)}};
+}
+
+api::json::array waterfall_rows(const aligned_trace& trace, step_group steps, bool all) {
+  std::set<const aligned_span*> critical;
+  for (const auto& step : steps) critical.insert(step.span);
+  std::vector<trace_step> beside;
+  for (const auto& span : trace.spans)
+    if (!critical.contains(&span)) beside.push_back(step_until(span, span.end_ns));
+  if (!all) beside = notable_steps(std::move(beside));
+  std::multimap<std::int64_t, api::json::object> by_start;
+  for (const auto group : all ? group_steps(steps, -1, {}) : fold_steps(steps))
+    by_start.emplace(group.front().start_ns, waterfall_row(group, steps.front().start_ns, true));
+  for (const auto& step : beside)
+    by_start.emplace(step.start_ns, waterfall_row(step_group(&step, 1), steps.front().start_ns, false));
+  api::json::array out;
+  for (auto& [start, row] : by_start) out.push_back(std::move(row));
+  return out;
+}
+
+struct time_contributor {
+  std::string node, actor, detail;
+  std::uint64_t actor_id = 0;
+  trace_interval total{};
+};
+
+time_contributor contributor_of(const aligned_trace& trace, const trace_step& step, trace_interval interval) {
+  const auto span = labels_of_step(step);
+  const auto& parent = span.parent_index ? trace.spans[*span.parent_index] : span;
+  // Without synchronized clocks, the delays of a link's two directions cannot be told apart.
+  if (interval.category == tracing::category::network && parent.node != span.node)
+    return {.node = fmt::format("{} <-> {}", std::min(parent.node, span.node), std::max(parent.node, span.node)),
+            .total = interval};
+  // The span that starts an outside call may be the one that names it.
+  const bool inherits = interval.category == tracing::category::outside && span.detail.empty() &&
+                        span.work != tracing::category::outside && !parent.detail.empty() && !parent.milestone;
+  const auto& named = inherits ? parent : span;
+  return {span.node, span.actor_name, named.detail.empty() ? named.name : named.name + " " + named.detail, span.actor,
+          interval};
+}
+
+/// Each outside call is a contributor of its own. The others have the detail of their longest interval.
+api::json::array largest_contributors(const aligned_trace& trace, step_group steps) {
+  const auto duration = [](const time_contributor& each) { return each.total.duration_ns; };
+  std::vector<time_contributor> parts, sums;
+  for (const auto& step : steps)
+    for (const auto interval : step.intervals) parts.push_back(contributor_of(trace, step, interval));
+  std::ranges::stable_sort(parts, std::greater(), duration);
+  std::map<std::tuple<std::string, std::string, tracing::category, std::string>, std::size_t> indexes;
+  for (const auto& part : parts) {
+    const auto call = part.total.category == tracing::category::outside ? part.detail : std::string();
+    const auto [known, is_new] =
+        indexes.try_emplace(std::tuple(part.node, part.actor, part.total.category, call), sums.size());
+    if (is_new) sums.push_back(part);
+    else sums[known->second].total.duration_ns += part.total.duration_ns;
+  }
+  std::ranges::stable_sort(sums, std::greater(), duration);
+  sums.resize(std::min(sums.size(), max_contributors));
+  api::json::array out;
+  for (const auto& each : sums)
+    out.push_back(api::json::object{{"node", each.node},
+                                    {"actor", each.actor},
+                                    {"actorId", each.actor_id},
+                                    {"category", waterfall_category(each.total.category)},
+                                    {"detail", each.detail},
+                                    {"durationNs", each.total.duration_ns}});
+  return out;
+}
+
+} // namespace
+
+api::json::object waterfall_document(const aligned_trace& trace, bool all) {
+  const auto steps = critical_path(trace);
+  const auto progress = progress_of_trace(trace);
+  api::json::object categories;
+  for (const auto name : waterfall_categories) categories[name] = 0;
+  std::string_view title;
+  for (const auto& step : steps) {
+    for (const auto& [category, duration] : step.intervals)
+      categories[waterfall_category(category)].as_int64() += duration;
+    if (step.span && is_better_title(*step.span, title)) title = step.span->detail;
+  }
+  const auto elapsed = steps.empty() ? 0 : steps.back().end_ns - steps.front().start_ns;
+  auto rows = waterfall_rows(trace, steps, all);
+  auto hidden = std::ssize(trace.spans);
+  for (const auto& row : rows) hidden -= api::int_at(row, {"spans"});
+  return {{"traceId", trace_id_text(trace.id)},
+          {"title", title},
+          {"elapsedNs", elapsed},
+          {"accountedNs", elapsed - api::int_at(categories, {"unknown"})},
+          {"spanCount", trace.spans.size()},
+          {"hiddenSpans", hidden},
+          {"finished", progress.finished},
+          {"pending", api::json::array(progress.pending.begin(), progress.pending.end())},
+          {"warnings", api::json::array(trace.warnings.begin(), trace.warnings.end())},
+          {"categories", categories},
+          {"rows", std::move(rows)},
+          {"contributors", largest_contributors(trace, steps)}};
+}
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,64 @@
+"""`troupe inspect request`: one trace from kubectl to a ready pod on another host."""
+import json
+import os
+import tempfile
+from subprocess import CompletedProcess
+from typing import Any
+
+from fleet import Fleet
+from harness import expect, expect_equal, expect_in
+from hosts import Hosts
+
+RUNS = "hosts"
+NEEDS = ("node", "token", "inspect")
+
+
+def web_manifest(node: str) -> str:
+    labels = {"app": "web"}
+    template = {"metadata": {"labels": labels},
+                "spec": {"nodeSelector": {"kubernetes.io/hostname": node},
+                         "containers": [{"name": "web", "image": "i:1"}]}}
+    return json.dumps({"apiVersion": "v1", "kind": "List", "items": [
+        {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
+         "spec": {"selector": labels, "ports": [{"port": 80}]}},
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
+         "spec": {"selector": {"matchLabels": labels}, "template": template}}]})
+
+
+def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
+    with Hosts(3) as hosts, tempfile.TemporaryDirectory() as home:
+        fleet, server, worker = Fleet(c, hosts), hosts[1], hosts[2]
+        fleet.up(hosts[0])
+        fleet.join(server)
+        fleet.join(worker, roles="worker")
+        for host in hosts:
+            fleet.ready(host)
+
+        def request(*args: str, stdin: str = "", status: int = 0) -> CompletedProcess[str]:
+            done = server.call(c.troupe, "inspect", "request", "--data-dir", server.data, *args, stdin=stdin,
+                               env={**os.environ, "HOME": home, "TMPDIR": home})
+            expect(done.returncode == status, f"status {done.returncode}: {done.stdout}{done.stderr}")
+            return done
+
+        applied = request("-o", "json", "--all", "--timeout=60s", "--", c.kubectl, "apply", "-f", "-",
+                          stdin=web_manifest(worker.name))
+        expect_in("deployment.apps/web created", applied.stderr)
+        trace = json.loads(applied.stdout)
+        shown = request(trace["traceId"]).stdout
+        expect(trace["finished"] and not trace["warnings"], shown)
+        expect(trace["accountedNs"] >= 0.9 * trace["elapsedNs"] > 0, shown)
+        expect(all(row["startNs"] >= 0 and row["durationNs"] >= 0 for row in trace["rows"]), shown)
+        milestones = {row["name"] for row in trace["rows"] if row["milestone"]}
+        expect({"response sent", "pod created", "pod scheduled", "pod ready"} <= milestones, shown)
+        critical = [row for row in trace["rows"] if row["critical"]]
+        expect({host.name for host in hosts} <= {row["node"] for row in critical}, shown)
+        expect(any("scheduler" in row["actor"] for row in critical), shown)
+        expect(all(trace["categories"][name] > 0 for name in ("queue", "handler", "network", "outside")), shown)
+        expect(len(shown.splitlines()) <= 80, shown)
+        expect_in(trace["traceId"], request().stdout)
+
+        patch = '[{"op": "add", "path": "/metadata/labels", "value": {"tier": "front"}}]'
+        patched = request("--timeout=0", "--", c.troupe, "kubectl", "patch", "svc/web", "--type=json", "-p", patch)
+        expect_in("Largest contributors", patched.stdout)
+        expect_in("No traced request reached", request("--", "sh", "-c", "exit 7", status=7).stderr)
+        expect_equal(os.listdir(home), [])

@@ -1,0 +1,203 @@
+#include "policies/diagnostics/inspector/aligned_trace.hpp"
+#include "policies/diagnostics/inspector/waterfall_text.hpp"
+#include "policies/text/duration.hpp"
+#include "policies/text/strings.hpp"
+#include "tools/bench/progress.hpp"
+#include "tools/client/access.hpp"
+#include "tools/inspect/screen.hpp"
+#include "tools/inspect/subcommand.hpp"
+#include "tools/troupe/flag_group.hpp"
+#include "tools/troupe/settings.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+#include <poll.h>
+
+namespace troupe::tools::inspect {
+
+namespace {
+
+struct request_arguments {
+  std::string target; ///< A trace ID, or the first word of a command
+  std::string timeout = "2m";
+};
+
+api::json::object tracing_response(api_result<api::json::object> result, const inspect_settings& s) {
+  if (!result && result.error().code == 404)
+    throw command_error("this node does not support request traces: upgrade it, or use another control-plane node");
+  return response_of(std::move(result), s);
+}
+
+std::string waterfall_path(const std::string& id, bool all) {
+  return fmt::format("/troupe/v1/inspect/waterfall?trace={}{}", id, all ? "&all=true" : "");
+}
+
+bool has_spans(const api::json::object& waterfall) { return api::int_at(waterfall, {"spanCount"}) > 0; }
+
+void print_waterfall(const api::json::object& waterfall, const inspect_settings& s) {
+  if (s.where.format != "table") return print_document(waterfall, s.where.format);
+  fmt::print("{}", policies::inspection::waterfall_text(waterfall, s.all ? 0 : terminal_columns()));
+}
+
+int show_recent_requests(const inspect_settings& s) {
+  const auto response = tracing_response(unwrap(open_inspector(s))->get("/troupe/v1/inspect/requests"), s);
+  if (s.where.format == "table") fmt::print("{}", policies::inspection::recent_requests_text(response, s.all));
+  else print_document(response, s.where.format);
+  return 0;
+}
+
+int show_recorded_trace(const inspect_settings& s, const std::string& id) {
+  if (!policies::inspection::read_trace_id(id))
+    throw command_error(fmt::format("\"{}\" is not a trace ID of 32 hexadecimal digits. To trace a command, run: "
+                                    "troupe inspect request -- COMMAND",
+                                    id));
+  const auto waterfall = tracing_response(unwrap(open_inspector(s))->get(waterfall_path(id, s.all)), s);
+  print_waterfall(waterfall, s);
+  if (has_spans(waterfall)) return 0;
+  throw command_error("no node has this trace; it may have expired. To list traces, run: troupe inspect request");
+}
+
+/// Unlike other commands, this one does not prefer the local node, because that would redirect the traced command.
+server_options traced_server(const cluster_choice& where) {
+  server_options out{.context = where.context};
+  if (!where.kubeconfig.empty() || !where.data_dir.empty()) out.kubeconfig = kubeconfig_of(where);
+  else if (kubectl::environment("KUBECONFIG").empty()) out.last_resort = local_data_dir() + "/kubeconfig";
+  return out;
+}
+
+/// Writes a kubeconfig that only adds the trace ID to the server's URL, and returns a value for $KUBECONFIG that puts
+/// it before the user's files. The credentials stay in those.
+std::string write_trace_overlay(const server_options& from, const endpoint& server, const std::string& id,
+                                const std::string& file) {
+  kubectl::arguments flags;
+  flags.set("kubeconfig", from.kubeconfig);
+  auto files = kubectl::read_configs(flags, from.last_resort);
+  auto paths = file;
+  for (auto& each : files) {
+    each.path = std::filesystem::absolute(each.path).string();
+    paths += ":" + each.path;
+  }
+  const auto merged = kubectl::merge_configs(files, true);
+  const kubectl::view config(merged);
+  const auto name = config["contexts"].item_with("name", server.context)["context.cluster"].text();
+  auto cluster = config["clusters"].item_with("name", name).value();
+  if (!cluster.is_object()) throw command_error("tracing a command requires a kubeconfig: set one with --kubeconfig");
+  const auto url = kubectl::view(cluster)["cluster.server"].text();
+  kubectl::place(cluster, "cluster.server") = fmt::format(
+      "{}{}/troupe/trace/{}", kubectl::has(url, "://") ? "" : "https://", text::trim(url, "/"), id);
+  api::json::object overlay{{"apiVersion", "v1"}, {"kind", "Config"}, {"current-context", server.context}};
+  overlay["clusters"].emplace_array().push_back(std::move(cluster));
+  kubectl::write_file(file, api::json::serialize(overlay));
+  return paths;
+}
+
+int run_traced_command(const std::vector<std::string>& command, const server_options& from, const endpoint& server,
+                       const std::string& id, bool output_to_stderr) try {
+  const kubectl::scratch_folder scratch("troupe-request-");
+  // Clients keep a discovery cache for each server URL, and this URL is used only once.
+  const kubectl::words variables{"KUBECONFIG=" + write_trace_overlay(from, server, id, scratch.path + "/kubeconfig"),
+                                 "KUBECACHEDIR=" + scratch.path + "/cache",
+                                 fmt::format("TRACEPARENT=00-{}-{}-01", id, text::to_hex(kubectl::random_bytes(8)))};
+  std::string output;
+  const int status = kubectl::run_program(command, variables, output_to_stderr ? &output : nullptr);
+  kubectl::write_err(output);
+  return status;
+} catch (const kubectl::failure& problem) {
+  throw command_error(problem.message);
+} catch (const std::filesystem::filesystem_error& problem) {
+  throw command_error(problem.what());
+}
+
+/// Returns the trace when it is finished, at the timeout, or after a signal.
+api::json::object await_trace(api_client& cluster, const inspect_settings& s, const std::string& id,
+                              std::chrono::nanoseconds timeout) {
+  using namespace std::chrono_literals;
+  using clock = std::chrono::steady_clock;
+  const auto start = clock::now();
+  bench::progress progress;
+  api::json::object waterfall;
+  for (std::chrono::nanoseconds interval = 300ms;;) {
+    // A signal ends this wait early.
+    if (!bench::interrupted()) ::poll(nullptr, 0, static_cast<int>(std::min(interval, timeout) / 1ms));
+    const auto sent = clock::now();
+    auto response = cluster.get(waterfall_path(id, s.all));
+    if (!response) {
+      api::ensure_array(waterfall, "warnings")
+          .emplace_back(fmt::format("cannot read the trace: {}. To retry, run: troupe inspect request {}",
+                                    response.error().message, id));
+      return waterfall;
+    }
+    waterfall = std::move(*response);
+    if (!has_spans(waterfall) || api::bool_at(waterfall, {"finished"})) return waterfall;
+    if (bench::interrupted() || clock::now() - start >= timeout) break;
+    const auto& pending = api::list_at(waterfall, {"pending"});
+    const auto* pod = pending.empty() ? nullptr : pending.front().if_string();
+    const auto line = fmt::format("Waiting ({}s, Ctrl-C to stop): {}", (clock::now() - start) / 1s,
+                                  pod ? policies::inspection::trace_label(*pod) : "more work may follow");
+    progress.say(line.substr(0, terminal_columns() - 1));
+    // Collecting a large trace too often would slow down the work that it measures.
+    interval = std::clamp<std::chrono::nanoseconds>(10 * (clock::now() - sent), 300ms, 3s);
+  }
+  api::ensure_array(waterfall, "warnings")
+      .emplace_back(fmt::format("{} before the work finished. To see later steps, run: troupe inspect request {}",
+                                bench::interrupted() ? "interrupted" : "--timeout expired", id));
+  return waterfall;
+}
+
+int trace_command(inspect_settings s, const std::vector<std::string>& command, const std::string& timeout_flag) {
+  const auto timeout = text::parse_duration(timeout_flag);
+  if (!timeout || timeout->count() < 0) throw command_error("--timeout must be a duration, such as 30s or 5m");
+  if (!s.direct.empty()) throw command_error("tracing a command requires an API server: remove --direct");
+  const auto from = traced_server(s.where);
+  const auto server = unwrap(tools::resolve(from));
+  s.server = server;
+  const auto cluster = unwrap(open_api(s));
+  const auto id = text::to_hex(kubectl::random_bytes(16));
+  // The command must not run if the server is too old for its URL, or if the user cannot read the trace.
+  (void)tracing_response(cluster->get(waterfall_path(id, false)), s);
+  bench::catch_signals();
+  const int status = run_traced_command(command, from, server, id, s.where.format != "table");
+  const auto waterfall = await_trace(*cluster, s, id, *timeout);
+  if (s.where.format == "table" && has_spans(waterfall)) fmt::print("\n");
+  print_waterfall(waterfall, s);
+  if (has_spans(waterfall)) return status;
+  if (waterfall.contains("spanCount"))
+    fmt::print(stderr,
+               "No traced request reached {}.\nThe command must use the cluster from $KUBECONFIG, as a user who may "
+               "inspect it. Put --kubeconfig\nand --context before \"--\", and do not use --server or --raw. Other "
+               "clients can send $TRACEPARENT\nin a traceparent header.\n",
+               server.url());
+  return status != 0 ? status : 1;
+}
+
+/// `rest` has the words that the parser did not use, with the "--" but without the target.
+int run_request_command(const inspect_settings& s, const request_arguments& given, std::vector<std::string> rest) {
+  if (rest.empty()) return given.target.empty() ? show_recent_requests(s) : show_recorded_trace(s, given.target);
+  if (rest.front() != "--" || given.target.empty())
+    throw command_error(fmt::format("unexpected argument \"{}\". To trace a command, run: "
+                                    "troupe inspect request [FLAGS] -- COMMAND",
+                                    rest.front().substr(0, rest.front().find('='))));
+  rest.front() = given.target;
+  return trace_command(s, rest, given.timeout);
+}
+
+} // namespace
+
+subcommand declare_request(CLI::App& inspect, const settings_ptr& s) {
+  auto given = std::make_shared<request_arguments>();
+  auto* c = add(inspect, s, "request", "Trace a command through all actors and nodes, and show where its time went",
+                "  troupe inspect request -- kubectl apply -f web.yaml\n"
+                "  troupe inspect request --timeout 5m -- helm install shop ./chart\n"
+                "  troupe inspect request\n"
+                "  troupe inspect request 4bf92f3577b34da6a3ce929d0e0e4736 --all");
+  c->add_option("target", given->target,
+                "Trace ID to show, or -- and a command to trace (default: list recent traces and slow requests)");
+  // A list option would split an argument in brackets, such as a JSON patch, at its commas.
+  c->prefix_command();
+  add_direct(c, s);
+  c->add_flag("--all", s->all, "Show every span, or every entry of the lists");
+  add_with_default(*c, "--timeout", given->timeout, "How long to wait for pods after the command exits")
+      ->type_name("DURATION");
+  return {c, [=] { return run_request_command(*s, *given, c->remaining()); }};
+}
+
+} // namespace troupe::tools::inspect
