@@ -11,6 +11,7 @@ namespace {
 // destination (8).
 constexpr std::size_t header_bytes = 32, judged_payload_bytes = 512, node_id_bytes = 32;
 constexpr std::size_t length_at = 4, source_at = 16, destination_at = 24, flags_at = 3;
+constexpr std::size_t length_bytes = 4, untrusted_trailer_bytes_max = 256;
 // The operation data of a message is its `caf::message_id`.
 constexpr std::size_t message_id_at = 8;
 constexpr std::uint64_t response_flag = std::uint64_t{1} << 63, request_id_mask = (std::uint64_t{1} << 60) - 1;
@@ -31,6 +32,11 @@ std::uint64_t big_endian(const unsigned char* p, int n) {
   return r;
 }
 
+void put_length(char* to, std::size_t length) {
+  for (std::size_t i = 0; i < length_bytes; ++i)
+    to[i] = static_cast<char>(length >> (24 - 8 * i));
+}
+
 /// The header, and of payloads that are judged their first bytes.
 std::size_t wanted(const std::vector<unsigned char>& head) {
   if (head.size() < header_bytes) return header_bytes;
@@ -48,9 +54,31 @@ std::string aside_frame(std::uint64_t to, std::string_view said) {
   std::string out(header_bytes, '\0');
   out.reserve(header_bytes + said.size());
   out[0] = static_cast<char>(aside);
-  for (std::size_t i = 0; i < 4; ++i) out[length_at + i] = static_cast<char>(said.size() >> (24 - 8 * i));
+  put_length(&out[length_at], said.size());
   for (std::size_t i = 0; i < 8; ++i) out[destination_at + i] = static_cast<char>(to >> (56 - 8 * i));
   return out.append(said);
+}
+
+void add_trailer(std::vector<char>& output, std::size_t start, std::string_view trailer) {
+  if (output.size() <= start + header_bytes || output[start] != static_cast<char>(direct_message)) return;
+  const auto length = output.size() - start - header_bytes + trailer.size() + length_bytes;
+  const bool is_added = !trailer.empty() && length <= basp_filter::payload_bytes_max;
+  output[start + flags_at] |= static_cast<char>(reads_trailers_flag | (is_added ? has_trailer_flag : 0));
+  if (!is_added) return;
+  output.insert(output.end(), trailer.begin(), trailer.end());
+  output.resize(output.size() + length_bytes);
+  put_length(&output[output.size() - length_bytes], trailer.size());
+  put_length(&output[start + length_at], length);
+}
+
+std::string_view take_trailer(std::string_view& payload) {
+  if (payload.size() < length_bytes) return {};
+  const auto end = payload.size() - length_bytes;
+  const auto length = big_endian(reinterpret_cast<const unsigned char*>(&payload[end]), 4);
+  if (length > end) return {};
+  const auto trailer = payload.substr(end - length, length);
+  payload = payload.substr(0, end - length);
+  return trailer;
 }
 
 bool basp_filter::inbound(std::span<const unsigned char> in, std::vector<unsigned char>& pass) {
@@ -121,6 +149,11 @@ bool basp_filter::release(bytes& pass) {
   complete.node = view(peer_node_, 0, node_id_bytes);
   // The count of stages and the two node IDs are already checked.
   complete.encoded = view(whole, 0, whole.size()).substr(header_bytes + (is_message ? 1 : 2 * node_id_bytes));
+  if (is_message && (whole[flags_at] & has_trailer_flag) != 0) {
+    const auto trailer = take_trailer(complete.encoded);
+    if (trailer.empty() || trailer.size() > untrusted_trailer_bytes_max) return false;
+    whole[flags_at] |= untrusted_flag;
+  }
   const auto v = judge_(complete);
   if (v == verdict::pass && pass.empty()) pass = std::move(whole);
   else if (v == verdict::pass) pass.insert(pass.end(), whole.begin(), whole.end());

@@ -40,6 +40,16 @@ using hearer = std::function<void(std::uint64_t to, std::string_view said)>;
 /// Such a frame: CAF's header with an operation that CAF does not have, and what is said. It goes between CAF's frames.
 [[nodiscard]] std::string aside_frame(std::uint64_t to, std::string_view said);
 
+// Flags in the header of a message, which CAF and older releases ignore.
+inline constexpr std::uint8_t reads_trailers_flag = 0x80; ///< The sender accepts trailers.
+inline constexpr std::uint8_t has_trailer_flag = 0x40;    ///< The payload ends with a trailer and its 4-byte length.
+inline constexpr std::uint8_t untrusted_flag = 0x20;      ///< From the filter: the trailer is from an untrusted peer.
+
+/// Sets `reads_trailers_flag` on the message that fills `output` from `start`, and appends a trailer that is not empty.
+void add_trailer(std::vector<char>& output, std::size_t start, std::string_view trailer);
+/// Removes the trailer from the end of a payload. Returns an empty string if its length is invalid.
+[[nodiscard]] std::string_view take_trailer(std::string_view& payload);
+
 /// Cuts both directions of a connection into frames and asks the judge about inbound ones. Refuses by itself what no
 /// peer of ours sends: unknown operations, empty payloads, payloads above the bound, routed and staged messages, and
 /// messages that carry an exit signal or a link. Drops messages to registered names, and what a peer says about the

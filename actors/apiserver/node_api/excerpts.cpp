@@ -6,6 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/watch/body_client.hpp"
 #include "actors/proxy/interface/gateways.hpp"
@@ -208,11 +209,24 @@ task<> excerpts_state::remake_with_secrets(api::object_key key) {
   publish(std::move(changes));
 }
 
+void add_projected_change(std::vector<informer::change>& changes, informer::change added) {
+  if (tracing::is_active()) tracing::note_cause(informer::change_key(added));
+  changes.push_back(std::move(added));
+}
+
+/// Work on all objects at once continues the first trace in its update.
+tracing::context first_cause_in(const informer::update& u) {
+  if (u.replace || !tracing::has_causes()) return {};
+  for (const auto& each : u.changes)
+    if (const auto cause = informer::cause_of(each)) return cause;
+  return {};
+}
+
 void excerpts_state::keep(const api::object_key& key, std::optional<api::json::object> body,
                           std::vector<informer::change>& changes) {
   auto before = objects.find(key);
   if (!body) {
-    if (before) changes.push_back({before, {}});
+    if (before) add_projected_change(changes, {before, {}});
     return objects.erase(key);
   }
   // Filtered caches count on from the highest revision, and need room for that.
@@ -220,7 +234,7 @@ void excerpts_state::keep(const api::object_key& key, std::optional<api::json::o
   if (before && before->revision() == sum) return;
   auto after = api::object::make(std::move(*body), sum);
   objects.put(after);
-  changes.push_back({before, after});
+  add_projected_change(changes, {before, after});
 }
 
 void excerpts_state::changed(const informer::update& u) {
@@ -228,11 +242,13 @@ void excerpts_state::changed(const informer::update& u) {
   if (gateways) {
     gateways->changed(u);
     // Changes come in bursts: all that wait in the mailbox make one round.
-    if (gateways->stale() && !std::exchange(gateways_due, true))
+    if (gateways->stale() && !std::exchange(gateways_due, true)) {
+      const tracing::scope span(first_cause_in(u), "projection");
       self->defer("update_gateways", [this] {
         gateways_due = false;
         remake_gateways();
       });
+    }
   }
   if (source == from.size()) return;
   informer::apply(from[source], u);
@@ -241,11 +257,13 @@ void excerpts_state::changed(const informer::update& u) {
   bool was_wanted = std::exchange(wanted, how->wanted(from));
   std::vector<informer::change> changes;
   if (u.replace || wanted != was_wanted) {
+    const tracing::scope span(first_cause_in(u), "projection");
     for (auto& table : {api::object_table(objects), wanted ? from[0] : api::object_table{}})
       for (auto& each : table)
         if (!gateways || !ingress::gateway_copies::is_copy(*each)) remake(each->key(), changes);
   } else if (wanted) {
     for (auto& c : u.changes) {
+      const tracing::scope span(informer::cause_of(c), "projection");
       auto& any = c.after ? c.after : c.before;
       for (auto& each : source == 0 ? std::vector{any.pointer()} : how->concerned(from, source, *any))
         remake(each->key(), changes);

@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/informer/dated.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/framework/cache_checksum.hpp"
@@ -34,6 +35,7 @@ void filtered_cache_state::source_changed() {
 
 void filtered_cache_state::changed(const informer::update& u) {
   if (u.type != config.type) return;
+  if (!u.replace && !subscriptions.empty()) informer::trace_changes(u, "node API");
   if (u.replace && !std::exchange(started, true)) {
     informer::apply(objects, u);
     oldest = newest = u.revision;

@@ -5,6 +5,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/cause.hpp"
 #include "actors/framework/informer/dated.hpp"
 #include <algorithm>
 #include <chrono>
@@ -57,6 +58,7 @@ void references_state::related(const graph_change& c) {
 }
 
 void references_state::objects_changed(const informer::update& u) {
+  if (!u.replace) informer::trace_changes(u, "references");
   auto& entry = types.find(u.type.resource)->second;
   std::vector<informer::change> fresh;
   if (u.replace) {

@@ -10,8 +10,9 @@ namespace troupe::actors::watch_cache {
 namespace {
 
 /// An informer already has the object that is removed, and the store may have dropped it.
+/// The UID identifies the cause of the removal.
 object_handle removed_key(const api::object& object) {
-  const api::json::object metadata{{"namespace", object.ns()}, {"name", object.name()}};
+  const api::json::object metadata{{"namespace", object.ns()}, {"name", object.name()}, {"uid", object.uid()}};
   return api::object::make({{"metadata", metadata}}, object.revision());
 }
 

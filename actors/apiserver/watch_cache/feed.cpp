@@ -1,6 +1,8 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/informer/cause.hpp"
+#include "actors/store/interface/causes.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/cache_checksum.hpp"
 #include "policies/framework/invariant.hpp"
@@ -15,6 +17,20 @@ namespace troupe::actors::watch_cache {
 
 namespace {
 constexpr std::size_t page_keys_max = 1000, page_bytes_max = 1 << 20;
+
+/// Continues the traces of the applied events, under the keys by which informers find them.
+void trace_applied_events(const history& cached, const store::event_batch& batch) {
+  if (!tracing::has_causes() || cached.type().resource == "events") return;
+  for (const auto& stored : batch.events) {
+    const tracing::scope span(tracing::find_cause(store::event_key(stored)), "watch cache");
+    auto previous = stored.kv->mod_revision - 1;
+    if (!tracing::is_active() || previous < cached.oldest()) continue;
+    const auto key = api::parse_storage_key(cached.type(), stored.kv->key);
+    tracing::set_detail(cached.type().text() + "/" + key.text());
+    for (const auto& event : cached.after(previous, {key.ns, key.name}, 1))
+      tracing::note_cause(informer::change_key(*event->after, event->type == event_type::removed));
+  }
+}
 } // namespace
 
 void watch_cache_state::store_changed() {
@@ -192,6 +208,7 @@ void watch_cache_state::events(const store::event_batch& batch) {
   data.apply(batch.events, capped(batch.revision));
   if (data.has_gap()) return rebuild(fmt::format("events before revision {} were missing", batch.revision));
   if (!guard.admits(data.object_bytes())) return suspend();
+  trace_applied_events(data, batch);
   if (!batch.events.empty()) report_contents();
   if (config.env && !batch.events.empty()) {
     auto now = config.env->now();

@@ -89,6 +89,9 @@ void watch_cache_state::ask_revision() {
   anchoring = static_cast<bool>(store);
   if (!store) return; // The reads wait for the next member.
   const auto round = ++anchor_round;
+  // The reads share one request, which continues the first trace among them.
+  const auto traced = std::ranges::find_if(waiting, [](const auto& each) { return each.at_least < 0 && each.cause; });
+  const tracing::scope span(tracing::rejoin, traced == waiting.end() ? tracing::context() : traced->cause, "read");
   if (config.sharded) return start_task(read_shard_revision(round));
   member_client().committed_revision().then(
       [this, round](std::int64_t revision) {

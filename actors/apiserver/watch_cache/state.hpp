@@ -5,6 +5,7 @@
 #include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
@@ -115,6 +116,7 @@ struct watch_cache_state {
     std::function<void()> serve;
     std::function<void(caf::error)> fail;
     bool anchored = false; ///< `at_least` is what the shard had when it was asked
+    tracing::context cause = tracing::current();
   };
 
   void wait(waiting_read r);

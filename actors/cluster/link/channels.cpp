@@ -1,13 +1,24 @@
 #include "actors/cluster/link/channels.hpp"
+#include "actors/cluster/link/trailer.hpp"
+#include "actors/framework/base/probe.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/stamp.hpp"
+#include "actors/framework/base/vitals.hpp"
 #include "storage/raft/encoding.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {
 
+namespace {
+/// A frame for this ID has the causes of the next one. No actor has the ID, so older releases ignore the frame.
+constexpr std::uint64_t causes_receiver = 0;
+} // namespace
+
 void channels::open(const store::member_actor& member) {
   std::lock_guard guard(mutex_);
   std::erase_if(members_, [](auto& each) { return !each.second.member.lock(); });
+  std::erase_if(remote_members_, [this](const auto& each) { return !members_.contains(each.first.first); });
+  spans_ = tracing::span_buffer::of(member.home_system());
   auto& added = members_[member.id()];
   added.member = member;
   added.bytes = std::make_shared<std::atomic<std::size_t>>(0);
@@ -28,8 +39,13 @@ bool channels::carry(const store::member_actor& to, const storage::raft::envelop
     auto found = links_.find(to.node());
     if (found == links_.end()) return false;
     link = found->second;
+    remote_members_[{tracing::current_sender().id, message.to.value}] = {to.node(), to.id()};
   }
   using net::link::haste;
+  if (const auto buffer = tracing::has_causes() ? spans() : nullptr) {
+    const trailer causes{.changes = take_raft_causes(*buffer, to.id(), message)};
+    if (!causes.changes.empty() && !link->say(causes_receiver, encode_trailer(causes), haste::soon)) return false;
+  }
   return link->say(to.id(), storage::raft::encode(message), may_wait ? haste::soon : haste::now);
 }
 
@@ -47,9 +63,31 @@ void channels::joined(const caf::node_id& process, net::link::channel_ptr link) 
 void channels::left(const caf::node_id& process) {
   std::lock_guard guard(mutex_);
   links_.erase(process);
+  std::erase_if(remote_members_, [&](const auto& each) { return each.second.process == process; });
+}
+
+std::shared_ptr<tracing::span_buffer> channels::spans() {
+  const std::lock_guard guard(mutex_);
+  return spans_.lock();
+}
+
+channels::remote_member channels::sender_of(std::uint64_t to, const storage::raft::envelope& message) {
+  const std::lock_guard guard(mutex_);
+  const auto found = remote_members_.find({to, message.from.value});
+  return found == remote_members_.end() ? remote_member() : found->second;
+}
+
+void channels::causes_arrived(std::string_view encoded) {
+  const auto buffer = spans();
+  if (!buffer) return;
+  const auto causes = decode_trailer(encoded, buffer->now_ns());
+  if (!causes) return spdlog::warn("link: trailer_invalid bytes={}", encoded.size());
+  for (const auto& each : causes->changes)
+    buffer->add_cause(each.key, each.cause);
 }
 
 void channels::arrived(std::uint64_t to, std::string_view said) {
+  if (to == causes_receiver) return causes_arrived(said);
   constexpr std::size_t overhead_bytes = 256;
   inbox target;
   {
@@ -61,6 +99,9 @@ void channels::arrived(std::uint64_t to, std::string_view said) {
   if (*target.bytes >= inbox_limit_) return has_overflowed_.store(true);
   auto message = storage::raft::decode_envelope(said);
   if (!message) return spdlog::warn("link: raft_message_invalid bytes={}", said.size());
+  const auto from = sender_of(to, *message);
+  if (from.process) note_received_bytes(to, from.actor, process_key(from.process), said.size());
+  const delivery_scope delivery({}, {from.actor, "store"}, from.process);
   const auto size = said.size() + overhead_bytes;
   *target.bytes += size;
   auto owner = std::make_unique<const storage::raft::envelope>(std::move(*message));

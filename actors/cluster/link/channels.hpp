@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/handle.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/store/interface/peer.hpp"
 #include "net/link/connection.hpp"
 #include <atomic>
@@ -32,11 +33,21 @@ private:
     weak_handle<store::member_actor> member;
     std::shared_ptr<std::atomic<std::size_t>> bytes;
   };
+  struct remote_member {
+    caf::node_id process{};
+    std::uint64_t actor = 0;
+  };
+  [[nodiscard]] std::shared_ptr<tracing::span_buffer> spans();
+  [[nodiscard]] remote_member sender_of(std::uint64_t to, const storage::raft::envelope& message);
+  void causes_arrived(std::string_view encoded);
   void arrived(std::uint64_t to, std::string_view said);
 
   std::mutex mutex_;
   std::map<caf::node_id, net::link::channel_ptr> links_;
   std::map<std::uint64_t, inbox> members_; ///< by actor id
+  /// A frame does not name its sender, so this has the receivers of sent ones, by local actor and member ID.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, remote_member> remote_members_;
+  std::weak_ptr<tracing::span_buffer> spans_;
   std::atomic<std::size_t> inbox_limit_{64U << 20};
   std::atomic<bool> has_overflowed_{false};
 };

@@ -1,5 +1,6 @@
 #include "actors/cluster/link/wire_types.hpp"
 #include "actors/cluster/interface/links.hpp"
+#include "actors/cluster/link/tracing_broker.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/interface.hpp"
@@ -15,13 +16,13 @@
 #include "actors/store/interface/view.hpp"
 #include "storage/raft/messages.hpp"
 #include <caf/actor_system_config.hpp>
-#include <caf/io/middleman.hpp>
+#include <caf/io/network/default_multiplexer.hpp>
 #include <typeindex>
 
 namespace troupe::actors::link {
 
 void configure(caf::actor_system_config& config, const middleman_config& settings) {
-  config.load<caf::io::middleman>();
+  config.load<tracing_middleman<caf::io::network::default_multiplexer>>();
   config.set("middleman.workers", std::size_t{0}); // Messages are decoded by the thread that reads them.
   config.set("middleman.heartbeat-interval", caf::timespan{settings.heartbeat});
   // CAF counts whole messages, so a large one over a slow line is silence to it; the endpoint counts bytes.

@@ -5,6 +5,7 @@
 #include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/links.hpp"
+#include "actors/cluster/link/tracing_broker.hpp"
 #include "actors/cluster/link/wire_types.hpp"
 #include "actors/diagnostics/simulation/caller.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
@@ -73,7 +74,7 @@ store::store_config with_simulated_limits(store::store_config c) {
 
 host::system_config::system_config() {
   set("scheduler.policy", caf::atom("testing"));
-  load<caf::io::middleman, wire_multiplexer>();
+  load<link::tracing_middleman<wire_multiplexer>>();
   const link::middleman_config timing;
   set("middleman.network-backend", caf::atom("testing"));
   set("middleman.attach-utility-actors", true);

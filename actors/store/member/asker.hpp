@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/promise.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/store/member/groups.hpp"
 #include <memory>
 #include <utility>
@@ -29,8 +30,15 @@ public:
   asker(untyped_promise to) : promise_(std::move(to)) {}
   asker(std::shared_ptr<answer_group> group, std::size_t at) : group_(std::move(group)), at_(at) {}
 
+  /// The request's latest span, from which its response continues.
+  [[nodiscard]] const tracing::context& cause() const { return cause_; }
+  void set_cause(const tracing::context& next) {
+    if (next) cause_ = next;
+  }
+
   /// An answer, an error, or a message with one of them.
   template <class T> void deliver(T answer) const {
+    const tracing::scope span(tracing::rejoin, cause_, "response");
     if (group_) group_->take(at_, make_envelope(std::move(answer)));
     else promise_.deliver(std::move(answer));
   }
@@ -39,6 +47,7 @@ private:
   untyped_promise promise_;
   std::shared_ptr<answer_group> group_;
   std::size_t at_ = 0;
+  tracing::context cause_ = tracing::current();
 };
 
 } // namespace troupe::actors::store

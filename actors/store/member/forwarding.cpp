@@ -40,6 +40,7 @@ void forwarder::route(write pending) {
 
 template <class Response, class Request>
 void forwarder::send(const member_actor& leader, const Request& request, write pending) {
+  const tracing::scope span(tracing::rejoin, pending.caller.cause(), "wait for leader");
   const auto ticket = member_.next_ticket();
   in_flight_.emplace(ticket, std::move(pending));
   auto response = member_.self()->request(leader, caf::timespan{config_.read_timeout}, forward_atom::value, request);

@@ -1,6 +1,7 @@
 #include "actors/store/member/log_writer.hpp"
 #include "actors/framework/base/caller_thread.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -25,6 +26,7 @@ log_writer_actor::behavior_type log_writer(stateful<log_writer_state, log_writer
   });
   return {
     [=](write_atom, const write_job& job) {
+      tracing::set_work(tracing::category::disk);
       write_done done{job.upto, {}};
       bool mine = files->write_as(id, [&] {
         auto ok = files->write_log(job.records, [self] { return self->clock().now().time_since_epoch(); });

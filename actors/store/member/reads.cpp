@@ -48,6 +48,8 @@ void read_queue::request_index() {
     for (auto& pending : reads) retry_or_fail(pending, error);
     return;
   }
+  for (const auto& pending : reads)
+    tracer_.read_requested(id, pending.caller.cause());
   requested_.emplace(id, index_request{std::move(reads), member_.now()});
 }
 
@@ -56,6 +58,8 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
     auto request = requested_.extract(result.id);
     if (request.empty()) continue;
     for (auto& pending : request.mapped().reads) {
+      pending.caller.set_cause(tracer_.read_confirmed(result.id, pending.caller.cause()));
+      if (result.index) pending.wait = delay_of(*result.index);
       if (result.index) unapplied_.emplace(*result.index, std::move(pending));
       else retry_or_fail(pending, make_error(errc::unavailable, "no leader confirmed the read"));
     }
@@ -64,7 +68,15 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
     respond(unapplied_.extract(unapplied_.begin()).mapped());
 }
 
+tracing::category read_queue::delay_of(raft::log_index index) const {
+  if (index.value <= member_.kv().applied_index()) return tracing::category::queue;
+  const auto& log = member_.fsm().entries_log();
+  return log.stable_index() < index && index <= log.last_index() ? tracing::category::disk : tracing::category::network;
+}
+
 void read_queue::respond(const read& pending) {
+  const tracing::scope span(pending.caller.cause(), "read", pending.wait);
+  tracer_.describe();
   if (!pending.request) return pending.caller.deliver(member_.kv().current());
   if (pending.is_remote_page) return ranges_.read(remote_page(*pending.request, config_), pending.caller);
   ranges_.read(*pending.request, pending.caller);

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/store/member/asker.hpp"
 #include "actors/store/member/queries.hpp"
+#include "actors/store/member/raft_tracer.hpp"
 
 namespace troupe::actors::store {
 
@@ -8,7 +9,8 @@ namespace troupe::actors::store {
 /// applied that index.
 class read_queue {
 public:
-  read_queue(replica& member, const store_config& config) : member_(member), config_(config) {}
+  read_queue(replica& member, const store_config& config, raft_tracer& tracer)
+      : member_(member), config_(config), tracer_(tracer) {}
 
   caf::result<mvcc::revision> read_revision();
   /// For a caller on another host, a request with a limit may return fewer keys, so that they fit into a frame.
@@ -31,16 +33,19 @@ private:
     shared<mvcc::range_request> request; ///< Null if the caller wants only the revision.
     std::chrono::nanoseconds since;
     bool is_remote_page = false; ///< The response must fit into a frame of a link.
+    tracing::category wait = tracing::category::queue; ///< What delays the entries that it waits for
   };
   struct index_request {
     std::vector<read> reads;
     std::chrono::nanoseconds since;
   };
+  [[nodiscard]] tracing::category delay_of(raft::log_index index) const;
   void respond(const read& pending);
   void retry_or_fail(read& pending, const caf::error& error);
 
   replica& member_;
   const store_config& config_;
+  raft_tracer& tracer_;
   range_reader ranges_{member_, config_};
   std::vector<read> queued_;
   std::map<raft::read_id, index_request> requested_;

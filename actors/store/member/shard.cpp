@@ -180,6 +180,7 @@ void shard::tick() {
   disk_.watch_voters(notices_);
   disk_.tick(timer_.last_interval());
   member_.tick();
+  tracer_.expire();
   report_quorum();
   maintain();
   member_.wake();
@@ -254,7 +255,10 @@ void shard::receive(const shared<raft::envelope>& message) {
   // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.
   if (std::holds_alternative<raft::install_snapshot>(message->body)) return;
   member_.begin_request();
-  if (member_.step(message->from, message->body)) member_.wake();
+  if (member_.step(message->from, message->body)) {
+    tracer_.received(*message);
+    member_.wake();
+  }
   if (member_.end_request()) run();
 }
 
@@ -287,6 +291,7 @@ caf::result<mvcc::revision> shard::watch(const shared<watch_request>& request, c
 void shard::schedule_catch_up() {
   if (catch_up_scheduled_ || member_.stopped() || !watches_.behind()) return;
   catch_up_scheduled_ = true;
+  const tracing::scope untraced(tracing::context(), "");
   self_->defer("catch_up_watches", [this] { catch_up(); });
 }
 

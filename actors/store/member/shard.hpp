@@ -25,6 +25,7 @@ private:
   void write(const shared<mvcc::txn_request>& request, asker caller, origin from);
   command_result call(const shared<command_request>& request, origin from);
   void run();
+  [[nodiscard]] std::optional<write_done> write_log();
   [[nodiscard]] bool log_written(const write_done& done);
   [[nodiscard]] bool install_snapshot(raft::batch_number durable);
   [[nodiscard]] bool apply(const raft::entries& committed);
@@ -59,9 +60,10 @@ private:
   store_config config_;
   peer_table peers_;
   replica member_;
+  raft_tracer tracer_{member_};
   log_queue log_;
   proposal_queue proposals_{member_, config_};
-  read_queue reads_{member_, config_};
+  read_queue reads_{member_, config_, tracer_};
   membership_admin membership_{member_, config_, peers_, proposals_, *env_->fitness()};
   disk_guard disk_{member_, config_, membership_, env_->fitness()};
   forwarder forwarder_{member_, config_, peers_, membership_};

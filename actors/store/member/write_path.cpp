@@ -1,3 +1,4 @@
+#include "actors/store/interface/causes.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/interface/peer.hpp"
 #include "actors/store/member/queries.hpp"
@@ -76,11 +77,13 @@ void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin
   }
   auto id = proposals_.propose(encode(*request)); // This schedules `run`.
   if (!id) return caller.deliver(std::move(id.error()));
+  tracer_.proposed(*id);
   proposals_.track(*id, std::move(caller));
 }
 
 /// One turn. An entry passes through it twice: to be sent and persisted, and to be applied once a quorum has it.
 void shard::run() {
+  const tracing::scope untraced(tracing::context(), ""); // Many requests share a turn.
   member_.begin_turn();
   if (member_.stopped()) return;
   reads_.request_index();
@@ -97,15 +100,24 @@ void shard::run() {
       reads_.serve(batch.reads);
     }
     if (member_.stopped() || !log_.can_write()) return;
-    disk_.write_started(log_.needs_sync());
     // Without an immediate result, the log writer's response leads to `log_written` and to the next turn.
-    const auto done = log_.write(/*allow_inline=*/!snapshots_.installing());
+    const auto done = write_log();
     if (!done || !log_written(*done)) return;
   }
 }
 
+std::optional<write_done> shard::write_log() {
+  disk_.write_started(log_.needs_sync());
+  const tracing::scope span(tracer_.write_started(), "log write");
+  tracing::set_work(tracing::category::disk);
+  tracer_.describe();
+  return log_.write(/*allow_inline=*/!snapshots_.installing());
+}
+
 /// Sends the votes and acknowledgements that waited for the sync. Returns false if Raft cannot continue yet.
 bool shard::log_written(const write_done& done) {
+  tracer_.write_finished();
+  const tracing::scope untraced(tracing::context(), "");
   log_.write_finished();
   disk_.write_finished();
   if (!done.error.empty()) {
@@ -116,6 +128,7 @@ bool shard::log_written(const write_done& done) {
     send(*messages);
   if (snapshots_.install_due(done.upto) && !install_snapshot(done.upto)) return false;
   member_.fsm().persisted(done.upto);
+  tracer_.persisted();
   return true;
 }
 
@@ -138,6 +151,8 @@ bool shard::apply(const raft::entries& committed) {
       if (caller) responses.emplace_back(std::move(*caller), make_envelope(share(member_.response())));
       continue;
     }
+    const tracing::scope span(tracer_.cause_of(entry.id()), "apply");
+    tracer_.describe();
     auto command = mvcc::decode_command(entry.view());
     if (!command) return failed("decode", command.error().detail);
     auto out = kv.apply(entry.index.value, entry.term.value, *command, watches_.wants_previous());
@@ -145,9 +160,13 @@ bool shard::apply(const raft::entries& committed) {
     if (!result && result.error().code == mvcc::errc::storage) return failed("apply", result.error().detail);
     invariant(out.events.empty() || (result && out.events.back().kv->mod_revision == kv.current()),
               "only a successful command changes keys, and it does so at the newest revision");
+    if (tracing::is_active())
+      for (const auto& each : out.events)
+        tracing::note_cause(event_key(each));
     events.insert(events.end(), std::make_move_iterator(out.events.begin()), std::make_move_iterator(out.events.end()));
     leases_.applied(*command, result);
     if (!caller) continue;
+    caller->set_cause(tracing::current());
     responses.emplace_back(std::move(*caller),
                            result ? message_of(*result) : caf::make_message(to_error(result.error())));
   }
@@ -171,9 +190,11 @@ void shard::send(const std::vector<raft::envelope>& messages) {
     return append && append->list.empty() && proposals_.expects_more();
   };
   for (const auto& message : messages) {
+    const auto peer = peers_.find(message.to.value);
+    if (peer != peers_.end()) tracer_.sending(peer->second.id(), message);
     if (std::holds_alternative<raft::install_snapshot>(message.body))
       snapshots_.send(message.to);
-    else if (auto peer = peers_.find(message.to.value); peer == peers_.end())
+    else if (peer == peers_.end())
       self_->send(transport_, peer_atom::value, share(message));
     else if (!config_.channels || !config_.channels->carry(peer->second, message, may_wait(message)))
       self_->send(peer->second, peer_atom::value, share(message));
@@ -232,6 +253,7 @@ command_result shard::call(const shared<command_request>& request, origin from) 
   auto id = proposals_.propose(encode(command));
   if (!id) return std::move(id.error());
   auto promise = self_->make_promise<shared<command_response>>();
+  tracer_.proposed(*id);
   proposals_.track(*id, asker(promise));
   return promise;
 }

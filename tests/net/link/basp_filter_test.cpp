@@ -48,6 +48,24 @@ struct link_under_test {
   }};
 };
 
+TEST(basp_filter, the_trailer_of_an_untrusted_peer_is_marked_and_limited) {
+  for (const std::size_t size : {0U, 1U, 256U, 257U}) {
+    basp_filter filter([](const frame& f) {
+      if (f.what == frame::kind::handshake) return verdict::pass_untrusted;
+      return f.what == frame::kind::message || f.encoded.ends_with("content") ? verdict::pass : verdict::close;
+    });
+    std::vector<unsigned char> seen;
+    ASSERT_TRUE(filter.inbound(bytes(frame_of(1, theirs)), seen));
+    seen.clear();
+    const auto original = message("@<>+@i32", 7, 5);
+    std::vector<char> sent(original.begin(), original.end());
+    add_trailer(sent, 0, std::string(size, 't'));
+    ASSERT_EQ(filter.inbound(bytes(std::string(sent.begin(), sent.end())), seen), size <= 256);
+    if (size > 256) continue;
+    EXPECT_EQ(seen.at(3), reads_trailers_flag | (size == 0 ? 0 : has_trailer_flag | untrusted_flag));
+  }
+}
+
 enum class fate { passes, vanishes, closes };
 
 TEST(basp_filter, what_becomes_of_a_frame) {

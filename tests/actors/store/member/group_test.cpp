@@ -1,5 +1,7 @@
 #include "actors/framework/base/probe.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/span_buffer.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/interface/peer.hpp"
@@ -172,6 +174,39 @@ TEST_F(group_test, members_join_and_take_writes_for_the_leader) {
   pass(300ms);
   EXPECT_EQ(hash(1), hash(2));
   EXPECT_EQ(hash(1), hash(3));
+}
+
+/// Counts the spans with this name whose chain of parents includes a span of the kind `via`.
+int count_spans_after(const std::vector<tracing::span>& spans, std::string_view name, std::string_view via) {
+  int count = 0;
+  for (auto last = spans.begin(); last != spans.end(); ++last) {
+    auto at = last;
+    while (at != spans.end() && at->name != via)
+      at = std::ranges::find(spans, at->parent, &tracing::span::id);
+    if (last->name == name && at != spans.end()) ++count;
+  }
+  return count;
+}
+
+TEST_F(group_test, a_trace_follows_a_write_and_a_read_through_raft_and_then_ends) {
+  grow_to_three();
+  const auto buffer = tracing::span_buffer::of(sys);
+  const tracing::trace_id trace{0, 7};
+  const auto txn = share(mvcc::txn_request{.success = {mvcc::put_request{.key = "a", .value = mvcc::make_bytes("1")}}});
+  actors::notify(members.at(3).shard, write_atom::value, txn); // This untraced write shares the batch.
+  {
+    const tracing::scope span(sys, buffer->begin(trace, tracing::trace_kind::requested, 60s), "test");
+    actors::notify(members.at(3).shard, write_atom::value, txn);
+    actors::notify(members.at(2).shard, read_atom::value);
+  }
+  pass(300ms);
+  const auto spans = buffer->read(trace).spans;
+  EXPECT_EQ(count_spans_after(spans, "apply", "log synced"), 3);
+  EXPECT_EQ(count_spans_after(spans, "apply", "test"), 3);
+  EXPECT_EQ(count_spans_after(spans, "read confirmed", "raft receive"), 1);
+  put(1, "b", "2");
+  pass(1s);
+  EXPECT_EQ(buffer->read(trace).spans.size(), spans.size());
 }
 
 TEST_F(group_test, members_talk_by_lanes_where_there_are_any) {
