@@ -42,7 +42,7 @@ add_library(troupe_grpc INTERFACE)
 troupe_link_archives(troupe_grpc ARCHIVES grpc++ grpc gpr absl_synchronization
                      MORE_ARCHIVES upb address_sorting ${abseil} NEEDING cares re2 ssl crypto z)
 add_library(troupe_abseil INTERFACE)
-troupe_link_archives(troupe_abseil ARCHIVES absl_strings absl_time absl_time_zone MORE_ARCHIVES ${abseil})
+troupe_link_archives(troupe_abseil ARCHIVES absl_strings absl_symbolize absl_time absl_time_zone MORE_ARCHIVES ${abseil})
 add_library(troupe_protobuf INTERFACE)
 troupe_link_archives(troupe_protobuf ARCHIVES protobuf-lite)
 

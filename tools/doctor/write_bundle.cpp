@@ -1,15 +1,20 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/process/version.hpp"
+#include "actors/diagnostics/inspector/recording_files.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "net/http/target.hpp"
 #include "net/process/process.hpp"
 #include "policies/diagnostics/doctor/support_bundle.hpp"
+#include "policies/diagnostics/inspector/recording.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/doctor/checks.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
 #include <archive.h>
 #include <archive_entry.h>
+#include <deque>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <map>
@@ -22,9 +27,63 @@ namespace {
 
 using bundle_files = std::map<std::string, std::string>;
 
+/// Returns the number of bytes that it has added.
+std::size_t add_recording(bundle_files& to, std::string_view node, const std::string& id,
+                          const api::json::object* recording) {
+  const auto name = fmt::format("recordings/{}-{}.json", text::replace_all(node, "/", "_"), id);
+  if (!recording) {
+    if (!to.contains(name)) to["errors.txt"] += fmt::format("cannot read {}\n", name);
+    return 0;
+  }
+  to[name] = document_text(rules::select_fields(*recording, rules::recording_fields), "json");
+  return to[name].size();
+}
+
+/// Reads the files directly, because the node may hang or be stopped.
+void add_local_recordings(bundle_files& to, const std::string& node, const std::string& data_dir) {
+  const auto ids = actors::inspector::saved_recording_ids(data_dir);
+  if (!ids) {
+    to["errors.txt"] += ids.error().message() + "\n";
+    return;
+  }
+  for (const auto id : *ids) {
+    const auto saved = actors::inspector::read_recording(data_dir, id);
+    add_recording(to, node, std::to_string(id), saved ? &*saved : nullptr);
+  }
+}
+
+void add_cluster_recordings(bundle_files& to, api_client& cluster, bench::progress& progress) {
+  constexpr std::size_t bytes_max = std::size_t{64} << 20;
+  const auto list = cluster.get(policies::inspection::recordings_path);
+  if (!list) {
+    to["errors.txt"] += fmt::format("cannot list the recordings: status {}\n", list.error().code);
+    return;
+  }
+  std::deque<std::pair<std::string, std::string>> wanted; // Saved recordings come first.
+  for (const auto& node : api::list_at(*list, {"nodes"})) {
+    const std::string name(api::string_at(node, {"name"}));
+    if (api::find(node, {"error"})) to["errors.txt"] += fmt::format("cannot list the recordings of {}\n", name);
+    const auto& saved = api::list_at(node, {"recordings"});
+    for (std::size_t i = 0; i < std::min(saved.size(), policies::inspection::saved_recordings_max); ++i)
+      wanted.emplace_front(name, std::to_string(api::int_at(saved[i], {"id"})));
+    wanted.emplace_back(name, "live");
+  }
+  for (std::size_t bytes = 0; !wanted.empty() && bytes < bytes_max; wanted.pop_front()) {
+    const auto& [node, id] = wanted.front();
+    progress.say(fmt::format("Writing the bundle: recordings ({} left)", wanted.size()));
+    const auto path =
+        fmt::format("{}?id={}&node={}", policies::inspection::recording_path, id, net::http::percent_encode(node));
+    const auto response = cluster.get(path).value_or(api::json::object());
+    const auto& nodes = api::list_at(response, {"nodes"});
+    bytes += add_recording(to, node, id, nodes.empty() ? nullptr : api::object_at(nodes[0], {"recording"}));
+  }
+  if (!wanted.empty()) to["errors.txt"] += fmt::format("recordings beyond the size limit: {}\n", wanted.size());
+}
+
 void add_node(bundle_files& to, const std::string& data_dir) {
   const auto node = load_instance(data_dir);
   if (!node) return;
+  add_local_recordings(to, node->node_name, data_dir);
   to["node.json"] = document_text(rules::select_fields(instance_document(*node), rules::node_fields), "json");
   if (const auto log = rules::log_outline(read_or_empty(data_dir + "/troupe.log", text_file_max)); !log.empty())
     to["troupe.log"] = log;
@@ -41,6 +100,7 @@ void add_cluster(bundle_files& to, api_client& cluster) {
     else
       to["errors.txt"] += fmt::format("cannot read {}: status {}\n", source.path, response.error().code);
   }
+  add_cluster_recordings(to, cluster, progress);
 }
 
 bool write_archive(int descriptor, const bundle_files& content) {

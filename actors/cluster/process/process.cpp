@@ -30,6 +30,7 @@
 #include "actors/diagnostics/chaos/chaos.hpp"
 #include "actors/diagnostics/chaos/means.hpp"
 #include "actors/diagnostics/component.hpp"
+#include "actors/diagnostics/inspector/flight_recorder.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/process_number.hpp"
@@ -72,6 +73,7 @@ struct process_resources {
   std::shared_ptr<node_keys> loaded;
   maintenance_maker maintenance;
   merged_context admin_context;
+  std::shared_ptr<inspector::flight_recorder> flight; ///< Null without a data directory
   // Actors report these to the main thread.
   reloadable<std::string> damage; ///< Of a replica that no other node can repair
   reloadable<bool> started_offline;
@@ -228,6 +230,7 @@ supervisor::supervisor_config root_supervisor_of(const process_resources& r,
   inspection.recorder = recorder;
   inspection.direct = ports.debug_endpoint;
   inspection.syncs = r.syncs;
+  inspection.flight = r.flight;
   inspection.read_load = metrics::read_load;
   inspection.upgrade = handle_upgrade_request;
   add_children(top.children, diagnostics::make_children(config, env, directory, inspection, r.seams));
@@ -267,6 +270,12 @@ cluster_process::cluster_process(prepared_node node, process_options options)
   problems_ = health::reporter(**main_thread_);
   if (!r.listeners->kubelet_server && runtime::runs_containers(r.config))
     problems_.raise(health::kubelet_port_closed, "nodes/" + r.config.node_name, "cannot open the kubelet's HTTPS port");
+  if (!r.config.data_dir.empty()) {
+    const inspector::flight_recorder::options recording{r.config.node_name, r.config.data_dir, r.config.version, r.env,
+                                                        problems_};
+    r.flight = std::make_shared<inspector::flight_recorder>(*system_, recording);
+    stall_monitor_.emplace(*system_, r.flight);
+  }
   directory_ = system_->spawn(directory::directory);
   root_ = system_->spawn(supervisor::supervisor, root_supervisor_of(r, directory_));
   const auto& control = r.options.control;
@@ -313,6 +322,7 @@ void cluster_process::stop(const std::function<void()>& on_timeout) {
   actors::notify(root_, stop_atom::value);
   // The supervisor ends its children in order; helpers with threads of their own go last.
   root_exited_.wait_for(std::chrono::seconds(10));
+  stall_monitor_.reset();
   main_thread_.reset();
   caf::anon_send_exit(directory_, caf::exit_reason::user_shutdown);
   root_ = nullptr;

@@ -7,6 +7,7 @@
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/servers.hpp"
 #include "actors/cluster/process/systemd.hpp"
+#include "actors/diagnostics/inspector/stall_monitor.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/text/error.hpp"
 #include "storage/engine/disk_reserve.hpp"
@@ -71,6 +72,7 @@ private:
   directory::directory_actor directory_;
   caf::actor root_;
   std::future<void> root_exited_;
+  std::optional<inspector::stall_monitor> stall_monitor_;
   std::optional<systemd_watchdog> watchdog_;
 };
 

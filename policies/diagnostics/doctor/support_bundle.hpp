@@ -18,6 +18,12 @@ inline constexpr std::string_view report_fields =
 inline constexpr std::string_view node_fields = "nodeName nodeID founder components disabled disabledInCluster runtime "
                                                 "apiPort linkPort clusterCIDR podCIDR serviceCIDR domain";
 
+/// The fields of a flight recording. The paths and users of requests are free text.
+inline constexpr std::string_view recording_fields =
+    "node version time reason actor omittedActors actors.id actors.name actors.mailbox actors.runningNs "
+    "actors.runningType actors.stall actors.lastMessages slowRequests.ageMs slowRequests.durationNs slowRequests.verb "
+    "slowRequests.resource slowRequests.code slowRequests.phases";
+
 /// Keeps only `fields`, which are dotted paths separated by spaces. A path applies to each item of a list.
 [[nodiscard]] api::json::value select_fields(const api::json::value& document, std::string_view fields);
 /// Returns the items of an API response with the source's fields, and with their names and conditions.

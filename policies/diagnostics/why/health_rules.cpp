@@ -1,5 +1,6 @@
 #include "policies/diagnostics/why/health_rules.hpp"
 #include "policies/diagnostics/why/advice.hpp"
+#include "policies/diagnostics/why/stall_rules.hpp"
 #include "policies/framework/health/catalog.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -18,6 +19,7 @@ std::string namespace_of_problem(const health::listed_problem& found) {
 }
 
 bool is_about(const health::listed_problem& found, const api::json::object& object) {
+  if (is_stall(found)) return false; // stall_rules.cpp decides which objects these affect.
   const auto name = noted_name(object);
   const auto& subject = found.subject;
   if (!name.empty() && (subject == name || subject == name.substr(0, name.find('/')))) return true;
@@ -59,9 +61,7 @@ bool repeats_eviction(const reason& found, const reason& known) {
          known.object.substr(0, known.object.rfind('-')) == "pod/" + found.object.substr(found.object.find('/') + 1);
 }
 
-} // namespace
-
-void add_health_reasons(std::vector<reason>& reasons, const evidence& e, const health_report& report) {
+void add_own_health_reasons(std::vector<reason>& reasons, const evidence& e, const health_report& report) {
   for (const auto& each : report.problems) {
     if (!each.ongoing || !is_about(each, e.object)) continue;
     const auto message = each.subject == noted_name(e.object) ? each.cause : problem_message(each);
@@ -72,7 +72,14 @@ void add_health_reasons(std::vector<reason>& reasons, const evidence& e, const h
           {name_of(e.object), each.reason, message, std::string(api::object_view(e.object).ns()), {}, each.fix});
   }
   for (const auto& dependent : e.below)
-    add_health_reasons(reasons, dependent, report);
+    add_own_health_reasons(reasons, dependent, report);
+}
+
+} // namespace
+
+void add_health_reasons(std::vector<reason>& reasons, const evidence& e, const health_report& report) {
+  add_stall_reasons(reasons, e, report);
+  add_own_health_reasons(reasons, e, report);
 }
 
 void add_health_notices(std::vector<reason>& reasons, const evidence& e, const health_report& report) {
@@ -83,6 +90,7 @@ void add_health_notices(std::vector<reason>& reasons, const evidence& e, const h
   for (const auto& each : report.problems) {
     const auto ns = namespace_of_problem(each);
     if (!each.ongoing || (!ns.empty() && ns != api::object_view(e.object).ns()) || is_about_any(each, e)) continue;
+    if (std::ranges::any_of(reasons, [&](const reason& known) { return states_stall(known, each); })) continue;
     auto found = standalone_reason(each, is_fault(each) && ns.empty());
     if (found.detail.empty()) found.detail = details::cluster_wide;
     if (is_fault(each) && is_unexplained) found.detail.clear();
@@ -105,7 +113,8 @@ void add_health_problems(scan_result& result, const std::string& ns, const healt
         explains_pod = true;
       }
     if (explains_pod || std::ranges::any_of(result.problems, [&](const problem& known) {
-          return repeats_rejection(found, known.cause) || repeats_eviction(found, known.cause);
+          return repeats_rejection(found, known.cause) || repeats_eviction(found, known.cause) ||
+                 states_stall(known.cause, each);
         }))
       continue;
     if (is_problem)

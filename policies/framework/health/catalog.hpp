@@ -713,6 +713,21 @@ inline constexpr problem_kind actor_abandoned{actor_keeps_failing.reason, "Resol
 inline constexpr problem_kind actor_crashed{"ActorCrashed", report_crash};
 /// An actor has detected a bug.
 inline constexpr problem_kind invariant_violated{"InvariantViolated", report_crash};
+/// An administrator has paused an actor, so its work waits.
+inline constexpr problem_kind actor_paused{
+    "ActorPaused", "Run 'troupe inspect resume ACTOR', or wait until the pause ends.", {}, true};
+/// An actor does not return from a message. See docs/reference/diagnostics.md#stalled-actors.
+inline constexpr problem_kind handler_stuck{
+    "ActorStalled", "Run 'troupe inspect actor ACTOR' to see its stack. Unless it waits for a faulty disk, restart the "
+                    "node, and report this bug with the file from 'troupe doctor --bundle support.tar.gz'."};
+/// An actor does not handle its messages, although a thread is free.
+inline constexpr problem_kind mailbox_stalled{
+    handler_stuck.reason, "Run 'troupe inspect actor ACTOR' to see what it waits for. If this lasts, restart it."};
+/// An actor has a lasting backlog that load does not explain.
+inline constexpr problem_kind actor_slow{
+    "ActorSlow", "Run 'troupe inspect actor ACTOR' to see which messages are slow.", {}, true};
+/// The node could not save its flight recorder after a crash or a stall.
+inline constexpr problem_kind recording_not_saved{"RecordingNotSaved", check_disk_space, {}, true};
 /// A fault of a chaos test is active. See docs/reference/app-scenarios.md#how-faults-end.
 inline constexpr problem_kind fault_injected{
     "FaultInjected", "Wait for it to end, or run 'troupe chaos heal'.", {}, true};
