@@ -2,6 +2,7 @@
 
 import pathlib
 import tarfile
+from typing import Any
 
 from fleet import Fleet
 from harness import expect_in, wait_for
@@ -10,7 +11,7 @@ from hosts import Hosts
 RUNS = "hosts"
 
 
-def test_a_paused_scheduler_is_diagnosed_and_recorded(c):
+def test_a_paused_scheduler_is_diagnosed_and_recorded(c: Any) -> None:
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts), hosts[0]
         fleet.up(host)
