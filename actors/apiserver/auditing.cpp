@@ -3,6 +3,7 @@
 #include "actors/apiserver/interface/extension.hpp"
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/apiserver/object_source.hpp"
+#include "actors/apiserver/request_record.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/framework/settings_objects.hpp"
@@ -84,7 +85,7 @@ std::string path_of(const call& c) {
 void begin_trail(const server_context& context, const http_exchange_ptr& x, const user& sender) {
   if (!context.audit) return;
   x->trail = make_trail(context, *x, sender);
-  if (x->trail) x->responder.listen(x->trail);
+  x->record->audit_listener = x->trail;
 }
 
 void note_stranger(const server_context& context, const http_exchange_ptr& x) {
@@ -94,7 +95,7 @@ void note_stranger(const server_context& context, const http_exchange_ptr& x) {
   const bool by_certificate = x->request.peer && x->request.peer->certificate.presented;
   trail->about().message =
       by_certificate ? "Authentication failed, attempted: x509" : "Authentication failed, attempted: bearer";
-  x->responder.listen(std::move(trail));
+  x->record->audit_listener = std::move(trail);
 }
 
 void note_sender(const audit::trail_ptr& trail, const user& who) {

@@ -70,7 +70,7 @@ api::status cache_suspended(const std::string& type) {
 cache_client::cache_client(worker_env& env, dependencies needs, request_meter& meter)
     : env_(env), needs_(std::move(needs)), meter_(meter),
       follower_([this](const std::string& type) { follow(type); },
-                [this](callback then) { env_.after(cache_start_timeout, std::move(then)); }) {
+                [this](callback then) { env_.start_timer(cache_start_timeout, std::move(then)); }) {
   for (const auto& type : cache_follower::always())
     follower_.follow(type.text());
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/audit/journal.hpp"
 #include "actors/apiserver/interface/removed_nodes.hpp"
+#include "actors/apiserver/interface/trace_export.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/store/interface/values.hpp"
@@ -90,6 +91,7 @@ struct server_context {
   std::shared_ptr<list_buffers> lists = std::make_shared<list_buffers>();
   std::string admission_config_file{};
   std::vector<api::object_ptr> admission_manifests{}; ///< The content of that file
+  tracing_options traces{};
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

@@ -138,7 +138,7 @@ filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_
                            token_validator& tokens, authorizer& access, flow_gate& gate, request_meter& meter,
                            remote_client& remote, resource_registry& registry, session_factory& sessions)
     : env_(env), providers_(providers), tokens_(tokens), authorizer_(access), gate_(gate), meter_(meter),
-      remote_(remote), registry_(registry), sessions_(sessions) {
+      remote_(remote), registry_(registry), sessions_(sessions), tracer_(env, needs, access) {
   needs.watch(roles::registrar_routes, [this](const extension_actor& provider) {
     // Connections stay in their process, so a registrar on another host cannot serve them.
     const bool local = provider && provider.node() == env_.self()->node();
@@ -150,6 +150,7 @@ filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_
 void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
   switch (from) {
   case stage::authenticate: {
+    x->record->enter(request_phase::authentication);
     if (x->request.peer) meter_.note_certificate(x->request.peer->certificate, env_.now());
     auto found = authenticate(x->request, env_.config());
     if (!found) return start_task(authenticate_other_token(x, found.error()));
@@ -158,6 +159,8 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     [[fallthrough]];
   }
   case stage::audit:
+    x->record->enter(request_phase::authorization);
+    tracer_.check_sender(*x, c.what.who);
     begin_trail(env_.config(), x, c.what.who);
     if (impersonates(x->request)) return start_task(authorize_impersonation(x, c.what.who));
     [[fallthrough]];
@@ -172,36 +175,43 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     note_decision(x->trail, wanted, authorizer_.rules());
     note_request(x->trail, c.what, env_.config());
     c.flow = gate_.classify(wanted);
-    if (!authorizer_.allow(wanted)) return start_task(authorize_by_webhook(x, std::move(c), wanted));
-    if (needs_create_permission(c, wanted)) return authorize_create(x, std::move(c), std::move(wanted));
-    [[fallthrough]];
-  }
-  case stage::route: {
-    const bool lacks_settings = env_.config().lacks_settings;
-    if (lacks_settings && c.path.is_resource && !can_repair_settings(c.what))
-      return respond_error(
-          *x, api::service_unavailable("this API server lacks the cluster's settings; run 'troupe doctor'"));
-    const auto types = env_.types();
-    if (const auto* group = remote_group_of(*types, c)) return remote_.proxy(*group, std::move(c), *x);
-    const auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
-    // After a 404, clients would assume that the type was deleted.
-    if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
-    if (!c.path.is_resource) {
-      const auto health = health_of_server(env_, registry_.has_store(), authorizer_.ready(), registry_.ready());
-      if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
-      return;
-    }
-    auto ok = policies::pipeline::check_route(type.get(), c.path, x->request.method);
-    if (ok) ok = negotiate_custom_encoding(c, type.get(), x->request.fields.find("accept"));
-    if (!ok) return respond_error(*x, ok.error());
-    if (const auto& faults = env_.config().faults)
-      if (const auto error = faults->rejection_of(c.what, env_.random()())) return respond_error(*x, *error);
-    if (c.what.what != verb::watch && c.what.what != verb::connect) return await_seats(x, std::move(c), type);
-    meter_.answered(type, c.what, 200, {});
-    if (c.what.what == verb::connect) return sessions_.connect(std::move(c), type, x);
-    sessions_.watch(std::move(c), type->storage, x);
+    // A watch or stream lasts as long as its client wants, so it is neither slow nor traced.
+    const bool is_long_running = c.what.what == verb::watch || c.what.what == verb::connect;
+    x->record->identify(is_long_running ? nullptr : env_.config().env, std::move(wanted));
+    if (!is_long_running) tracer_.start(*x);
+    const auto& request = x->record->request();
+    if (!authorizer_.allow(request)) return start_task(authorize_by_webhook(x, std::move(c), request));
+    if (needs_create_permission(c, request)) return authorize_create(x, std::move(c), request);
+    route(x, std::move(c));
   }
   }
+}
+
+void filter_chain::route(const http_exchange_ptr& x, http_call&& c) {
+  const bool lacks_settings = env_.config().lacks_settings;
+  if (lacks_settings && c.path.is_resource && !can_repair_settings(c.what))
+    return respond_error(
+        *x, api::service_unavailable("this API server lacks the cluster's settings; run 'troupe doctor'"));
+  const auto types = env_.types();
+  if (const auto* group = remote_group_of(*types, c)) return remote_.proxy(*group, std::move(c), *x);
+  const auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
+  // After a 404, clients would assume that the type was deleted.
+  if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
+  if (!c.path.is_resource) {
+    x->record->enter(request_phase::processing);
+    const auto health = health_of_server(env_, registry_.has_store(), authorizer_.ready(), registry_.ready());
+    if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
+    return;
+  }
+  auto ok = policies::pipeline::check_route(type.get(), c.path, x->request.method);
+  if (ok) ok = negotiate_custom_encoding(c, type.get(), x->request.fields.find("accept"));
+  if (!ok) return respond_error(*x, ok.error());
+  if (const auto& faults = env_.config().faults)
+    if (const auto error = faults->rejection_of(c.what, env_.random()())) return respond_error(*x, *error);
+  if (c.what.what != verb::watch && c.what.what != verb::connect) return await_seats(x, std::move(c), type);
+  meter_.answered(type, c.what, 200, {});
+  if (c.what.what == verb::connect) return sessions_.connect(std::move(c), type, x);
+  sessions_.watch(std::move(c), type->storage, x);
 }
 
 caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
@@ -215,11 +225,14 @@ caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
     }
   }
   auto trail = begin_trail(env_.config(), *request, authorizer_.rules());
-  auto audited = [this, trail, request](reply result) {
+  const auto record = tracer_.record_call(*request);
+  auto audited = [this, trail, request, record](reply result) {
+    record->finish(result.code);
+    if (!result.ok()) tracing::set_failed();
     end_trail(env_.config(), trail, *request, result);
     return share(std::move(result));
   };
-  if (auto ok = authorizer_.allow(attributes_of(*request)); !ok) return audited(failed(ok.error()));
+  if (auto ok = authorizer_.allow(record->request()); !ok) return audited(failed(ok.error()));
   auto promise = env_.self()->make_promise<shared<reply>>();
   const auto deliver = [=](reply result) { promise.deliver(audited(std::move(result))); };
   const bool is_list = request->what == verb::list || request->what == verb::remove_collection;
@@ -229,7 +242,7 @@ caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
     auto source = registry_.reader().source_of(type, result.revision);
     start_task(load_items(env_.core(), std::move(source), what, std::move(result), deliver));
   };
-  registry_.execute(request, std::move(respond), false, trail);
+  registry_.execute(request, std::move(respond), false, trail, {}, record);
   return promise;
 }
 
@@ -256,11 +269,16 @@ task<> filter_chain::authenticate_other_token(http_exchange_ptr x, api::status e
     if (state == token_state::valid) co_return resume_as(x, std::move(who), stage::audit);
   }
   if (token.empty() || !providers_.knows_users()) co_return reject_credentials(x, error);
+  x->record->used_provider = true;
   const auto external = co_await providers_.identify(token);
   external ? resume_as(x, *external, stage::audit) : reject_credentials(x, api::unauthorized());
 }
 
 void filter_chain::reject_credentials(const http_exchange_ptr& x, const api::status& error) {
+  authorization::attributes unparsed;
+  unparsed.verb = policies::routing::verb_of(x->request.method, {}, false);
+  unparsed.path = x->request.path;
+  x->record->identify(env_.config().env, std::move(unparsed));
   note_stranger(env_.config(), x);
   respond_error(*x, error);
 }
@@ -286,14 +304,14 @@ task<> filter_chain::authorize_by_webhook(http_exchange_ptr x, http_call c, auth
   if (!ok) co_return respond_error(*x, ok.error());
   note_webhook_consent(x->trail);
   if (needs_create_permission(c, wanted)) co_return authorize_create(x, std::move(c), std::move(wanted));
-  run(x, std::move(c), stage::route);
+  route(x, std::move(c));
 }
 
 void filter_chain::authorize_create(const http_exchange_ptr& x, http_call&& c, authorization::attributes wanted) {
   wanted.verb = "create";
   note_decision(x->trail, wanted, authorizer_.rules());
   if (!authorizer_.allow(wanted)) return start_task(authorize_by_webhook(x, std::move(c), wanted));
-  run(x, std::move(c), stage::route);
+  route(x, std::move(c));
 }
 
 task<> filter_chain::serve_extension(http_exchange_ptr x, user who) {
@@ -348,12 +366,12 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
     x->responder.respond(r.code, std::move(fields), is_long ? release_when_sent(body, release_seats) : std::move(body));
     if (release_seats && !is_long) release_seats();
   };
-  registry_.execute(what, std::move(respond), true, x->trail, release_seats);
+  registry_.execute(what, std::move(respond), true, x->trail, release_seats, x->record);
 }
 
 void filter_chain::schedule_queue_expiry() {
   if (!gate_.has_waiting() || std::exchange(gate_.expiry_armed, true)) return;
-  env_.after(std::chrono::seconds(1), [this] {
+  env_.start_timer(std::chrono::seconds(1), [this] {
     gate_.expiry_armed = false;
     gate_.expire(env_.steady_now());
     schedule_queue_expiry();
@@ -365,10 +383,11 @@ void filter_chain::await_seats(const http_exchange_ptr& x, http_call&& c, const 
   const auto timeout = c.timeout;
   // The first response wins, so the timer has no effect on a request that finishes in time.
   if (timeout.count() > 0)
-    env_.after(caf::timespan{timeout}, [pending = std::weak_ptr(x)] {
+    env_.start_timer(caf::timespan{timeout}, [pending = std::weak_ptr(x)] {
       if (const auto open = pending.lock()) respond_error(*open, timed_out());
     });
   if (c.flow.rule->in.exempt) return execute(x, std::move(c), type, begun, {});
+  x->record->enter(request_phase::flow_control);
   const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
   const auto objects = is_list ? gate_.expected_length(list_key(c.what)) : 1;
   const auto held = std::make_shared<http_call>(std::move(c));

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/interface/extension.hpp"
+#include "actors/apiserver/request_tracer.hpp"
 #include "actors/apiserver/sessions/connect.hpp"
 
 namespace troupe::actors::apiserver {
@@ -17,13 +18,14 @@ public:
   [[nodiscard]] bool ready() const { return authorizer_.ready() && registry_.ready(); }
 
 private:
-  enum class stage : std::uint8_t { authenticate, audit, authorize, route };
+  enum class stage : std::uint8_t { authenticate, audit, authorize };
 
   /// Runs the filters, starting at `from`. Until the request is parsed, `c` holds only the user.
   void run(const http_exchange_ptr& x, http_call&& c, stage from);
   void resume_as(const http_exchange_ptr& x, user who, stage from);
+  void route(const http_exchange_ptr& x, http_call&& c);
 
-  // These can wait for another actor. Each responds with an error or resumes `run`.
+  // These can wait for another actor. Each responds with an error or continues with `run` or `route`.
   task<> validate_token(http_exchange_ptr x, token_identity token, user who);
   task<> authenticate_other_token(http_exchange_ptr x, api::status error);
   task<> authorize_impersonation(http_exchange_ptr x, user sender);
@@ -48,6 +50,7 @@ private:
   remote_client& remote_;
   resource_registry& registry_;
   session_factory& sessions_;
+  request_tracer tracer_;
   extension_actor registrar_; ///< Serves joining and membership. Null if this process has none.
 };
 

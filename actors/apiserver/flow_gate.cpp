@@ -1,4 +1,5 @@
 #include "actors/apiserver/flow_gate.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/apiserver/interface/default_flows.hpp"
 
@@ -73,8 +74,10 @@ void flow_gate::enter(const flow_control::flow& of, std::size_t objects, instant
                       std::function<void()> refuse) {
   const int width = flow_control::dispatcher::seats_for(objects, of.rule->in);
   count(in_queue, *of.rule, {});
-  auto turn = [this, width, rule = of.rule, run = std::move(run),
+  auto turn = [this, width, rule = of.rule, run = std::move(run), cause = tracing::current(),
                refuse = std::move(refuse)](std::string_view refusal) {
+    const tracing::scope traced(cause, "flow control");
+    tracing::set_detail(rule->in.name);
     count(in_queue, *rule, {}, -1);
     count(refusal.empty() ? dispatched : rejected, *rule, refusal);
     if (!refusal.empty()) return refuse();

@@ -61,10 +61,18 @@ void operation_queue::track(operation& op) {
 
 void operation_queue::enqueue(const operation_ptr& op) {
   if (op->order_key.empty()) return start(op);
+  op->cause = tracing::latest(op->cause);
+  op->enter(request_phase::queue);
   queues_.add(op->order_key, op, [this](auto& next) { start(next); });
 }
 
-void operation_queue::start(const operation_ptr& op) { op->resume ? std::exchange(op->resume, {})() : dispatch_(op); }
+void operation_queue::start(const operation_ptr& op) {
+  const bool reads = op->what->what == verb::get || op->what->what == verb::list;
+  const tracing::scope traced(tracing::latest(op->cause), reads ? "read" : "admission");
+  if (op->record && tracing::is_active()) tracing::set_detail(op->record->summary());
+  op->enter(reads && op->type->stored() ? request_phase::cache : request_phase::processing);
+  op->resume ? std::exchange(op->resume, {})() : dispatch_(op);
+}
 
 void operation_queue::start_next(const std::string& key) {
   queues_.end(key, [this](auto& next) { start(next); });
@@ -89,6 +97,7 @@ task<> operation_queue::regain_turn(const operation_ptr& op) {
 
 void operation_queue::finish(operation& op, reply result) {
   --in_progress_;
+  op.enter(request_phase::processing);
   if (result.warnings.empty()) result.warnings = api::fit_warnings(std::move(op.notes.warnings));
   if (op.trail) op.trail->about().annotations.merge(op.notes.annotations);
   const auto done = std::move(op.done);

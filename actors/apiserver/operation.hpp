@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/audit/journal.hpp"
 #include "actors/apiserver/context.hpp"
+#include "actors/apiserver/request_record.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/task.hpp"
 #include "policies/api/notes.hpp"
@@ -41,6 +42,9 @@ struct operation {
   void finish(reply result);
   void fail(const api::status& status);
   void fail_not_found() { fail(api::not_found(type->resource, what->name)); }
+  void enter(request_phase next) const {
+    if (record) record->enter(next);
+  }
   /// The namespace of the object, or an empty string for a cluster-scoped type.
   [[nodiscard]] std::string ns() const { return type->namespaced ? what->ns : std::string(); }
 
@@ -72,6 +76,9 @@ struct operation {
   bool returns_scale = false;          ///< `done` converts the object to a Scale.
   /// When the worker accepted the request. Conflicts are retried until its timeout has passed.
   std::chrono::steady_clock::time_point begun;
+  request_record_ptr record{}; ///< Null for a part of another request
+  /// Another request can start the operation, so it keeps its own trace.
+  tracing::context cause = tracing::current();
 };
 using operation_ptr = std::shared_ptr<operation>;
 

@@ -1,12 +1,14 @@
 #include "actors/apiserver/pool.hpp"
 #include "actors/apiserver/auth/authenticate.hpp"
 #include "actors/apiserver/interface/render.hpp"
+#include "actors/apiserver/request_record.hpp"
 #include "actors/framework/base/burst.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/routing/request_path.hpp"
+#include "policies/framework/tracing/traceparent.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
@@ -48,6 +50,7 @@ void entrance::accept(http_exchange_ptr x) const {
   if (!workers || workers->empty())
     return respond_status(x->responder, api::service_unavailable("the API server is starting"));
   auto& raw = x->request.path;
+  const auto tag = tracing::take_trace_prefix(raw);
   auto plain = raw.find('%') == raw.npos ? std::nullopt : net::http::percent_decode(raw);
   auto path = policies::routing::parse_path(plain ? *plain : raw);
   std::size_t index = 0;
@@ -62,6 +65,9 @@ void entrance::accept(http_exchange_ptr x) const {
   auto& worker = (*workers)[index];
   if (!worker) return respond_status(x->responder, api::service_unavailable("the API server is starting"));
   auto& system = worker.home_system();
+  x->record = std::make_shared<request_record>(system, system.clock().now());
+  x->record->tag = tag;
+  x->responder.listen(x->record);
   if (!together || &together->system() != &system) together = std::make_unique<burst>(system);
   together->send(worker, http_atom::value, std::move(x));
 }

@@ -97,10 +97,11 @@ bool resource_registry::ready() const {
 }
 
 void resource_registry::execute(shared<call> request, std::function<void(reply)> done, bool advise,
-                                audit::trail_ptr trail, callback release_seats) {
+                                audit::trail_ptr trail, callback release_seats, request_record_ptr record) {
   auto op = std::make_shared<operation>();
   op->trail = std::move(trail);
   op->release_seats = std::move(release_seats);
+  op->record = std::move(record);
   op->advise = advise;
   op->begun = env_.steady_now();
   op->what = std::move(request);
@@ -127,6 +128,7 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
   op->order_key = order_key(*op);
   operations_.track(*op);
   if (!op->type->stored()) return operations_.enqueue(op);
+  op->enter(request_phase::cache);
   caches_.when_ready(op->type->storage, [this, op] { operations_.enqueue(op); });
 }
 
@@ -168,6 +170,7 @@ void resource_registry::dispatch(const operation_ptr& op) {
   case verb::remove:
     return run_task(op, deletions_.remove(op));
   case verb::remove_collection:
+    op->enter(request_phase::store);
     return run_task(op, deletions_.remove_collection(op, [this](call one) { return execute_nested(std::move(one)); }));
   case verb::watch:
   case verb::connect:

@@ -14,7 +14,7 @@ public:
 
   /// `advise` says that the caller reads warnings.
   void execute(shared<call> request, std::function<void(reply)> done, bool advise = false, audit::trail_ptr trail = {},
-               callback release_seats = {});
+               callback release_seats = {}, request_record_ptr record = {});
   /// Runs the admission webhooks for exec, attach, portforward or proxy, and ends the operation.
   task<> admit_connect(operation_ptr op);
 

@@ -120,6 +120,10 @@ void remote_client::proxy(const remote_group& to, http_call c, const http_exchan
                       .fields = request_fields_behind(x.request, x.request.path, upgrade),
                       .timeout = std::chrono::minutes(1)}};
   out.request.fields.remove("host");
+  if (!x.record->may_trace)
+    for (const auto* name : {"traceparent", "tracestate"})
+      out.request.fields.remove(name);
+  x.record->enter(request_phase::aggregated_api);
   if (!upgrade) out.request.fields.remove("connection");
   name_sender(out.request.fields, c.what.who);
   if (!c.what.body.empty()) out.request.body = std::make_shared<const std::string>(std::move(c.what.body));
@@ -135,6 +139,7 @@ task<> remote_client::forward(remote_group to, operation_ptr op) {
     co_return op->done(failed(api::bad_request("a name may not be '.' or '..', or contain '/' or '%'")));
   if (!to.resources) co_return op->done(failed(remote_unavailable()));
   const auto where = policies::routing::destination_of(*to.service);
+  op->enter(request_phase::aggregated_api);
   auto result = co_await send_call(where, c);
   if (c.what == verb::remove_collection && (result.code == 404 || result.code == 405))
     result = co_await remove_singly(where, c);

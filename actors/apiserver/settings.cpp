@@ -1,5 +1,6 @@
 #include "actors/apiserver/settings.hpp"
 #include "actors/apiserver/context.hpp"
+#include "net/http/target.hpp"
 #include "net/tls/context.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/hardening.hpp"
@@ -88,6 +89,22 @@ void declare_profile(settings::table& table) {
            "With hardened, restrict pods, deny external IPs and names, and write an audit log")
       .one_of({"default", "hardened"})
       .stored_for({component::apiserver, component::kubelet, component::ingress});
+}
+
+error_or<> validate_tracing_endpoint(const std::string& url) {
+  return settings::require(url.empty() || (net::http::parse_url(url) && url.find_first_of("@?# ") == url.npos),
+                           "the value must be a URL such as http://192.0.2.7:4318, without credentials or a query");
+}
+
+void declare_tracing(settings::table& table) {
+  auto& traces = table.edit<server_context>().traces;
+  table.section(settings::help_group::traces, settings::scope::cluster, {policies::cluster::component::apiserver});
+  table.add("tracing-endpoint", "URL", &traces.endpoint, "OTLP/HTTP collector to export traces to (default: none)")
+      .check(validate_tracing_endpoint);
+  table.add("tracing-sampling-rate", "FRACTION", &traces.sampling_rate, "Share of API requests to trace and export")
+      .range(0, 1);
+  table.add("tracing-ca-file", "FILE", &traces.ca_file, "CA bundle to verify the collector (default: the system CAs)")
+      .file(settings::ca_bundle_format);
 }
 
 void declare_access(settings::table& table) {
@@ -196,6 +213,7 @@ void declare_settings(settings::table& table) {
       .file(admission_config_format);
   declare_profile(table);
   declare_access(table);
+  declare_tracing(table);
 }
 
 namespace {

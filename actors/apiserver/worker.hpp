@@ -3,6 +3,7 @@
 #include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/store/interface/shards.hpp"
@@ -64,18 +65,17 @@ public:
   [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const { return self_.clock().now(); }
   [[nodiscard]] const policies::strategy::random_source& random() const { return random_; }
 
-  void after(caf::timespan delay, callback then) { start_timer(delay, std::move(then)); }
+  void after(caf::timespan delay, callback then) { add_timer(delay, std::move(then)); }
   /// Unlike `wait_for`, this counts in `pending_timers`.
   task<> sleep(caf::timespan delay) {
     completion<> elapsed;
     after(delay, elapsed.callback());
     co_await elapsed;
   }
-  /// Returns the ID of the timer.
+  /// Starts a timeout and returns its ID. It usually outlasts its request, so it is not part of the trace.
   std::uint64_t start_timer(caf::timespan delay, callback then) {
-    timers_.emplace(++last_timer_, std::move(then));
-    self_.after("request_timer", delay, [this, timer = last_timer_] { fire(timer); });
-    return last_timer_;
+    const tracing::scope untraced(tracing::context{}, "");
+    return add_timer(delay, std::move(then));
   }
   /// Runs a timer's callback, unless it has already run.
   void fire(std::uint64_t timer) {
@@ -84,6 +84,12 @@ public:
   [[nodiscard]] std::size_t pending_timers() const { return timers_.size(); }
 
 private:
+  std::uint64_t add_timer(caf::timespan delay, callback then) {
+    timers_.emplace(++last_timer_, std::move(then));
+    self_.after("request_timer", delay, [this, timer = last_timer_] { fire(timer); });
+    return last_timer_;
+  }
+
   actor& self_;
   context_ptr context_;
   random_source engine_;

@@ -37,6 +37,7 @@ const std::map<help_group, std::string_view>& group_headings() {
       {help_group::testing, "Testing"},
       {help_group::backups, "Scheduled backups (on hosts with an API server)"},
       {help_group::audit, "Audit log"},
+      {help_group::traces, "OpenTelemetry"},
       {help_group::admission, "Admission"},
       {help_group::oidc, "OpenID Connect"},
       {help_group::webhooks, "Authentication and authorization webhooks"},

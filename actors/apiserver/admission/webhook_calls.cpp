@@ -179,10 +179,21 @@ task<webhooks::verdict> dynamic_admission::call_webhook(const operation_ptr& op,
   const auto& faults = env_.config().faults;
   const auto delay =
       std::min<caf::timespan>(faults ? faults->delay_of(name) : std::chrono::milliseconds(), review.timeout());
-  if (delay.count() != 0) co_await env_.sleep(delay);
-  if (delay == review.timeout()) co_return review.judge(failure("context deadline exceeded"));
+  if (op->record) op->record->set_webhook(name, true);
+  if (delay.count() != 0) {
+    co_await env_.sleep(delay);
+    // An injected delay stands for a slow webhook.
+    tracing::set_wait(tracing::category::outside);
+    tracing::set_detail(fmt::format("webhook {}", name));
+  }
+  if (delay == review.timeout()) {
+    if (op->record) op->record->set_webhook(name, false);
+    co_return review.judge(failure("context deadline exceeded"));
+  }
   auto request = outbound::review(review.destination(), review.request(), review.timeout());
+  if (tracing::is_active()) request.label = fmt::format("webhook {}", name);
   const auto response = co_await remote_.send(std::move(request));
+  if (op->record) op->record->set_webhook(name, false);
   const auto body = response.success();
   auto verdict = review.judge(body);
   if (failed_open(verdict))

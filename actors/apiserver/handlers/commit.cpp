@@ -108,6 +108,14 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
                    binds ? api::string_at(*intent.body, {"spec", "nodeName"}) : std::string_view());
 }
 
+void begin_store_phase(const operation& op, const write_intent& intent) {
+  if (op.record) op.record->set_name(intent.key.name);
+  op.enter(request_phase::store);
+  if (!tracing::is_active()) return;
+  tracing::resume(tracing::current(), "store write", tracing::category::handler);
+  if (op.record) tracing::set_detail(op.record->summary());
+}
+
 policies::pipeline::proposed_write proposal_of(const operation& op, const write_intent& intent) {
   return {.type = op.type->storage,
           .key = intent.key,
@@ -172,6 +180,7 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
     if (!storable) throw status_error{api::bad_request("the object cannot be stored: " + storable.error().message())};
   }
   const auto term = query(*op->what, policies::election::term_option);
+  begin_store_phase(*op, intent);
   std::int64_t revision = 0;
   for (;;) {
     const auto unavailable = choose_target(c);
@@ -224,6 +233,7 @@ task<> committer::convert_to_storage_version(const operation& op, write_intent& 
   const policies::schema::descriptor_ptr stored(types, types->find_stored(op.type->storage));
   if (!stored) throw status_error{api::unknown_resource()};
   std::vector<object_handle> objects(1, api::object::make(*intent.body));
+  op.enter(request_phase::conversion);
   auto converted = co_await reader_.convert(stored, std::move(objects));
   const auto object = value_or_throw(std::move(converted)).front();
   intent.body = {object.pointer(), &object->body()};

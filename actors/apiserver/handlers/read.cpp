@@ -110,6 +110,7 @@ task<> object_reader::list_from_store(operation_ptr op, policies::pipeline::list
     range.limit = limit > 0 && all ? std::min<std::int64_t>(chunk_max, limit - std::ssize(page.items)) : chunk_max;
     range.skip_count = limit == 0 || total >= 0 || !all; // Counting visits every key.
     range.linearizable = page.revision == 0;
+    op->enter(request_phase::store);
     const auto response = co_await stores_.range(member, range).or_error();
     if (!response && code_of(response.error()) == errc::compacted && !query(*op->what, "continue").empty())
       co_return op->finish(continue_token_expired(plan.start));
@@ -136,14 +137,18 @@ task<api::result<object_handle>> object_reader::fetch(operation& op, std::int64_
   const auto& cache = caches_[op.type->storage.text()];
   if (!cache) co_return api::failure(cache_not_ready(op.type->storage.text()));
   const auto ns = op.ns();
+  op.enter(request_phase::cache);
   const auto found = co_await caches_.get(cache, ns, op.what->name, at_least).or_error();
+  op.enter(request_phase::processing);
   if (!found) co_return api::failure(status_of(found.error()));
   if (!op.type->custom) co_return *found;
   const auto types = env_.types();
   const auto* stored = types->find_stored(op.type->storage);
   op.outdated = *found && stored && (*found)->api_version() != stored->gvk.api_version();
   std::vector<object_handle> objects(1, *found);
+  op.enter(request_phase::conversion);
   const auto converted = co_await convert(op.type, std::move(objects));
+  op.enter(request_phase::processing);
   if (!converted) co_return api::failure(converted.error());
   co_return converted->front();
 }

@@ -104,6 +104,7 @@ void subresource_handler::remove_evicted(const operation_ptr& op, const api::jso
   deletion->type = type_of(env_.config(), "", "v1", "pods");
   deletion->evicts = true;
   deletion->begun = op->begun;
+  deletion->record = op->record;
   op->queue->track(*deletion);
   deletion->done = [op](reply r) { op->finish(r.ok() ? created() : std::move(r)); };
   run_task(deletion, deletions_.remove(deletion));

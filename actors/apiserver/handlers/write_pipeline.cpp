@@ -276,7 +276,10 @@ void write_pipeline::await_quota_turn(const write_ptr& x) {
     done(std::move(result));
     quota_queues_.end(ns, start);
   };
-  auto charge = [this, x] {
+  x->op->enter(request_phase::queue);
+  auto charge = [this, x, cause = tracing::current()] {
+    const tracing::scope traced(tracing::latest(cause), "quota");
+    x->op->enter(request_phase::processing);
     x->op->holds_quota = true;
     run(x, stage::quota);
   };

@@ -11,6 +11,8 @@ class trail;
 
 namespace troupe::actors::apiserver {
 
+class request_record;
+
 /// A request and the handle to answer it. Stays within the process that owns the connection.
 struct http_exchange {
   net::http::request request;
@@ -19,6 +21,7 @@ struct http_exchange {
   /// everybody.
   api::result<void> allowed = api::failure(api::unauthorized());
   std::shared_ptr<audit::trail> trail = nullptr; ///< Null if the request is not audited.
+  std::shared_ptr<request_record> record{};      ///< Set for every request that reaches a worker.
 };
 using http_exchange_ptr = std::shared_ptr<http_exchange>;
 

@@ -15,6 +15,7 @@ namespace troupe::actors::outbound {
 struct call {
   policies::routing::destination to;
   net::http::client_request request; ///< its target is what follows the destination's own path
+  std::string label{};               ///< For traces. The default is the name of the server.
 };
 
 /// A POST of JSON, as all webhooks get it.

@@ -16,6 +16,7 @@
 #include "net/http/loop.hpp"
 #include "net/http/target.hpp"
 #include "net/tls/carried.hpp"
+#include "policies/framework/tracing/traceparent.hpp"
 #include <fmt/format.h>
 #include <optional>
 
@@ -232,6 +233,13 @@ void take_upgrade(http::client_result<http::upgrade_result> got, const http::str
   back.on_end(std::nullopt);
 }
 
+/// The rest of a URL may contain a credential.
+std::string trace_label_of(const call& request) {
+  if (!request.label.empty()) return request.label;
+  const auto url = http::parse_url(request.to.url);
+  return url ? url->host : request.to.server_name();
+}
+
 std::string trust_of(const routing::destination& to) {
   return fmt::format("{} {} {} {}", to.unverified, to.as_front_proxy, to.authorities, to.certificate);
 }
@@ -250,6 +258,9 @@ std::uint64_t outbound_state::add(job next) {
                           : request.method == "GET" ? "Get"
                                                     : request.method,
                           next.what.to.text(), request.target);
+  next.cause = tracing::current();
+  if (next.cause)
+    request.fields.set("traceparent", tracing::format_traceparent({next.cause.trace, next.cause.span, true}));
   jobs.emplace(++last_id, std::move(next));
   return last_id;
 }
@@ -258,6 +269,7 @@ void outbound_state::collect(call what, response_promise<answer> promise) {
   const caf::timespan timeout = what.request.timeout;
   const auto id = add({std::move(what)});
   promises.emplace(id, std::move(promise));
+  const tracing::scope untraced(tracing::context{}, ""); // `end` continues the trace.
   auto got = std::make_shared<answer>();
   auto& j = jobs.at(id);
   j.refuse = [this, id](auto& why) { end(id, {0, why.message, why.reason}); };
@@ -276,6 +288,7 @@ void outbound_state::collect(call what, response_promise<answer> promise) {
 
 void outbound_state::pass_on(call what, const http::responder& to) {
   const auto id = add({std::move(what)});
+  const tracing::scope untraced(tracing::context{}, ""); // The response may be an endless stream.
   auto writer = std::make_shared<http::stream_writer>();
   auto unavailable = [to](std::string_view why) {
     to.respond(503, {{"Content-Type", "application/json"}},
@@ -419,6 +432,9 @@ void outbound_state::end(std::uint64_t id, const answer& with) {
   if (over.mapped().cancel) over.mapped().cancel();
   auto promise = promises.extract(id);
   if (!promise) return;
+  const tracing::scope traced(over.mapped().cause, "HTTP call", tracing::category::outside);
+  if (tracing::is_active()) tracing::set_detail(trace_label_of(over.mapped().what));
+  if (with.status / 100 != 2) tracing::set_failed();
   const bool tried = with.status == 0 && with.reason.empty();
   promise.mapped().deliver(tried ? answer{0, fmt::format("{}: {}", over.mapped().text, with.body)} : with);
 }

@@ -3,6 +3,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/reloadable.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "net/curl/client.hpp"
@@ -48,6 +49,7 @@ struct outbound_state {
     hand_over upgraded{}; ///< empty unless the request asks for another protocol
     net::http::canceller cancel{};
     std::string text{}; ///< `Post "https://…"`, as errors begin
+    tracing::context cause{};
   };
   struct pooled {
     std::shared_ptr<net::http::client> client;

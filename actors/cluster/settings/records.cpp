@@ -105,7 +105,8 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   if (next.supports_extensions() && !before.current.supports_extensions())
     notifies |= std::ranges::any_of(next.hosts, [](const stored_settings::member_host& host) {
       return host.components.has(stored_settings::component::apiserver) && host.report &&
-             host.report->overrides.contains(stored_settings::discovery_setting);
+             std::ranges::any_of(host.report->overrides,
+                                 [](const auto& flag) { return stored_settings::is_extension(flag.first); });
     });
   for (std::size_t i = 0; i < next.hosts.size(); ++i) {
     const auto& host = next.hosts[i];

@@ -72,4 +72,14 @@ std::vector<policies::inspection::noted_step> step_board::of(std::string_view ke
   return out;
 }
 
+void step_board::note_slow_request(policies::inspection::slow_request request) {
+  const std::lock_guard guard(slow_mutex_);
+  slow_.add(std::move(request));
+}
+
+api::json::array step_board::slow_requests(api::time_point now) const {
+  const std::lock_guard guard(slow_mutex_);
+  return slow_.to_json(now);
+}
+
 } // namespace troupe::actors

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/memory.hpp"
+#include "policies/framework/tracing/slow_requests.hpp"
 #include "policies/framework/tracing/steps.hpp"
 #include <array>
 #include <cstdint>
@@ -21,6 +22,10 @@ public:
             std::string_view who, std::string_view detail);
   /// Oldest first.
   [[nodiscard]] std::vector<policies::inspection::noted_step> of(std::string_view key) const;
+
+  void note_slow_request(policies::inspection::slow_request request);
+  /// The latest slow requests of this process's API server, newest first.
+  [[nodiscard]] api::json::array slow_requests(api::time_point now) const;
 
   static constexpr std::size_t rings_count = 64, ring_size = 512;
   static constexpr std::size_t detail_bytes_max = 256;
@@ -54,6 +59,8 @@ private:
     [[nodiscard]] const slot& newest(std::size_t back) const;
   };
   std::array<ring, rings_count> rings_;
+  mutable std::mutex slow_mutex_;
+  policies::inspection::slow_request_log slow_;
   memory_account memory_{"timelines"};
 };
 

@@ -36,6 +36,7 @@ enum class help_group : std::uint8_t {
   testing,
   backups,
   audit,
+  traces,
   admission,
   oidc,
   webhooks

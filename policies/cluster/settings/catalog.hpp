@@ -16,7 +16,9 @@ inline constexpr const char* discovery_setting = "discovery-secret-file";
 
 /// Earlier releases fail on a setting that they do not know. They must not receive such an extension, and it is saved
 /// under keys that they ignore.
-[[nodiscard]] inline bool is_extension(std::string_view name) { return name == discovery_setting; }
+[[nodiscard]] inline bool is_extension(std::string_view name) {
+  return name == discovery_setting || name.starts_with("tracing-");
+}
 
 struct definition {
   component_set needed_by{};
