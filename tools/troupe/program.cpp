@@ -103,6 +103,7 @@ std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
                                       bench::declare(app),
                                       chaos::declare(app),
                                       inspect::declare(app),
+                                      inspect::declare_logs(app),
                                       declare_dashboard(app),
                                       declare_rotate(app),
                                       upgrade::declare(app),

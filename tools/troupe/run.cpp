@@ -15,6 +15,7 @@
 #include "actors/cluster/process/process.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/cluster/process/upgrade_agent.hpp"
+#include "actors/diagnostics/inspector/node_logs.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/machine.hpp"
@@ -327,6 +328,7 @@ std::string placement_lines(const cluster_config& c) {
 
 void set_up_logging(const start_settings& s) {
   net::process::log_to_standard_error();
+  actors::inspector::retain_process_log();
   spdlog::set_level(spdlog::level::from_str(s.log_level));
 }
 

@@ -40,7 +40,8 @@ namespace image {
 }
 namespace inspect {
 [[nodiscard]] command_runner declare(CLI::App& app);
-}
+[[nodiscard]] command_runner declare_logs(CLI::App& app);
+} // namespace inspect
 namespace local_cluster {
 [[nodiscard]] command_runner declare(CLI::App& app);
 }

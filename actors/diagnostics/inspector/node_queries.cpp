@@ -1,5 +1,6 @@
 #include "actors/diagnostics/inspector/node_queries.hpp"
 #include "actors/diagnostics/inspector/flows.hpp"
+#include "actors/diagnostics/inspector/node_logs.hpp"
 #include "actors/diagnostics/inspector/recording_queries.hpp"
 #include "actors/diagnostics/inspector/requests.hpp"
 
@@ -8,6 +9,7 @@ namespace troupe::actors::inspector {
 namespace {
 
 constexpr node_query node_query_table[] = {
+    {"logs", report_logs},
     {"recording", nullptr, report_recording},
     {"recordings", nullptr, report_recordings},
     {"flows", report_flows},

@@ -39,6 +39,7 @@ api::status forbidden_status(const attributes& request, std::string_view reason)
 }
 
 std::string permission_path(std::string_view path) {
+  if (path == "/troupe/v1/inspect/logs") return "/troupe/v1/logs";
   constexpr std::string_view inspect = "/troupe/v1/inspect/", actors = "actors/";
   if (!path.starts_with(inspect) || !path.substr(inspect.size()).starts_with(actors)) return std::string(path);
   auto rest = path.substr(inspect.size() + actors.size());

@@ -2,6 +2,7 @@
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
+#include <re2/re2.h>
 
 namespace troupe::policies::inspection {
 
@@ -27,6 +28,22 @@ bool names_a_secret(std::string_view name) {
 }
 
 } // namespace
+
+std::string redact_log_message(std::string message) {
+  // The group of each pattern is the text that stays before the credential.
+  static const RE2 keys(R"((?s)()-----BEGIN [A-Z ]*PRIVATE KEY.*)");
+  static const RE2 tokens(R"(()(?:troupe\d+\.eyJ[\w-]*|eyJ[\w-]{8,}[\w.-]*|\b[a-z0-9]{6}\.[a-z0-9]{16}\b))");
+  static const RE2 headers(R"((?i)(\bbearer |authorization\W+basic )[\w.~+/=-]{8,})");
+  static const RE2 fields(
+      R"re((?i)((?:token|password|passphrase|secret|credentials?|authorization|signature|\bsig|)re"
+      R"re((?:api|access|secret|private)[_-]?key)(?:=|\\?": ?))(?:\\?"(?:\\.|[^"])*"?|[^\s&"]+))re");
+  static const RE2 url_users(R"(://[^/\s"]+@)");
+  const std::string replacement(hidden);
+  for (const auto* pattern : {&keys, &tokens, &headers, &fields})
+    RE2::GlobalReplace(&message, *pattern, "\\1" + replacement);
+  RE2::GlobalReplace(&message, url_users, "://" + replacement + "@");
+  return message;
+}
 
 void redact(api::json::value& v) {
   if (auto* all = v.if_array()) {

@@ -8,4 +8,7 @@ namespace troupe::policies::inspection {
 /// stay as they are.
 void redact(api::json::value& v);
 
+/// Replaces join strings, tokens, private keys and passwords in valid UTF-8, even if their end is truncated.
+[[nodiscard]] std::string redact_log_message(std::string message);
+
 } // namespace troupe::policies::inspection

@@ -10,6 +10,7 @@ TEST(product_path, what_is_done_with_an_actor_goes_by_the_action) {
     const char *path, *permission;
   } cases[] = {
     {"/troupe/v1/inspect/actors/17/restart", "/troupe/v1/inspect/restart/17"},
+    {"/troupe/v1/inspect/logs", "/troupe/v1/logs"},
     {"/troupe/v1/inspect/actors/17", "/troupe/v1/inspect/actors/17"},
     {"/troupe/v1/inspect/actors/17/", "/troupe/v1/inspect/actors/17/"},
     {"/troupe/v1/inspect/actors", "/troupe/v1/inspect/actors"},

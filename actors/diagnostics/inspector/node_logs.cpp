@@ -1,0 +1,71 @@
+#include "actors/diagnostics/inspector/node_logs.hpp"
+#include "actors/diagnostics/inspector/inspector.hpp"
+#include "actors/framework/base/tracing.hpp"
+#include "actors/framework/base/vitals.hpp"
+#include "net/process/log_ring.hpp"
+#include "policies/diagnostics/inspector/node_logs.hpp"
+#include <spdlog/sinks/sink.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::inspector {
+
+namespace {
+
+constexpr std::size_t retained_log_bytes = std::size_t{120} * 1024;
+
+/// The logger's clock stamps the lines, so ages are measured with it. The simulation retains no log.
+api::time_point logger_now() { return std::chrono::floor<api::duration>(spdlog::log_clock::now()); }
+
+struct retaining_sink final : spdlog::sinks::sink {
+  void log(const spdlog::details::log_msg& line) override {
+    const std::string_view message(line.payload.data(), line.payload.size());
+    if (policies::inspection::is_polling_audit(message)) return;
+    const auto author = tracing::current_sender();
+    // The label is copied now, because the lines of an actor that has crashed must still have its name.
+    auto label = author.id == 0 ? std::string() : supervised_label(author.id);
+    ring.append({line.time, line.level, author.id, author.kind, std::move(label), std::string(message)});
+  }
+  void flush() override {}
+  void set_pattern(const std::string&) override {}
+  void set_formatter(std::unique_ptr<spdlog::formatter>) override {}
+
+  net::process::log_ring ring{retained_log_bytes};
+  const std::int64_t run = logger_now().time_since_epoch().count();
+  const std::string destination = net::process::log_destination();
+};
+
+const retaining_sink* find_retaining_sink() {
+  for (const auto& sink : spdlog::default_logger_raw()->sinks())
+    if (const auto* found = dynamic_cast<const retaining_sink*>(sink.get())) return found;
+  return nullptr;
+}
+
+} // namespace
+
+void retain_process_log() { spdlog::default_logger_raw()->sinks().push_back(std::make_shared<retaining_sink>()); }
+
+json::object report_logs(inspector_state& state, const json::object& parameters) {
+  const auto* sink = find_retaining_sink();
+  if (!sink) return error_result("this process does not keep its log in memory");
+  const auto query =
+      policies::inspection::parse_node_log_query(parameters, state.config().node_id, sink->run, logger_now());
+  if (!query) return error_result(query.error().message());
+  auto page = sink->ring.read(query->from);
+  std::vector<policies::inspection::node_log_line> lines;
+  lines.reserve(page.records.size());
+  for (auto& record : page.records)
+    lines.push_back({std::chrono::floor<api::duration>(record.time), static_cast<std::size_t>(record.level),
+                     record.actor_id, record.actor_kind, std::move(record.actor_label), std::move(record.message)});
+  json::array selected;
+  if (!lines.empty()) selected = select_log_lines(lines, *query, state.local().sample(true).actors);
+  const bool wants_older = selected.size() < query->tail && (lines.empty() || lines.front().time >= query->since);
+  return {{"lines", std::move(selected)},
+          {"run", sink->run},
+          {"next", page.next},
+          {"missed", wants_older ? page.missed : 0},
+          {"fromStart", wants_older && query->from == 0 && page.missed == 0},
+          {"restarted", query->restarted},
+          {"destination", sink->destination}};
+}
+
+} // namespace troupe::actors::inspector
