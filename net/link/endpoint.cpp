@@ -57,7 +57,6 @@ error_or<std::unique_ptr<endpoint>> endpoint::start(endpoint_config config,
   out->port_ = a.local_endpoint().port();
   out->accept();
   out->thread_ = std::thread([e = out.get()] {
-    pthread_setname_np(pthread_self(), "link");
     run_guarded("link", e->io_);
   });
   return out;

@@ -1,8 +1,10 @@
 #include "actors/apiserver/handlers/commit.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/store/interface/error.hpp"
 #include "policies/api/document_text.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
@@ -90,6 +92,19 @@ bool held(const mvcc::txn_response& done, std::size_t condition, std::int64_t ex
   if (done.responses.size() <= condition) return false;
   auto* found = std::get_if<mvcc::range_response>(&done.responses[condition]);
   return (!found || found->kvs.empty() ? 0 : found->kvs.front()->mod_revision) == expected;
+}
+
+/// These milestones do not depend on a scheduler or kubelet, so a trace waits for a pod even if those are slow.
+void trace_pod_write(const operation& op, const write_intent& intent) {
+  if (!tracing::is_active() || op.type->storage != api::group_resource{"", "pods"}) return;
+  const auto pod = intent.key.text();
+  if (!intent.body) return tracing::milestone("pod deleted", pod);
+  if (!intent.before) return tracing::milestone("pod created", pod);
+  const corev1::pod written(*intent.body);
+  if (op.sub && op.sub->name == "binding")
+    tracing::milestone("pod scheduled", pod + " on " + std::string(written.spec().node_name()));
+  else if (!intent.before->deleting() && written.metadata().deletion_timestamp())
+    tracing::milestone("pod terminating", pod);
 }
 
 /// Records the write in the object's timeline. `remote` is the store member if it is on another node.
@@ -302,6 +317,7 @@ void committer::on_success(const commitment& c, std::int64_t revision) {
   const auto* member = env_.self()->current_sender().get();
   const bool remote = member && member->node() != env_.self()->node();
   note_commit(*env_.config().env, *c.op, c.intent, revision, remote ? member : nullptr);
+  trace_pod_write(*c.op, c.intent);
   addresses_.on_commit(*c.op, c.intent, revision);
   for (auto& side : c.op->also)
     cache_side_write(side, revision);

@@ -45,8 +45,7 @@ struct links_config {
   std::string cluster_id{};
 };
 
-/// links.cpp opens and closes links. The other jobs are in dialing.cpp, saved_roster.cpp, role_exchange.cpp and
-/// server_verification.cpp.
+/// links.cpp opens and closes links. The other jobs are in dialing.cpp and peer_exchange.cpp.
 struct links_state {
   static inline const char* name = "links";
   using self_pointer = stateful<links_state, links_actor::base>*;

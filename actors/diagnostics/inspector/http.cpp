@@ -6,6 +6,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/apiserver/interface/query.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
+#include "policies/diagnostics/inspector/flows.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -38,7 +39,7 @@ json::object trace_by(const net::http::query_parameters& query) {
 /// What a path stands for.
 tl::expected<asked, api::status> asked_by(const inspector_config& config, std::string_view path,
                                           const net::http::query_parameters& query) {
-  if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}}};
+  if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}, {"types", set(query, "types")}}};
   if (path == "store") return asked{{{"what", "store"}}};
   if (path == "memory") return asked{{{"what", "memory"}}};
   if (path == "problems") return asked{{{"what", "problems"}}};
@@ -158,6 +159,8 @@ void record_changes(inspector_state& state, const asked& query, const json::arra
 void send_results(const apiserver::http_exchange& x, const asked& query, const std::string& node, json::array all) {
   if (!node.empty() && all.empty())
     return refuse(x, api::bad_request("there is no node \"" + node + "\" in the cluster"));
+  if (api::string_at(query.question, {"what"}) == "flows")
+    return respond(x, 200, policies::inspection::join_flows(all, api::string_at(query.question, {"by"})));
   if (!query.of_a_node) return respond(x, 200, {{"nodes", std::move(all)}});
   const auto error = api::string_at(all[0], {"error"});
   if (error.empty()) return respond(x, 200, all[0].get_object());

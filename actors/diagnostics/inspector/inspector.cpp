@@ -3,6 +3,7 @@
 #include "actors/diagnostics/inspector/node_queries.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
 #include "actors/diagnostics/inspector/requests.hpp"
+#include "actors/diagnostics/inspector/recording_queries.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/span_buffer.hpp"
@@ -196,8 +197,8 @@ task<json::object> inspector_state::execute(const json::object& question) {
   const auto by = word("by");
   const auto id = static_cast<std::uint64_t>(number("id"));
   const auto shard = static_cast<std::uint32_t>(number("shard"));
-  if (kind == "actors") co_return document(local_.sample(flag("all")));
-  if (kind == "actor") co_return co_await local_.describe_actor(id);
+  if (kind == "actors") co_return document(inspection::with_types(local_.sample(flag("all")), flag("types")));
+  if (kind == "actor") co_return co_await describe_with_stall(*this, id);
   if (kind == "store") co_return co_await local_.describe_store();
   if (kind == "snapshot") co_return co_await local_.take_snapshot(shard, by);
   if (kind == "restart") co_return co_await local_.restart_actor(id, by);

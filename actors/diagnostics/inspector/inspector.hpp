@@ -22,6 +22,7 @@
 namespace troupe::actors::inspector {
 
 namespace json = api::json;
+class flight_recorder;
 class window;
 class inspector_state;
 using self_pointer = stateful<inspector_state, inspector_actor::base>*;
@@ -44,6 +45,7 @@ struct inspector_config {
   /// Handles a request of `troupe upgrade`, and may block. It is null in the simulation, and otherwise needs `env`.
   std::function<api::json::object(const api::json::object&)> upgrade = nullptr;
   caf::timespan upgrade_timeout{std::chrono::seconds(110)};
+  std::shared_ptr<flight_recorder> flight = nullptr; ///< Null in the simulation
 };
 
 inline json::object error_result(std::string_view text) { return {{"error", text}}; }

@@ -9,6 +9,7 @@ namespace troupe::actors::inspector {
 /// Shows what happens in its process to people, and on a control-plane node what happens in all of them.
 ///   GET    inspect/actors[?all=true][&node=<name>]    a sample of all actors of each node
 ///   GET    inspect/actors/<id>?node=<name>            all that is known of one, and its state
+///   GET    inspect/flows[?by=<level>][&node=<name>]   message rates between actors, and round trips of links
 ///   GET    inspect/store[?node=<name>]                each node's member of each shard
 ///   GET    inspect/memory[?node=<name>]               the memory of each node, by owner and resource type
 ///   GET    inspect/problems[?node=<name>]             the health problems of each node

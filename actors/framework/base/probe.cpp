@@ -1,4 +1,5 @@
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/base/crash_signal.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/observe.hpp"
 #include "actors/framework/base/timers.hpp"
@@ -188,6 +189,8 @@ caf::error on_exception(caf::scheduled_actor* self, std::exception_ptr& thrown) 
   }
   spdlog::error("{}: handler_threw actor={} what=\"{}\"", self->name(), self->id(), what);
   health::reporter(*self).record(is_violation ? health::invariant_violated : health::actor_crashed, self->name(), what);
+  const current_actor_scope crashed(self->id());
+  crash_signal().raise();
   return make_error(errc::unhandled_exception, std::string(self->name()) + ": " + what);
 }
 

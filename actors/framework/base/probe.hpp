@@ -36,6 +36,8 @@ struct probe {
   std::atomic<std::uint64_t> busy_ns{0};
   /// Who looks at its messages: a bit for each trace, and one for a pause. The one load that a message costs without.
   std::atomic<std::uint32_t> attention{0};
+  /// The object that the actor exists for, as health problems name it: "pods/default/web". Usually null.
+  std::atomic<std::shared_ptr<const std::string>> subject;
   const insight* inside = nullptr;
   /// To whom its latest requests went; by the actor itself.
   std::array<std::atomic<std::uint64_t>, 8> asked{};

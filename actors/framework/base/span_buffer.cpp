@@ -7,6 +7,7 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <utility>
 
 namespace troupe::tracing {
 
@@ -142,6 +143,7 @@ struct span_buffer::tables {
 
   void remove_oldest_cause(std::deque<logged_cause>& log, std::int64_t now) {
     const auto& oldest = log.front();
+    if (!oldest.noted.cause) return log.pop_front(); // `take_causes` has removed it from the index.
     if (now - oldest.at_ns < cause_transit_ns) {
       ++totals.dropped_causes;
       if (const auto owner = traces.find(oldest.noted.cause.trace); owner != traces.end()) ++owner->second.dropped;
@@ -278,6 +280,23 @@ context span_buffer::find_cause(std::uint64_t key) const {
   const std::lock_guard lock(tables_->mutex);
   const auto [first, last] = tables_->cause_index.equal_range(key);
   return first == last ? context{} : std::prev(last)->second->noted.cause;
+}
+
+std::vector<context> span_buffer::take_causes(std::uint64_t key) {
+  std::vector<context> taken;
+  const std::lock_guard lock(tables_->mutex);
+  for (auto [at, last] = tables_->cause_index.equal_range(key); at != last; at = tables_->cause_index.erase(at))
+    taken.push_back(std::exchange(at->second->noted.cause, context()));
+  for (auto* log : {&tables_->sampled, &tables_->requested})
+    while (!log->empty() && !log->back().noted.cause)
+      log->pop_back();
+  return taken;
+}
+
+void span_buffer::count_dropped(trace_id trace) {
+  const std::lock_guard lock(tables_->mutex);
+  ++tables_->totals.dropped_spans;
+  if (const auto found = tables_->traces.find(trace); found != tables_->traces.end()) ++found->second.dropped;
 }
 
 void span_buffer::expire(std::int64_t now) {

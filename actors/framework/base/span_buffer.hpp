@@ -57,6 +57,10 @@ public:
   /// If the key is known in this trace, a local cause replaces it, and one with `arrived_ns` is ignored.
   void add_cause(std::uint64_t key, const context& cause);
   [[nodiscard]] context find_cause(std::uint64_t key) const;
+  /// Removes and returns the causes of a key that is used only once. There is at most one for each trace.
+  [[nodiscard]] std::vector<context> take_causes(std::uint64_t key);
+  /// Counts a span that the caller has rejected, so that the trace is shown as incomplete.
+  void count_dropped(trace_id trace);
   [[nodiscard]] bool has_causes() const noexcept { return has_causes_; }
 
   // The rest is for the framework.

@@ -68,7 +68,7 @@ void set_object_reader(object_reader reader);
 /// Holds back an actor's messages until `lease` has gone by or `wake` is called; exits pass. Its mailbox keeps them in
 /// their order. A second time renews the lease. False if it has ended. Ends by the clock of the actor's system.
 [[nodiscard]] bool pause(const caf::actor& of, std::chrono::nanoseconds lease);
-/// After each message that the actor handles it is held for so long, until `lease` has gone by; exits pass. 0: it is as
+/// Holds each message for so long before the actor handles it, until `lease` has gone by; exits pass. 0: it is as
 /// fast as before. False if it has ended.
 [[nodiscard]] bool slow(const caf::actor& of, std::chrono::nanoseconds each, std::chrono::nanoseconds lease);
 /// False if it was not paused.

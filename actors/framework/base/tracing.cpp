@@ -150,7 +150,9 @@ void set_failed() noexcept {
 }
 
 void milestone(const char* name, std::string_view detail) {
+  const bool has_failed = is_active() && traced_thread.running->data.failed;
   const scope reached(current(), name, category::handler);
+  if (has_failed) set_failed();
   set_detail(detail);
   if (is_active()) traced_thread.running->data.milestone = true;
 }

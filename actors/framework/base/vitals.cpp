@@ -118,6 +118,13 @@ std::unordered_map<std::uint64_t, actor_vitals> vitals() {
   return out;
 }
 
+std::string supervised_label(std::uint64_t actor) {
+  auto& all = supervised();
+  const std::lock_guard guard(all.mutex);
+  const auto found = all.children.find(actor);
+  return found == all.children.end() ? std::string() : found->second.label;
+}
+
 void note_child(std::uint64_t supervisor, std::string_view label, std::uint64_t child, std::string_view last_error) {
   if (!find_vitals(child)) return; // It has ended already.
   auto& all = supervised();

@@ -26,6 +26,8 @@ void note_child(std::uint64_t supervisor, std::string_view label, std::uint64_t 
 
 // Any thread can call the following functions, even while the actor is stuck in a handler.
 
+/// Returns the name that its supervisor gave the actor, or an empty string. The logger calls it.
+[[nodiscard]] std::string supervised_label(std::uint64_t actor);
 /// Returns a copy, which is empty if the actor has exited.
 [[nodiscard]] policies::inspection::recent_activity recent_activity_of(std::uint64_t actor, std::int64_t now_ns);
 /// Returns the messages whose handlers finished last, oldest first and without their contents.

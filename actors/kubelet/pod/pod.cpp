@@ -51,6 +51,7 @@ void pod_state::start(node_context_ptr ctx, pod_parent_actor kubelet, object_han
   context_.kubelet = std::move(kubelet);
   context_.pod = std::move(object);
   context_.trace = tracing::current();
+  context_.self->core().stats().subject = std::make_shared<const std::string>("pods/" + context_.pod->key().text());
   const auto first_seen = context_.now();
   status_.set_first_seen(first_seen);
   context_.seen_since = context_.steady_now();

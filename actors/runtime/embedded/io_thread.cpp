@@ -17,7 +17,6 @@ namespace troupe::actors::runtime {
 
 io_thread::io_thread() : guard_(boost::asio::make_work_guard(*context_)) {
   thread_ = std::thread([context = context_] {
-    ::pthread_setname_np(::pthread_self(), "runtime-io");
     net::run_guarded("runtime", *context);
   });
 }

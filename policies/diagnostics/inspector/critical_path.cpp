@@ -11,9 +11,15 @@ using pod_milestones = std::map<std::string, std::set<std::string_view>>;
 
 pod_milestones milestones_by_pod(const aligned_trace& trace) {
   pod_milestones out;
+  std::multimap<std::int64_t, const aligned_span*> by_time;
   for (const auto& span : trace.spans)
-    if (span.milestone && span.name.starts_with("pod "))
-      out[span.detail.substr(0, span.detail.find(' '))].insert(span.name);
+    if (span.milestone && span.name.starts_with("pod ")) by_time.emplace(span.end_ns, &span);
+  for (const auto& [at, span] : by_time) {
+    auto& reached = out[span->detail.substr(0, span->detail.find(' '))];
+    // A StatefulSet recreates a pod with the same name.
+    if (span->name == "pod created" && reached.contains("pod deleted")) reached.clear();
+    reached.insert(span->name);
+  }
   return out;
 }
 

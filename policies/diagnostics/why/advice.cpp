@@ -23,6 +23,7 @@ constexpr std::string_view image_fix = "Correct the image name and tag, and chec
 /// The first match counts.
 constexpr advice_rule advice_rules[] = {
     // Nodes and components
+    {"", details::blocking, depth::underlying, ""},
     {health::fault_injected.reason, details::cluster_wide, depth::indirect, ""},
     {health::fault_injected.reason, "", depth::injected,
      "Wait until the fault ends, or stop the chaos test that injected it."},

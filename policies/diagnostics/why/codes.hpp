@@ -168,6 +168,7 @@ inline constexpr const char* wrong_resource_name = "WrongResourceName";
 namespace troupe::policies::inspection::details {
 
 inline constexpr const char* backend = "Backend";
+inline constexpr const char* blocking = "Blocking";
 inline constexpr const char* certificate = "Certificate";
 inline constexpr const char* claim_in_use = "ClaimInUse";
 inline constexpr const char* cluster_wide = "ClusterWide";

@@ -186,10 +186,10 @@ tl::expected<diagnosis, read_error> diagnose_connection(const connection_query& 
 
 tl::expected<scan_diagnosis, read_error> diagnose_namespace(const std::string& ns, notebook& notes,
                                                             api::time_point now) {
-  auto found = scan(ns, notes, now);
+  const auto report = read_health(notes);
+  auto found = scan(ns, notes, now, report);
   if (!found) return tl::make_unexpected(found.error());
   scan_diagnosis out{ns, std::move(*found)};
-  const auto report = read_health(notes);
   add_health_problems(out.found, ns, report);
   out.scope = scope_of_scan(lacking_sources(out.found.unreadable, out.found.unavailable, report));
   add_failure_checks(out.scope, out.found.failure_checks);

@@ -4,6 +4,7 @@
 #include "policies/diagnostics/why/gather.hpp"
 #include "policies/diagnostics/why/log_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
+#include "policies/diagnostics/why/stall_rules.hpp"
 #include <algorithm>
 #include <array>
 
@@ -59,7 +60,8 @@ void excuse_idle_service(const json::object& object, std::vector<reason>& reason
 
 } // namespace
 
-tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& notes, api::time_point now) {
+tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& notes, api::time_point now,
+                                           const health_report& report) {
   // A mistyped namespace must not look healthy. Its users may lack the permission to read it.
   const auto* own = ns.empty() ? nullptr : notes.find({find_type("namespaces"), {}, ns, {}, {}});
   if (own && !*own && own->error().code == 404) return tl::make_unexpected(own->error());
@@ -105,6 +107,7 @@ tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& note
     add_permission_reasons(reasons, e, notes, now);
     refine_reasons(reasons, e, notes);
     excuse_idle_service(*object, reasons);
+    add_stall_reasons(reasons, e, report);
     for (auto& each : reasons) {
       // If one of these blocks a workload, the diagnosis of that workload reports it.
       if ((each.code == codes::quota_exhausted || each.code == codes::released) && each.object == name_of(*object))

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/diagnostics/inspector/health_report.hpp"
 #include "policies/diagnostics/why/notebook.hpp"
 
 namespace troupe::policies::inspection {
@@ -20,6 +21,7 @@ struct scan_result {
 
 /// Examines all objects of a namespace, or of the cluster if `ns` is empty. It lists each type once. Call it again with
 /// the gaps filled until there are none. The error is that of reading the namespace or its pods.
-[[nodiscard]] tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& notes, api::time_point now);
+[[nodiscard]] tl::expected<scan_result, read_error> scan(const std::string& ns, notebook& notes, api::time_point now,
+                                                         const health_report& report = {});
 
 } // namespace troupe::policies::inspection

@@ -370,6 +370,12 @@ inline constexpr problem_kind webhook_skipped{"WebhookSkipped",
 /// A conversion webhook failed during an update, so the object's field managers may be inaccurate.
 inline constexpr problem_kind managed_fields_not_converted{
     "ManagedFieldsNotConverted", "Check the CRD's conversion webhook.", {}, true};
+/// The OpenTelemetry collector is unreachable or overloaded. Traces wait in a bounded queue.
+inline constexpr problem_kind trace_export_failed{
+    "TraceExportFailed", "Check that the collector runs, and that tracing-endpoint is its OTLP/HTTP port.", seconds(5)};
+/// Some traces were not exported.
+inline constexpr problem_kind traces_dropped{
+    "TracesDropped", "Check tracing-endpoint and the collector's log, or lower tracing-sampling-rate.", {}, true};
 /// The audit log cannot be written.
 inline constexpr problem_kind audit_log_unwritable{"AuditLogUnwritable",
                                                    "Free disk space, or correct --audit-log-path and its permissions."};

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import axe from "axe-core";
 import { core, deploy, deployments, image, namespace, running, shop, tokenWith } from "./objects.mjs";
-import { dialog, editor, go, press, replaceLine, sees, Skipped, until } from "./world.mjs";
+import { dialog, editor, go, openTab, press, replaceLine, sees, Skipped, until } from "./world.mjs";
 
 export async function an_application_is_created_scaled_restarted_and_deleted(world) {
   const ns = await namespace(world, "life");
@@ -176,14 +176,37 @@ export async function a_fault_is_injected_and_healed(world) {
 }
 
 export async function an_actor_shows_its_state_and_is_paused(world) {
-  const page = await world.open("/actors");
-  await page.getByLabel("Filter").fill("scheduler");
-  await press(page, "scheduler");
-  await sees(dialog(page), "state:");
+  const page = await world.open("/");
+  await page.locator(".ring path").first().waitFor({ state: "attached" });
+  await page.locator(".ring").getByRole("link", { name: "scheduler" }).press("Enter");
+  await page.getByRole("link", { name: "scheduler", exact: true }).press("Enter");
+  await page.locator(".plot canvas").first().waitFor();
+  await openTab(page, "Trace");
+  await press(page, "Start trace");
+  await sees(page, "Tracing …");
+  await deploy(world, await namespace(world, "messages"), "web", 1);
+  await page.getByRole("columnheader", { name: "Sender" }).waitFor();
+  await press(page, "Stop trace");
+  await openTab(page, "Last messages");
+  await page.getByRole("columnheader", { name: "Sender" }).waitFor();
+  await openTab(page, "State");
+  await sees(page.getByRole("tabpanel").locator("pre"), /\w: /);
   await press(page, "Pause for a minute");
-  await sees(dialog(page), "the actor is paused");
+  await sees(page, "the actor is paused");
   await press(page, "Resume");
-  await sees(dialog(page), "Pause for a minute");
+  await sees(page, "Pause for a minute");
+}
+
+export async function a_traced_create_opens_its_waterfall(world) {
+  const page = await world.open(`/requests?ns=${await namespace(world, "traced")}`);
+  await page.getByRole("link", { name: "Create and trace" }).click();
+  await page.getByLabel("Name", { exact: true }).fill("web");
+  await page.getByLabel("Image").fill(image);
+  await press(page, "Create");
+  await sees(page.locator(".waterfall .critical"), "pod scheduled");
+  const { hash } = new URL(page.url());
+  await go(page, "/requests");
+  await page.locator(`a[href="${hash}"]`).first().waitFor();
 }
 
 export async function keys_alone_lead_to_an_object_and_along_its_map(world) {

@@ -115,6 +115,7 @@ export async function shop(at) {
     create: ["/create", "Environment variables"],
     components: ["/components", "scheduler active"],
     actors: ["/actors", "scheduler"],
+    requests: ["/requests", "Slow requests"],
     store: ["/store", "Shard 0"],
     backups: ["/backups", "Cluster and volumes"],
     faults: ["/faults", "No active faults"],

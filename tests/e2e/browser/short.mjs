@@ -46,6 +46,10 @@ export async function the_overview_lists_every_problem_and_a_service_its_endpoin
   const { spec, status } = await world.api("GET", core(ns, `pods/${pod}`));
   const page = await world.open(`/?ns=${ns}`);
   await sees(page.locator(".brand small"), /^troupe/);
+  const problems = page.locator(".panel", { hasText: "Needs attention (" });
+  await problems.waitFor();
+  assert.equal(await problems.locator("tbody tr").count(), 5);
+  await problems.getByRole("button", { name: "more" }).last().click();
   for (const name of "abcdefghij") await sees(page, `service/${name}`);
   await sees(page, "Not checked:");
   await page.getByRole("link", { name: "service/j" }).first().click();
@@ -59,6 +63,10 @@ export async function the_overview_lists_every_problem_and_a_service_its_endpoin
     .locator(".grid")
     .getByRole("row", { name: `${status.podIP} ${spec.nodeName}` })
     .waitFor();
+  await page.setViewportSize({ width: 390, height: 800 });
+  await page.getByLabel("Namespace").selectOption("");
+  await page.getByLabel("Filter").fill(pod);
+  await sees(page.getByRole("cell", { name: pod }), ns);
   await page.route("**/inspect/why?*", (request) => request.fulfill({ status: 503, body: "no quorum" }));
   await go(page, "/");
   await sees(page, "The diagnosis failed: no quorum");
@@ -87,12 +95,16 @@ export async function a_viewer_signs_in_at_the_node_and_has_a_viewers_rights(wor
     ["/list/secrets", "secrets"],
     ["/object/secrets/shop/database", "database"],
     ["/actors", "inspect/actors"],
+    ["/requests", "inspect/requests"],
     ["/load", "inspect/history"],
     ["/faults", "chaos/faults"],
   ]) {
     await go(page, place);
     await sees(page.locator(".callout", { hasText: "You do not have permission" }), what);
   }
+  await go(page, "/");
+  await sees(page, "The live map needs permission");
+  await sees(page.locator(".cards"), "Deployments");
   await press(page, "Sign out");
   await page.getByLabel("Token").waitFor();
 }
