@@ -156,7 +156,8 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
     return context_.self->delegate(c.disk, node_log_atom::value, c.node_logs_dir,
                                    std::string(path.substr(sizeof "/logs" - 1)));
   if (path == "/configz") return json_page(configuration(context_.config()));
-  if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners")
+  if (path == "/stats/summary" || path == "/metrics/resource" || path == "/metrics/cadvisor" || path == "/listeners" ||
+      path == "/throttling")
     return context_.self->delegate(context_.ctx->meter, read_atom::value, std::string(path) + target.substr(query));
   return text_page(404, "404 page not found\n");
 }

@@ -31,6 +31,17 @@ void add_up(measures::machine_usage& m, const measures::usage& u) {
   m.now.processes += u.processes;
 }
 
+measures::cpu_rates::rate sum_of_rates(const std::vector<measures::pod_stats>& pods) {
+  measures::cpu_rates::rate sum{0, 1'000'000};
+  for (const auto& p : pods)
+    for (const auto& c : p.containers)
+      if (c.cpu) {
+        sum.nano_cores += c.cpu->nano_cores;
+        sum.window_us = std::max(sum.window_us, c.cpu->window_us);
+      }
+  return sum;
+}
+
 std::string listeners_page(const measures::node_stats& node) {
   api::json::object by_uid;
   for (const auto& pod : node.pods)
@@ -174,6 +185,7 @@ std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inven
                             .now = u.now,
                             .cpu = rates.of(c.id),
                             .cgroup = u.cgroup});
+    if (counts) throttling.add(p.uid, p.containers.back(), wall.steady(u.now.sampled_us), u.ran_us);
   }
   for (auto& [id, p] : pods) {
     std::ranges::sort(p.containers, {}, &measures::container_stats::name);
@@ -188,15 +200,9 @@ std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inven
   } else {
     // The sum of counters falls when a container ends; the sum of rates is right at once.
     m.memory_capacity = static_cast<std::uint64_t>(config.memory_bytes);
-    measures::cpu_rates::rate sum{0, 1'000'000};
-    for (auto& p : out->pods)
-      for (auto& c : p.containers)
-        if (c.cpu) {
-          sum.nano_cores += c.cpu->nano_cores;
-          sum.window_us = std::max(sum.window_us, c.cpu->window_us);
-        }
-    out->cpu = sum;
+    out->cpu = sum_of_rates(out->pods);
   }
+  throttling.retain(out->pods, steady_us());
   rates.forget_before(steady_us() - remembered_us);
   return out;
 }
@@ -218,6 +224,10 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
     type = "application/json";
     write = listeners_page;
     wanted = detail::listeners;
+  } else if (path == "/throttling") {
+    type = "application/json";
+    write = [this](const measures::node_stats&) { return api::json::serialize(throttling.document()); };
+    wanted = detail::cpu;
   } else if (path == "/metrics") {
     if (claims.empty()) return {std::uint32_t{200}, std::move(type), std::string()};
     write = measures::volumes_page;

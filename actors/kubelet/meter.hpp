@@ -4,6 +4,7 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
+#include "policies/kubelet/stats/throttling.hpp"
 #include "policies/kubelet/stats/wall_clock.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -76,6 +77,7 @@ struct meter_state {
   std::map<std::string, std::map<std::string, mounted_claim>> claims; ///< By pod UID and volume name
   std::set<std::string> unresponsive; ///< The subjects of pods with a volume that could not be measured.
   policies::metrics::cpu_rates rates; ///< by the steady clock
+  policies::metrics::throttling_tracker throttling;
   policies::metrics::wall_clock wall;
   std::vector<question> waiting;
   bool busy = false;

@@ -125,6 +125,12 @@ CONTAINERS = {
     "root-image": broken_app("non-root policy", securityContext={"runAsNonRoot": True, "runAsUser": 0}),
     "readiness-port": broken_app("Unhealthy: Readiness probe failed", script=SERVES, readinessProbe=probe(81)),
     "liveness-port": broken_app("KilledByProbe.*Liveness probe failed", script=SERVES, livenessProbe=probe(81)),
+    "cpu-throttled": broken_app(
+        "CPUThrottled.*limit of 20m",
+        script="trap 'exit 0' TERM; while :; do :; done",
+        resources={"limits": {"cpu": "20m"}},
+        readinessProbe={"exec": {"command": ["sh", "-c", "while [ $((i+=1)) -lt 90000 ]; do :; done"]}, "periodSeconds": 2},
+    ),
     "init-fails": broken_app(
         "container init.* migration failed", pod_spec={"initContainers": [container("echo migration failed; exit 1", "init")]}
     ),

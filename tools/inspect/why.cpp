@@ -86,6 +86,7 @@ api_result<json::object> query_nodes(api_client& cluster, const inspection::node
     return cluster.get(fmt::format("{}?namespace={}&pod={}", inspection::failures_path,
                                    net::http::percent_encode(query.ns), query.pod));
   if (query.about == topic::listeners) return cluster.get("/api/v1/nodes/" + query.node + "/proxy/listeners");
+  if (query.about == topic::throttling) return cluster.get("/api/v1/nodes/" + query.node + "/proxy/throttling");
   const auto path = fmt::format("/api/v1/namespaces/{}/pods/{}/log?container={}&previous={}&tailLines={}&limitBytes={}",
                                 query.ns, query.pod, net::http::percent_encode(query.container), query.previous,
                                 inspection::log_lines_max, inspection::log_bytes_max);

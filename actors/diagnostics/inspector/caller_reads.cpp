@@ -234,9 +234,10 @@ task<inspection::node_response> caller_reads::read_kubelet(const inspection::nod
   const auto timeout = state_.config().api_timeout;
   const directory::client lookup(self->core(), state_.role_directory(), timeout);
   const auto source = co_await lookup.find(roles::kubelet_of(query.node));
-  if (query.about == query_topic::listeners) {
+  if (query.about != query_topic::log) {
+    const std::string path = query.about == query_topic::listeners ? "/listeners" : "/throttling";
     const kubelet::kubelet_client pages(self->core(), source, timeout);
-    const auto page = co_await pages.read_page("/listeners");
+    const auto page = co_await pages.read_page(path);
     if (std::get<0>(page) != 200) co_return failed_read(static_cast<int>(std::get<0>(page)), std::get<2>(page));
     co_return api::parse_or_empty(std::get<2>(page));
   }

@@ -20,6 +20,8 @@ constexpr std::string_view image_fix = "Correct the image name and tag, and chec
                                        "A private registry needs imagePullSecrets, and "
                                        "a local image needs 'troupe image load'.";
 
+constexpr std::string_view throttling_fix = "Raise or remove the CPU limit, or reduce the container's load.";
+
 /// The first match counts.
 constexpr advice_rule advice_rules[] = {
     // Nodes and components
@@ -121,6 +123,8 @@ constexpr advice_rule advice_rules[] = {
     {codes::minimum_replicas_unavailable, "", depth::symptom, ""},
     {codes::rolling_out, "", depth::symptom, ""},
     {codes::container_creating, "", depth::symptom, ""},
+    {codes::cpu_throttled, details::killed_container, depth::underlying, throttling_fix},
+    {codes::cpu_throttled, "", depth::cause, throttling_fix},
     {codes::killed_by_probe, causes::startup_kill.id, depth::underlying,
      "Correct the probe's port, path or command. If the application starts slowly, raise its failureThreshold."},
     {codes::killed_by_probe, "", depth::underlying,
@@ -140,7 +144,7 @@ constexpr advice_rule advice_rules[] = {
      "Set the volume's defaultMode to 0755, or run the file with its interpreter."},
     {"", details::out_of_memory, depth::cause, "Raise the container's memory limit, or reduce its memory use."},
     {"", details::wrong_command, depth::cause,
-     "Correct the container's command. Its first item must be an executable file that no volume hides."},
+     "Correct the container's command. Its first item must be an executable file in the container."},
     {"", details::exited_successfully, depth::cause,
      "The process exits, so the container restarts. Keep it in the foreground, or use a Job."},
     {"", details::exited_with_error, depth::cause,

@@ -113,6 +113,7 @@ check_scope divide_checks(std::string_view checks, std::string_view never, const
     (lacks_source ? skipped : done).push_back(check);
   }
   if (lacking.contains(further_dependents)) skipped.emplace_back("more than 20 dependents of one object");
+  if (lacking.contains(throttling_source)) skipped.emplace_back(throttling_source);
   skipped.push_back(never);
   return {text::join(done, ", "), text::join(skipped, ", "), has_rules};
 }

@@ -7,6 +7,7 @@ namespace troupe::policies::inspection {
 
 // Entries of `evidence::unreadable` and `evidence::unavailable` that are not resources.
 inline constexpr const char* listeners_source = "nodes/proxy";
+inline constexpr const char* throttling_source = "CPU throttling";
 inline constexpr const char* health_source = "health";
 inline constexpr const char* further_dependents = "further dependents";
 

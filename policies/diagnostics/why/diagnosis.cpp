@@ -10,6 +10,7 @@
 #include "policies/diagnostics/why/log_errors.hpp"
 #include "policies/diagnostics/why/log_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
+#include "policies/diagnostics/why/statements.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -25,7 +26,7 @@ constexpr std::size_t scan_logs_max = 20, shown_lines_max = 10;
 
 health_report read_health(notebook& notes) {
   const auto* response = notes.query({node_query::topic::health});
-  if (response && *response) return read_health_report(**response);
+  if (response && *response) return attribute_problems(read_health_report(**response));
   health_report unknown;
   unknown.unchecked.emplace("the nodes", "");
   return unknown;
@@ -81,8 +82,19 @@ json::object scope_document(const check_scope& scope, const std::set<std::string
           {"healthy", healthy}};
 }
 
-std::string reason_text(std::string_view label, const reason& found, const std::vector<std::string>& log) {
-  auto out = fmt::format("{:7}{}: {}: {}\n", label, found.object, found.code, found.text);
+std::string objects_text(const reason_group& group) {
+  return group.others.empty() ? group.first->object
+                              : fmt::format("{} and {} more", group.first->object, group.others.size());
+}
+
+std::string reason_text(std::string_view label, const reason_group& group, std::vector<std::string> log) {
+  const auto& found = *group.first;
+  const auto words = wording_of(found);
+  auto out = fmt::format("{:7}{}: {}: {}\n", label, found.object, found.code, words.sentence);
+  if (!words.context.empty()) out += fmt::format("Info:  {}\n", words.context);
+  if (!group.others.empty()) out += fmt::format("Also:  {}\n", text::join(group.others, ", "));
+  log.erase(std::unique(log.begin(), log.end()), log.end());
+  if (log.size() == 1 && found.text.find(fmt::format("\"{}\"", log.front())) != std::string::npos) log.clear();
   for (const auto& line : log)
     out += fmt::format("{:7}{}\n", &line == &log.front() ? "Log:" : "", line);
   if (const auto fix = advice_for(found).fix; !fix.empty()) out += fmt::format("Fix:   {}\n", fix);
@@ -235,14 +247,20 @@ json::object document(const scan_diagnosis& result) {
 }
 
 std::string diagnosis_text(const diagnosis& result) {
-  if (const auto* cause = root_cause(result.reasons)) {
+  const auto groups = group_reasons(result.reasons);
+  if (root_cause(result.reasons)) {
     cells rows{{"OBJECT", "REASON", "MESSAGE"}};
-    for (const auto& each : result.reasons)
-      rows.push_back({each.object, kubectl::printable(each.code), kubectl::printable(each.text)});
-    return kubectl::printable(reason_text("Cause:", *cause, result.log) + "\n" + rendered(rows));
+    for (const auto& each : std::span(groups).subspan(1)) {
+      const auto words = wording_of(*each.first);
+      const auto message =
+          words.context.empty() ? words.sentence : fmt::format("{}; {}", words.sentence, words.context);
+      rows.push_back({objects_text(each), kubectl::printable(each.first->code), kubectl::printable(message)});
+    }
+    const auto table = groups.size() > 1 ? "\n" + rendered(rows) : std::string();
+    return kubectl::printable(reason_text("Cause:", groups.front(), result.log) + table);
   }
   std::string out;
-  for (const auto& each : result.reasons)
+  for (const auto& each : groups)
     out += reason_text("Note:", each, {});
   return kubectl::printable(out + result.summary + "\n" + scope_text(result.scope));
 }
@@ -250,16 +268,18 @@ std::string diagnosis_text(const diagnosis& result) {
 std::string diagnosis_text(const scan_diagnosis& result) {
   const auto prefix = [&](const reason& each) { return each.ns.empty() || each.ns == result.ns ? "" : each.ns + ": "; };
   std::string out;
-  for (const auto& each : result.found.problems)
+  const auto problems = group_problems(result.found.problems);
+  for (const auto& each : problems)
     out += fmt::format("{}{}\n{}\n", prefix(each.cause), text::join(each.affected, ", "),
-                       reason_text("Cause:", each.cause, each.log));
-  for (const auto& each : result.found.notices) {
-    out += fmt::format("Note:  {}{}: {}: {}\n", prefix(each), each.object, each.code, each.text);
+                       reason_text("Cause:", {&each.cause}, each.log));
+  for (const auto& group : group_reasons(result.found.notices)) {
+    const auto& each = *group.first;
+    out += fmt::format("Note:  {}{}: {}: {}\n", prefix(each), objects_text(group), each.code, each.text);
     if (casts_doubt(each)) out += fmt::format("Fix:   {}\n", advice_for(each).fix);
   }
   if (result.found.problems.empty() && std::ranges::any_of(result.found.notices, casts_doubt))
     out += "Inconclusive: the notes may explain a failure.\n";
-  out += fmt::format("Problems found: {}. Objects examined in {}: {}.\n{}", result.found.problems.size(),
+  out += fmt::format("Problems found: {}. Objects examined in {}: {}.\n{}", problems.size(),
                      result.ns.empty() ? "the cluster" : "the namespace " + result.ns, result.found.examined,
                      scope_text(result.scope));
   return kubectl::printable(out);

@@ -357,7 +357,8 @@ void add_permission_reasons(std::vector<reason>& reasons, const evidence& e, not
   if (!bindings || !*bindings) return;
   const auto add = [&](const std::string& object, const std::string& mistake, const std::string& fix) {
     const auto addition = fmt::format("; {}: {}", object, mistake);
-    if (denied->text.find(addition) == std::string::npos) denied->text += addition;
+    if (denied->text.find(addition) == std::string::npos)
+      denied->text.insert(denied->text.size() - denied->context_bytes, addition);
     if (!fix.empty()) denied->fix = fix;
   };
   const setting_context at{e, *denied, notes};

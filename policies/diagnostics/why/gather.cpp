@@ -61,6 +61,13 @@ int urgency(const json::object& object) {
   return std::ranges::any_of(statuses, [](auto status) { return status.restart_count() > 0; }) ? 1 : 3;
 }
 
+/// The taints and faults of a node do not matter to a pod that does not select it.
+bool passes_node_selector(corev1::pod pod, corev1::node node) {
+  for (const auto& [key, value] : pod.spec().node_selector())
+    if (node.labels().find(key) != value) return false;
+  return true;
+}
+
 /// A mutating webhook has all fields of a validating one.
 using webhook_configuration = admissionregistrationv1::validating_webhook_configuration;
 
@@ -200,7 +207,7 @@ struct reader {
   std::vector<evidence> tainted_nodes(const json::object& pod) {
     std::vector<evidence> out;
     for (auto& node : list({find_type("nodes"), {}, {}, {}, {}, nodes_max}))
-      if (out.size() < tainted_max && !taints_against(pod, node).empty())
+      if (out.size() < tainted_max && passes_node_selector(pod, node) && !taints_against(pod, node).empty())
         out.push_back(reader{notes, scope}.read(node, depth_max));
     return out;
   }
@@ -283,6 +290,18 @@ struct reader {
     }
   }
 
+  void read_throttling(evidence& e) {
+    const corev1::pod pod = e.object;
+    const auto is_limited = [&](corev1::container each) { return !cpu_limit_of(pod, each).empty(); };
+    const auto containers = api::init_and_regular_containers(pod.spec());
+    if (!api::is_active(pod) || std::ranges::none_of(containers, is_limited)) return;
+    const node_query query{node_query::topic::throttling, std::string(pod.spec().node_name())};
+    // A request to a lost node would only time out.
+    const auto* page = api::is_node_ready(e.node) ? notes.query(query) : nullptr;
+    if (page && *page) e.throttling = api::object_or_empty(**page, {pod.uid()});
+    if (e.throttling.empty()) e.unavailable.insert(throttling_source);
+  }
+
   void read_node(evidence& e) {
     const auto kind = known_kind(e.object);
     const auto name = kind == "Pod" ? corev1::pod(e.object).spec().node_name()
@@ -346,7 +365,10 @@ struct reader {
     read_node(e);
     read_neighbors(e, ns);
     if (kind == "Pod" && !api::is_pod_ready(o)) read_listeners(e);
-    if (kind == "Pod" && scope != gather_scope::objects && has_started(o)) read_failures(e, notes, depth == 1);
+    if (kind == "Pod" && scope != gather_scope::objects && has_started(o)) {
+      read_failures(e, notes, depth == 1);
+      read_throttling(e);
+    }
     if (auto controller = controller_of(kind); !controller.empty()) e.controlled = notes.runs(controller);
     if (!kind.empty()) e.outage = notes.outage(o);
     if (auto failed = failed_webhook(o, e.events); !failed.empty()) e.webhook = webhook(failed);

@@ -26,11 +26,19 @@ corev1::volume_mount mount_holding(corev1::container container, std::string_view
   return best;
 }
 
-/// Returns the last path, because the first one is often the program's.
+/// Returns the path that an error is about. That is the last one, unless it only names the script or binary that
+/// failed.
 std::string_view logged_path(std::string_view line) {
   std::string_view out;
-  for (const auto term : terms_in(line, "/._-"))
-    if (term.starts_with('/') && !term.starts_with("//")) out = term;
+  if (has_phrase(line, "loading shared librar|error relocating")) return out;
+  for (const auto term : terms_in(line, "/._-")) {
+    auto rest = line.substr(static_cast<std::size_t>(term.data() - line.data()) + term.size());
+    const bool has_colon = text::take_until(rest, ':').empty();
+    const auto position = text::trim(text::take_until(rest, ':'));
+    const bool is_source = has_colon && (position.starts_with("line ") || position == "exec" ||
+                                         text::parse_integer<int>(position).has_value());
+    if (term.starts_with('/') && !term.starts_with("//") && !is_source) out = term;
+  }
   return out;
 }
 
@@ -57,7 +65,9 @@ optional_log_cause full_volume(const log_context& at, std::string_view path) {
   }
   if (candidates.empty())
     return path.empty() && has_phrase(at.configuration(), "/dev/shm") ? full_volume(at, "/dev/shm") : std::nullopt;
-  return log_cause{codes::volume_full, fmt::format("the volume {} is probably full", text::join(candidates, " or ")),
+  return log_cause{codes::volume_full,
+                   fmt::format("the volume {}{} is probably full", text::join(candidates, " or "),
+                               path.empty() ? " or the node's disk" : ""),
                    "Enlarge the volume, or delete files from it."};
 }
 
@@ -84,7 +94,7 @@ optional_log_cause denied_access(const log_context& at, corev1::volume_mount mou
   auto identity = identity_text(at);
   if (const auto dropped = at.container.security_context().capabilities().drop(); !dropped.empty())
     identity += " and drops the capabilities " + text::join(dropped, ", ");
-  if (has_phrase(at.error.line, "bind:|bind(|listen "))
+  if (has_phrase(at.error.line, "bind:|bind(|listen ") && !has_phrase(at.error.line, "unix|.sock"))
     return log_cause{codes::missing_capability, identity + "; a port below 1024 needs NET_BIND_SERVICE",
                      "Use a higher port, or set the sysctl net.ipv4.ip_unprivileged_port_start."};
   if (has_phrase(at.error.line, "not permitted|eperm|are you root"))
@@ -162,6 +172,21 @@ optional_log_cause missing_key(const log_context& at, corev1::volume_mount mount
       "Correct the path, key, items or subPath. To keep the image's files, mount single files with subPath."};
 }
 
+/// Whether a path outside the container's mounts is meant to be in the volume: no container mounts the volume, another
+/// one mounts it at that path, or it has a key with the file's name.
+bool is_misplaced_volume(const log_context& at, corev1::volume volume, std::string_view path) {
+  bool is_mounted = false;
+  for (const auto container : api::init_and_regular_containers(at.pod.spec())) {
+    if (mount_holding(container, path).name() == volume.name()) return true;
+    if (container.volume_mounts().find_if([&](auto each) { return each.name() == volume.name(); })) is_mounted = true;
+  }
+  const auto name = or_default(volume.secret().secret_name(), volume.config_map().name());
+  if (name.empty()) return !is_mounted;
+  return std::ranges::any_of(at.read(volume.secret() ? "secret" : "configmap", name), [&](const auto& source) {
+    return api::find(source, {"data", path.substr(path.rfind('/') + 1)}) != nullptr;
+  });
+}
+
 optional_log_cause missing_file(const log_context& at, corev1::volume_mount mount, std::string_view path) {
   if (path.empty() || path.ends_with("/sh") || path.ends_with("/bash")) return std::nullopt;
   if (mount && has_phrase(at.error.line, "resource busy"))
@@ -171,8 +196,10 @@ optional_log_cause missing_file(const log_context& at, corev1::volume_mount moun
   if (const auto volume = mounted_volume(at, mount); volume.config_map() || volume.secret())
     return missing_key(at, mount, path);
   std::vector<std::string> layout;
+  bool involves_volume = bool(mount);
   for (const auto volume : at.pod.spec().volumes()) {
     if (volume.name().starts_with("kube-api-access")) continue;
+    involves_volume = involves_volume || is_misplaced_volume(at, volume, path);
     const auto before = layout.size();
     for (const auto container : api::init_and_regular_containers(at.pod.spec()))
       for (const auto each : container.volume_mounts())
@@ -182,14 +209,19 @@ optional_log_cause missing_file(const log_context& at, corev1::volume_mount moun
     if (layout.size() == before) layout.push_back(fmt::format("no container mounts {}", volume.name()));
   }
   if (layout.empty()) return std::nullopt;
+  const bool is_guess = !mount && at.configuration().find(path) == std::string::npos;
+  if (!involves_volume)
+    return log_cause{codes::file_not_in_image, "the path belongs to the image",
+                     "Correct the path, or use an image that has the file and any interpreter that it needs.",
+                     is_guess};
   return log_cause{
       codes::file_not_in_volume,
       fmt::format("{} ({:.400})",
-                  mount ? fmt::format("the volume {} lacks the file and hides the image's files", mount.name())
-                        : "none of its mounts holds the path",
+                  mount
+                      ? fmt::format("the volume {} lacks the file and hides any files of the image there", mount.name())
+                      : "none of its mounts holds the path",
                   text::join(layout, "; ")),
-      "Correct the path or the volumeMounts. Containers share files only through the same volume.",
-      !mount && at.configuration().find(path) == std::string::npos};
+      "Correct the path or the volumeMounts. Containers share files only through the same volume.", is_guess};
 }
 
 } // namespace
@@ -328,7 +360,9 @@ optional_log_cause explain_by_variables(const log_context& at) {
                                    or_default(source.config_map_key_ref().key(), source.secret_key_ref().key()),
                                    config),
                        "Create the key, or correct the reference."};
-    if (!defined.insert(name).second)
+    const bool is_involved = std::ranges::count(words, name) > 0 || at.error.line.find(name) != std::string::npos ||
+                             (!value.empty() && at.error.line.find(value) != std::string::npos);
+    if (!defined.insert(name).second && is_involved)
       return log_cause{codes::suspect_variable,
                        fmt::format("the variable {} is defined twice, and the last value applies", name),
                        "Remove one definition."};

@@ -37,10 +37,11 @@ using read_answer = tl::expected<std::vector<api::json::object>, read_error>;
 /// A read of something that nodes know and the store does not.
 struct node_query {
   enum class topic : std::uint8_t {
-    health,    ///< The response of `problems_path`
-    listeners, ///< The page /listeners of the kubelet on `node`
-    log,       ///< `{"text": ...}` with the last `log_lines_max` lines of a container's log, with timestamps
-    failures,  ///< The response of `failures_path` for `pod`, for `ns` or for the cluster
+    health,     ///< The response of `problems_path`
+    listeners,  ///< The page /listeners of the kubelet on `node`
+    log,        ///< `{"text": ...}` with the last `log_lines_max` lines of a container's log, with timestamps
+    failures,   ///< The response of `failures_path` for `pod`, for `ns` or for the cluster
+    throttling, ///< The page /throttling of the kubelet on `node`
   };
   topic about = topic::health;
   std::string node = {}, ns = {}, pod = {}, container = {};

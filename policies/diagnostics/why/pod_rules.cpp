@@ -42,6 +42,7 @@ exit_cause explain_start_error(corev1::container container, std::string_view run
     // The OCI runtime reports the error number only as text.
     if (text::lower(runtime_message).find("permission denied") != std::string::npos)
       return {details::not_executable, fmt::format("; the file in the volume {} is not executable", mount.name())};
+    if (!has_phrase(runtime_message, "no such file|not found")) continue;
     return {details::wrong_command,
             fmt::format("; the volume {} hides the image's files in {}", mount.name(), mount.mount_path())};
   }
@@ -57,8 +58,7 @@ exit_cause explain_exit(corev1::pod pod, std::string_view name, corev1::containe
     return {details::out_of_memory, limit.empty() ? "" : fmt::format("; its memory limit is {}", limit)};
   if (terminated.reason() == "StartError") return explain_start_error(container, terminated.message());
   if (terminated.exit_code() == 0) return {details::exited_successfully};
-  const bool is_read_only = container.security_context().read_only_root_filesystem().value_or(false);
-  return {details::exited_with_error, is_read_only ? "; it has readOnlyRootFilesystem" : ""};
+  return {details::exited_with_error};
 }
 
 bool waits_for_image(corev1::container_status status) {

@@ -85,15 +85,26 @@ void add_probe_settings(const setting_context& at, corev1::container container) 
            quote_fields(probe, {"initialDelaySeconds", "periodSeconds", "failureThreshold"}));
 }
 
+/// Mentions a CPU limit that may contribute to a probe failure. `CPUThrottled` reports the clear cases.
 void add_cpu_limit(const setting_context& at, corev1::container container) {
-  const auto limit = api::string_at(container.document(), {"resources", "limits", "cpu"});
-  constexpr std::int64_t low_millicores = 50;
-  if (!limit.ends_with('m') || text::leading_number<std::int64_t>(limit) > low_millicores ||
-      !has_phrase(at.found.text, "refused|timed out|deadline exceeded|i/o timeout"))
-    return;
-  at.add("container", fmt::format("{} has a CPU limit of only {}, which can delay its start and its responses",
-                                  container.name(), limit));
-  at.found.fix = "Raise or remove the CPU limit. If the probe still fails, correct its target or timing.";
+  constexpr std::int64_t low_millicores = 50, noticeable_percent = 5;
+  const auto limit = cpu_limit_of(at.subject.object, container);
+  if (limit.empty() || !has_phrase(at.found.text, "refused|timed out|deadline exceeded|i/o timeout")) return;
+  const auto percent = throttled_percent(at.subject, container);
+  if (percent.value_or(0) >= noticeable_percent)
+    at.add("container", fmt::format("{} is throttled by its CPU limit of {} in {}% of recent scheduling periods",
+                                    container.name(), limit, percent.value_or(0)));
+  else if (!percent && limit.ends_with('m') && text::leading_number<std::int64_t>(limit) <= low_millicores)
+    at.add("container", fmt::format("{} has a CPU limit of only {}, so it may be throttled", container.name(), limit));
+}
+
+/// Whether a mount at `directory` can explain why the command was not found. `command` is empty if the image sets it.
+bool can_hide_command(std::string_view directory, std::string_view command, std::string_view error) {
+  if (has_phrase(error, "permission denied|exec format")) return false;
+  if (directory == "usr") return true;
+  // The runtime finds the file before the kernel looks for its loader.
+  if (directory == "lib" || directory == "lib64" || directory == "usr/lib") return !has_phrase(error, "stat |$path");
+  return directory.ends_with("bin") && (!command.starts_with('/') || command.substr(1).starts_with(directory));
 }
 
 void add_command_settings(const setting_context& at, corev1::container container) {
@@ -106,6 +117,9 @@ void add_command_settings(const setting_context& at, corev1::container container
     at.add("its command has no shell, so", "$NAME and && are passed literally, and only $(NAME) is expanded");
   if (container.command().empty() && !words.empty()) at.add("its args replace", "the image's CMD");
   at.add("it has", quote_fields(container, {"workingDir"}));
+  if (at.found.detail == details::exited_with_error &&
+      container.security_context().read_only_root_filesystem().value_or(false))
+    at.add("it has", "readOnlyRootFilesystem");
   if (at.found.detail != details::wrong_command) return;
   if (!words.empty() && has_phrase(words[0], " "))
     at.add("the first item of its command has spaces, but", "each argument must be a separate item");
@@ -113,7 +127,7 @@ void add_command_settings(const setting_context& at, corev1::container container
   at.add("its env replaces the image's PATH with", path.value());
   for (const auto mount : container.volume_mounts()) {
     const auto directory = text::trim(mount.mount_path(), "/");
-    if (directory.ends_with("bin") || directory.ends_with("lib") || directory == "lib64" || directory == "usr") {
+    if (can_hide_command(directory, container.command().empty() ? std::string_view() : words[0], at.found.text)) {
       at.add("the volume", fmt::format("{} hides the image's files in {}", mount.name(), mount.mount_path()));
       at.found.fix = "Mount the volume at another path, or mount single files with subPath.";
     }

@@ -17,6 +17,13 @@ using kind_rules = void (*)(findings&);
 // pod_rules.cpp
 void check_pod(findings& out);
 
+// throttling_rules.cpp
+/// Returns the container's limit, or else the pod's, or else an empty string.
+[[nodiscard]] std::string_view cpu_limit_of(corev1::pod pod, corev1::container container);
+[[nodiscard]] std::optional<std::int64_t> throttled_percent(const evidence& pod, corev1::container container);
+/// Adds throttling as the cause of a probe failure in `all`, or else as a notice.
+void add_throttling_reasons(const evidence& pod, api::time_point now, std::vector<reason>& all);
+
 // config_rules.cpp
 /// A ConfigMap or Secret that a container reads only when it starts.
 struct config_use {

@@ -170,8 +170,8 @@ void setting_context::add(std::string_view prefix, std::string_view setting) con
   if (setting.empty() || found.text.size() + addition.size() > refined_bytes_max ||
       found.text.find(addition) != std::string::npos)
     return;
-  if (found.text.ends_with('.') && !found.text.ends_with("..")) found.text.pop_back();
-  found.text += addition;
+  if (found.context_bytes == 0 && found.text.ends_with('.') && !found.text.ends_with("..")) found.text.pop_back();
+  found.add_context(addition);
 }
 
 const std::vector<api::json::object>& setting_context::list(std::string_view type) const {

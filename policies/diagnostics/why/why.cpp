@@ -53,6 +53,7 @@ void examine(const evidence& e, api::time_point now, std::vector<reason>& all) {
   }
   for (const auto& dependent : e.below)
     if (!is_history(dependent.object, e, healthy, now)) examine(dependent, now, all);
+  add_throttling_reasons(e, now, all);
   add_failure_reasons(e, all);
   if (!e.webhook) return;
   const auto cause = webhook_reason(e.object, *e.webhook);

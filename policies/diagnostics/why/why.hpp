@@ -31,6 +31,12 @@ struct reason {
   std::optional<log_source> log = {};
   std::string fix = {}; ///< Set for a health problem. `advice_for` has the fixes of the other reasons.
   std::string detail = {}; ///< Distinguishes the causes that share a code: "OutOfMemory", "HostPort"
+  std::size_t context_bytes = 0; ///< The length of the end of `text` that only gives context, such as settings
+
+  void add_context(std::string_view addition) {
+    text += addition;
+    context_bytes += addition.size();
+  }
   bool operator==(const reason&) const = default;
 };
 
@@ -75,6 +81,7 @@ struct evidence {
   std::set<std::string> unreadable = {};          ///< What could not be read for it or below it, such as "nodes"
   std::set<std::string> unavailable = {};         ///< Likewise, what a node or its runtime does not provide
   api::json::object failures = {}; ///< Of a pod: the result of `explain_failures`
+  api::json::object throttling = {}; ///< Of a pod: the throttled percentage of each measured container
 };
 
 /// Returns the object's unsupported fields, then its own problems, then those of the objects below it.

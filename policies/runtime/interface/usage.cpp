@@ -43,6 +43,10 @@ std::vector<device_usage> parse_io_stat(std::string_view text) {
 usage of_version_1(const group_reader& read, detail wanted) {
   usage out;
   out.cpu_ns = number(read("cpuacct", "cpuacct.usage"));
+  auto cpu = read("cpu", "cpu.stat");
+  out.periods = oci::stat_value(cpu, "nr_periods");
+  out.throttled_periods = oci::stat_value(cpu, "nr_throttled");
+  out.throttled_ns = oci::stat_value(cpu, "throttled_time");
   if (wanted == detail::cpu) return out;
   // One file has everything about memory but its sum, which the kernel keeps apart.
   auto stat = read("memory", "memory.stat");
@@ -57,10 +61,6 @@ usage of_version_1(const group_reader& read, detail wanted) {
   if (wanted == detail::resources) return out;
   out.processes = number(read("pids", "pids.current"));
   out.oom_kills = oci::stat_value(read("memory", "memory.oom_control"), "oom_kill");
-  auto cpu = read("cpu", "cpu.stat");
-  out.periods = oci::stat_value(cpu, "nr_periods");
-  out.throttled_periods = oci::stat_value(cpu, "nr_throttled");
-  out.throttled_ns = oci::stat_value(cpu, "throttled_time");
   add_directions(out.devices, read("blkio", "blkio.throttle.io_service_bytes_recursive"), &device_usage::read_bytes,
                  &device_usage::write_bytes);
   add_directions(out.devices, read("blkio", "blkio.throttle.io_serviced_recursive"), &device_usage::reads,
@@ -72,6 +72,9 @@ usage of_version_2(const group_reader& read, detail wanted) {
   usage out;
   auto cpu = read("", "cpu.stat");
   out.cpu_ns = oci::stat_value(cpu, "usage_usec") * 1000;
+  out.periods = oci::stat_value(cpu, "nr_periods");
+  out.throttled_periods = oci::stat_value(cpu, "nr_throttled");
+  out.throttled_ns = oci::stat_value(cpu, "throttled_usec") * 1000;
   if (wanted == detail::cpu) return out;
   auto stat = read("", "memory.stat");
   out.memory_bytes = number(read("", "memory.current"));
@@ -85,9 +88,6 @@ usage of_version_2(const group_reader& read, detail wanted) {
   if (wanted == detail::resources) return out;
   out.processes = number(read("", "pids.current"));
   out.oom_kills = oci::stat_value(read("", "memory.events"), "oom_kill");
-  out.periods = oci::stat_value(cpu, "nr_periods");
-  out.throttled_periods = oci::stat_value(cpu, "nr_throttled");
-  out.throttled_ns = oci::stat_value(cpu, "throttled_usec") * 1000;
   out.devices = parse_io_stat(read("", "io.stat"));
   out.cpu = parse_pressure(read("", "cpu.pressure"));
   out.memory = parse_pressure(read("", "memory.pressure"));

@@ -53,9 +53,9 @@ struct interface_usage {
 
 /// How much a question wants to know: each step reads more files of each control group.
 enum class detail : std::uint8_t {
-  cpu = 0,       ///< CPU time alone
+  cpu = 0,       ///< CPU time and throttling
   resources = 1, ///< and memory of containers
-  all = 2,       ///< and processes, throttling, pressure and networks, of pods as well
+  all = 2,       ///< and processes, pressure and networks, of pods as well
   listeners = 3, ///< and the TCP addresses that pods listen on
 };
 

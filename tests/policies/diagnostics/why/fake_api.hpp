@@ -12,6 +12,7 @@ class fake_api {
 public:
   std::set<std::string> forbidden; ///< Resources
   api::json::object listeners;     ///< By pod name
+  api::json::object throttling;    ///< By pod name
   std::set<node_query::topic> forbidden_topics;
   std::string problems;       ///< The health problems of the node "n", as JSON
   api::json::object failures; ///< By pod name
@@ -90,6 +91,7 @@ private:
   node_response answer(const node_query& query) {
     if (forbidden_topics.contains(query.about)) return tl::make_unexpected(read_error{403, "forbidden"});
     if (query.about == node_query::topic::listeners) return listeners;
+    if (query.about == node_query::topic::throttling) return throttling;
     if (query.about == node_query::topic::failures) return api::json::object{{"pods", failures}};
     if (query.about == node_query::topic::log)
       return api::json::object{{"text", log.empty() ? "log of " + query.container : log}};

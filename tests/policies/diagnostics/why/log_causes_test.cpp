@@ -20,5 +20,15 @@ TEST_F(logging_pod, names_the_setting_behind_a_repeated_error_or_a_crash) {
   }
 }
 
+TEST_F(logging_pod, a_fault_of_the_image_is_not_blamed_on_a_volume) {
+  state = R"({"terminated": {"exitCode": 1}})";
+  for (const auto* line : {"sh: /app/run: not found", "/d/start: line 3: curl: not found",
+                           "/d/start: 3: curl: not found", "/s/start: line 1: can't create out: Read-only file system",
+                           "/s/start: line 1: tool: Permission denied", "mkdir /data: permission denied",
+                           "/d/app: error while loading shared libraries: libz.so: No such file or directory"})
+    EXPECT_THAT(cause(line), testing::Not(testing::ContainsRegex("[Vv]olume"))) << line;
+  EXPECT_THAT(cause("open /etc/run.sh: no such file"), testing::HasSubstr("app mounts s at /s"));
+}
+
 } // namespace
 } // namespace troupe::policies::inspection

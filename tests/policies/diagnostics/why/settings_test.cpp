@@ -103,7 +103,7 @@ TEST(settings, ready_pods_wait_for_min_ready_seconds) {
     "conditions": [{"type": "Available", "status": "False", "reason": "MinimumReplicasUnavailable",
     "message": "Too few."}]})");
   EXPECT_THAT(diagnosis_text(cluster.diagnose("deploy/d")),
-              testing::AllOf(testing::HasSubstr("few; it has"), testing::HasSubstr("lower minReadySeconds")));
+              testing::AllOf(testing::HasSubstr("few\nInfo:  it has"), testing::HasSubstr("lower minReadySeconds")));
 }
 
 } // namespace

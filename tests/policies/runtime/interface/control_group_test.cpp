@@ -88,7 +88,7 @@ TEST(control_group, both_versions_tell_the_same_of_the_same_load) {
 TEST(control_group, less_detail_reads_fewer_files) {
   group one{version_1, {}}, two{version_2, {}};
   EXPECT_EQ(one.with(oci::cgroup_version::v1, detail::cpu).cpu_ns, 21337714832u);
-  EXPECT_EQ(one.read, std::vector<std::string>{"cpuacct/cpuacct.usage"});
+  EXPECT_EQ(one.read, (std::vector<std::string>{"cpuacct/cpuacct.usage", "cpu/cpu.stat"}));
   (void)two.with(oci::cgroup_version::v2, detail::cpu);
   EXPECT_EQ(two.read, std::vector<std::string>{"/cpu.stat"});
   auto u = two.with(oci::cgroup_version::v2, detail::resources);
