@@ -7,7 +7,6 @@
 #include "actors/cluster/assembly/role_label.hpp"
 #include "actors/cluster/settings/controller.hpp"
 #include "actors/controller_manager/component.hpp"
-#include "actors/diagnostics/inspector/trace_exporter.hpp"
 #include "actors/runtime/component.hpp"
 #include "policies/text/strings.hpp"
 
@@ -24,13 +23,7 @@ apiserver::server_parts server_parts_of(const cluster_config& config, const host
       server.entry,
       {server.front_proxy, runtime::runs_containers(config)}};
   if (server.make_registrar) out.extensions.push_back({.name = "registrar", .make = server.make_registrar});
-  if (!server.context->traces.endpoint.empty()) {
-    const auto spawn_exporter = [context = server.context, directory = parts.node.directory,
-                                 id = config.node_id](auto* parent) {
-      return inspector::spawn_trace_exporter(*parent, context->env, directory, id, context->traces);
-    };
-    out.extensions.push_back({.name = "trace_exporter", .make = spawn_exporter});
-  }
+  if (server.make_exporter) out.extensions.push_back({.name = "trace_exporter", .make = server.make_exporter});
   const auto sign = [maker = server.certificates](const std::string& request, api::duration lifetime) {
     return maker.sign(request, {"digitalSignature", "clientAuth"}, lifetime);
   };

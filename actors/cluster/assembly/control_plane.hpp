@@ -18,6 +18,7 @@ struct api_server_parts {
   policies::controllers::certificate_maker certificates; ///< If empty, signing requests are not signed.
   std::function<any_actor(caf::event_based_actor*)> make_registrar; ///< If null, no node can join.
   reloadable<outbound::front_proxy_credential> front_proxy{}; ///< May be empty
+  std::function<any_actor(caf::event_based_actor*)> make_exporter{}; ///< If null, traces are not exported.
 };
 
 struct host_parts;

@@ -1,6 +1,7 @@
 #include "actors/cluster/capacity/monitor.hpp"
 #include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/span_buffer.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
@@ -203,6 +204,7 @@ void capacity_monitor_state::read_limits() {
   const bool known = update_memory_limit(*budget, config.options, *config.probe);
   problems.set(health::capacity_unknown, "limit", known ? "" : "cannot read the memory size of the host or its cgroup");
   memory.state.limit = budget->limit();
+  self->core().spans().set_memory_budget(budget->limit());
   machine_memory = memory.state.limit;
   if (config.options.memory > 0)
     machine_memory = std::max<std::uint64_t>(machine_memory, config.probe->memory_limit().bytes);

@@ -31,6 +31,7 @@
 #include "actors/diagnostics/chaos/means.hpp"
 #include "actors/diagnostics/component.hpp"
 #include "actors/diagnostics/inspector/flight_recorder.hpp"
+#include "actors/diagnostics/inspector/trace_exporter.hpp"
 #include "actors/diagnostics/inspector/window.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/process_number.hpp"
@@ -179,6 +180,10 @@ api_server_parts api_parts_of(const process_resources& r, const directory::direc
   const auto registrar = supervisor::child_of("registrar", join::registrar, r.env, directory, settings,
                                               net::certificates::system_random());
   api_server_parts parts{context, r.listeners->api_entrance, {}, registrar.make};
+  if (!context->traces.endpoint.empty())
+    parts.make_exporter = [context, directory, id = config.node_id](caf::event_based_actor* parent) {
+      return inspector::spawn_trace_exporter(*parent, context->env, directory, id, context->traces);
+    };
   r.loaded->provide_to(parts);
   return parts;
 }

@@ -170,6 +170,7 @@ inspection::node_sample local_actors::sample(bool all) const {
     a.busy_ns = row.busy_ns;
     a.waiting_ns = row.waiting_ns;
     a.running_ns = row.running_ns;
+    a.has_own_thread = row.has_own_thread;
     if (row.running_ns > 0) a.running_type = row.running_type;
     a.paused = paused.contains(row.id);
     if (auto v = known.find(row.id); v != known.end()) {

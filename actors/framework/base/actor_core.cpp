@@ -14,7 +14,6 @@
 #include <caf/message_view.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/sec.hpp>
-#include <unistd.h>
 
 namespace troupe::actors {
 
@@ -73,7 +72,8 @@ void actor_core::before_enqueue(caf::mailbox_element_ptr& mail) {
   auto& stamp = add_stamp(mail, *self_.ctrl());
   if (stamp.cause || !spans_->is_empty()) [[unlikely]]
     stamp.queued_ns = spans_->now_ns();
-  probe_.note_enqueued(enqueued_ns(stamp));
+  // CAF does not pass stream messages to `consume`, so they would never count as handled.
+  if (!mail->mid.is_stream_message()) probe_.note_enqueued(enqueued_ns(stamp));
 }
 
 tracing::activation actor_core::activate() {
@@ -120,8 +120,6 @@ caf::invoke_message_result actor_core::handle(caf::mailbox_element& mail) {
   auto* stamp = stamp_of(mail);
   invariant(stamp != nullptr, "each message is stamped before it enters a mailbox");
   handler_timer timer{probe_, stats_of_mail(mail, *stamp)};
-  thread_local const int thread_id = ::gettid();
-  probe_.running_thread.store(thread_id, std::memory_order_relaxed);
   probe_.begin(timer.message);
   if (mail.mid.is_response()) resolve_response(mail.mid, *stamp);
   const auto active = activate();

@@ -108,7 +108,8 @@ std::vector<actor_row> probe_table::rows() const {
   for (auto* p : all_) {
     std::uint64_t handled = p->handled, received = p->received;
     out.push_back({p->id, p->parent, p->self->name(), received > handled ? received - handled : 0, handled, p->busy_ns,
-                   p->waiting_ns(now_ns), p->running_ns(now_ns), p->running_type.load()});
+                   p->waiting_ns(now_ns), p->running_ns(now_ns), p->running_type.load(),
+                   p->self->getf(caf::abstract_actor::is_detached_flag)});
   }
   return out;
 }

@@ -46,7 +46,6 @@ struct probe {
   std::shared_ptr<vital_record> vitals; ///< from the start of the actor on
   std::atomic<std::int64_t> running_since_ns{0}; ///< 0 between handlers
   std::atomic<const char*> running_type{""};
-  std::atomic<int> running_thread{0}; ///< The kernel's ID of the thread that ran the latest handler
   std::atomic<std::int64_t> filled_ns{0};   ///< When a message last entered an empty mailbox
   std::atomic<std::int64_t> advanced_ns{0}; ///< When the last finished handler started
   std::int64_t held_ns = 0;                 ///< How long `slow` has held the next message. Only the actor uses it.
@@ -74,6 +73,7 @@ struct actor_row {
   std::uint64_t mailbox_depth, handled, busy_ns;
   std::uint64_t waiting_ns = 0, running_ns = 0;
   const char* running_type = "";
+  bool has_own_thread = false;
 };
 
 /// All living actors of a process. One per process, shared by several actor systems in tests.

@@ -1,4 +1,6 @@
 #include "actors/framework/base/span_buffer.hpp"
+#include "actors/framework/base/activation.hpp"
+#include "actors/framework/base/memory.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
@@ -18,7 +20,7 @@ constexpr std::int64_t span_ns(std::chrono::nanoseconds time) { return time.coun
 /// An evicted cause counts as lost if it is younger than this, because its change may still be on its way.
 constexpr auto cause_transit_ns = span_ns(std::chrono::seconds(5));
 constexpr auto cause_retention_ns = span_ns(std::chrono::minutes(2));
-constexpr std::size_t span_index_bytes = 96, max_removed_traces = 1'024;
+constexpr std::size_t span_index_bytes = 96, cause_index_bytes = 64, max_removed_traces = 1'024;
 
 } // namespace
 
@@ -81,6 +83,8 @@ struct span_buffer::tables {
   std::multimap<std::uint64_t, logged_cause*> cause_index; ///< By key, oldest first
   std::uint64_t last_id = 0, last_position = 0;
   buffer_stats totals;
+  std::size_t capacity_bytes = max_bytes;
+  actors::memory_account account{"traces"};
 
   void remember_removed(trace_id id, std::uint64_t lost) {
     if (removed.size() >= max_removed_traces) removed.pop_back();
@@ -134,9 +138,9 @@ struct span_buffer::tables {
 
   bool make_room(const buffered_trace& trace, std::size_t bytes, bool is_milestone, std::int64_t now) {
     // The last part is for milestones, so that a full trace still shows its results.
-    const auto limit = trace.is_sampled() ? max_sampled_bytes : max_requested_bytes;
+    const auto limit = trace.is_sampled() ? max_sampled_bytes : capacity_bytes / 2;
     if (trace.bytes + bytes > (is_milestone ? limit : limit - limit / 16)) return false;
-    while (totals.bytes + bytes > max_bytes)
+    while (totals.bytes + bytes > capacity_bytes)
       if (!evict_below(trace.rank_at(now), now)) return false;
     return true;
   }
@@ -157,6 +161,7 @@ struct span_buffer::tables {
 };
 
 std::shared_ptr<span_buffer> span_buffer::of(caf::actor_system& system) {
+  if (auto* own = state_of_thread().buffer; own && &own->system_ == &system) return own->shared_from_this();
   auto& registry = tracing_registry::instance();
   const std::lock_guard lock(registry.mutex);
   auto& known = registry.buffers[{&system, std::hash<caf::node_id>()(system.node())}];
@@ -257,6 +262,11 @@ buffer_stats span_buffer::stats() const {
   return result;
 }
 
+void span_buffer::set_memory_budget(std::uint64_t bytes) {
+  const std::lock_guard lock(tables_->mutex);
+  tables_->capacity_bytes = std::clamp<std::uint64_t>(bytes / 128, max_bytes / 8, max_bytes);
+}
+
 void span_buffer::add_cause(std::uint64_t key, const context& cause) {
   const auto now = now_ns();
   const std::lock_guard lock(tables_->mutex);
@@ -311,6 +321,8 @@ void span_buffer::expire(std::int64_t now) {
       tables_->remove_oldest_cause(*log, now);
   has_causes_ = !tables_->cause_index.empty();
   is_empty_ = traces.empty();
+  const auto causes = tables_->sampled.size() + tables_->requested.size();
+  tables_->account.set(tables_->totals.bytes + (causes * (sizeof(logged_cause) + cause_index_bytes)), traces.size());
 }
 
 const char* intern_kind(std::string_view kind) {

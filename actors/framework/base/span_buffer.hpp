@@ -30,16 +30,16 @@ struct noted_cause {
 };
 
 /// The spans and the cause table of one actor system. Thread safe.
-class span_buffer {
+class span_buffer : public std::enable_shared_from_this<span_buffer> {
 public:
   static constexpr std::size_t max_traces = 512, max_causes = 8'192, max_text_bytes = 256;
-  static constexpr std::size_t max_bytes = 16 << 20, max_requested_bytes = 8 << 20, max_sampled_bytes = 512 << 10;
+  static constexpr std::size_t max_bytes = 16 << 20, max_sampled_bytes = 512 << 10;
   /// A trace from another host gets one of these lifetimes.
   static constexpr std::chrono::seconds requested_lifetime{600}, sampled_lifetime{60};
   /// How long spans stay readable after their trace has ended.
   static constexpr std::chrono::seconds retention{60};
 
-  /// Takes a lock, so keep the result. Each actor of the system also keeps it.
+  /// Takes a lock outside actors, so keep the result. Each actor of the system also keeps it.
   [[nodiscard]] static std::shared_ptr<span_buffer> of(caf::actor_system& system);
   explicit span_buffer(caf::actor_system& system);
   ~span_buffer();
@@ -53,6 +53,8 @@ public:
   /// Returns the spans that ended after `cursor`, which starts at 0. An empty ID selects all traces.
   [[nodiscard]] span_batch read(trace_id trace, std::uint64_t cursor = 0, std::size_t limit = 2'000) const;
   [[nodiscard]] buffer_stats stats() const;
+  /// Sizes the buffer for a host with this memory budget. One trace can use half of the buffer.
+  void set_memory_budget(std::uint64_t bytes);
 
   /// If the key is known in this trace, a local cause replaces it, and one with `arrived_ns` is ignored.
   void add_cause(std::uint64_t key, const context& cause);
@@ -68,7 +70,7 @@ public:
   /// Returns the ID for a new span, or 0 if the trace is not recorded. Admits a trace from another host.
   [[nodiscard]] std::uint64_t open(const context& cause);
   void add(span finished);
-  /// Releases expired data, at most once a second.
+  /// Releases expired data and updates the memory account, at most once a second.
   void expire(std::int64_t now);
 
 private:

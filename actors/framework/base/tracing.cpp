@@ -15,6 +15,7 @@ struct open_span {
   span data{};
   context inherited{}; ///< What its effects get, apart from the time
   int exceptions = std::uncaught_exceptions();
+  bool has_untraced_timer = false;
 };
 
 namespace {
@@ -34,6 +35,15 @@ const char* kind_of_thread() {
   return name.empty() ? "thread" : intern_kind(name);
 }
 
+/// Marks the last span of a chain that has reached the maximum age. The detail of a milestone names its object.
+void mark_end_of_chain(open_span& last) {
+  if (last.data.milestone || (!last.has_untraced_timer && last.inherited.age < max_context_age)) return;
+  constexpr std::string_view note = "(not traced further: the chain repeats or is too long)";
+  auto& detail = last.data.detail;
+  detail.resize(text::first_bytes(detail, span_buffer::max_text_bytes - note.size() - 1).size());
+  detail.append(detail.empty() ? "" : " ").append(note);
+}
+
 void finish_running_span() noexcept {
   auto& state = traced_thread;
   auto* running = std::exchange(state.running, nullptr);
@@ -41,6 +51,7 @@ void finish_running_span() noexcept {
   const std::unique_ptr<open_span> finished(running);
   finished->data.end_ns = state.buffer->now_ns();
   if (std::uncaught_exceptions() > finished->exceptions) finished->data.failed = true;
+  mark_end_of_chain(*finished);
   state.buffer->add(std::move(finished->data));
 }
 
@@ -195,6 +206,7 @@ context timer_context(const char* name) noexcept {
   if (!result) return result;
   const bool repeats = name && std::string_view(name) == traced_thread.type;
   result.age = static_cast<std::uint16_t>(result.age + (repeats ? repeated_timer_age : timer_age));
+  if (result.age >= max_context_age) traced_thread.running->has_untraced_timer = true;
   return result;
 }
 

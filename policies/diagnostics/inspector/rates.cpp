@@ -53,6 +53,16 @@ std::uint64_t actor_row::delay_ns() const {
   return std::max({actor.recent.delay_ns(), actor.waiting_ns, actor.running_ns});
 }
 
+bool actor_row::is_slow() const {
+  constexpr std::uint64_t always_slow_ns = 1'000'000'000;
+  if (delay_ns() >= always_slow_ns) return true;
+  // These actors exist to wait for the kernel or other processes. However, every write waits for the log writer.
+  if (actor.has_own_thread && actor.name != "log_writer") return false;
+  // Any burst, such as startup, makes a few messages wait, so the queue time is the median.
+  return std::max({actor.recent.handler_p99_ns, actor.recent.queue_p50_ns, actor.waiting_ns, actor.running_ns}) >=
+         slow_delay_ns;
+}
+
 std::vector<actor_row> rows_by_type(std::vector<actor_row> actors) {
   std::vector<actor_row> out;
   for (auto& whole : actors) {

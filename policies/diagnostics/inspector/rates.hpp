@@ -19,9 +19,11 @@ struct actor_row {
   [[nodiscard]] message_timing timing() const;
   /// The longest of the recent p99 delay, the current wait and the current handler.
   [[nodiscard]] std::uint64_t delay_ns() const;
+  /// Whether the delay is longer than on a healthy node.
+  [[nodiscard]] bool is_slow() const;
 };
 
-/// An actor or a link with at least this delay is shown as slow.
+/// An actor or a link with less delay is never shown as slow.
 inline constexpr std::uint64_t slow_delay_ns = 50'000'000;
 
 /// Returns a row for each actor and message type, with the rates of the window.

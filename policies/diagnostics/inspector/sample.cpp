@@ -32,6 +32,7 @@ constexpr auto actor_sample_fields = [](auto& actor, auto field) {
   field.omit_empty("waitingNs", actor.waiting_ns);
   field.omit_empty("runningNs", actor.running_ns);
   field.omit_empty("runningType", actor.running_type);
+  field.omit_empty("ownThread", actor.has_own_thread);
 };
 
 constexpr auto message_timing_fields = [](auto& timing, auto field) {

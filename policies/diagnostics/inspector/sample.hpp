@@ -30,6 +30,7 @@ struct actor_sample {
   std::string slowest_type{};
   std::uint64_t waiting_ns = 0, running_ns = 0; ///< Of a message that still waits, and a handler that still runs
   std::string running_type{};
+  bool has_own_thread = false; ///< Its handlers may block.
 
   [[nodiscard]] const std::string& shown_name() const noexcept { return label.empty() ? name : label; }
   bool operator==(const actor_sample&) const = default;

@@ -174,9 +174,8 @@ cells type_table(const std::vector<actor_row>& rows) {
 std::string slow_actors_text(std::vector<actor_row> rows) {
   constexpr std::size_t slowest_listed = 3;
   if (std::ranges::none_of(rows, [](const actor_row& r) { return r.window_ns > 0; })) return {};
-  std::erase_if(rows, [](const actor_row& r) { return r.delay_ns() < slow_delay_ns; });
-  if (rows.empty())
-    return fmt::format("No delay reaches {}. For links, run 'troupe inspect flows'.\n", short_duration(slow_delay_ns));
+  std::erase_if(rows, [](const actor_row& r) { return !r.is_slow(); });
+  if (rows.empty()) return "No actor is unusually slow. For links, run 'troupe inspect flows'.\n";
   sort_rows(rows, sort_key::delay);
   std::string out;
   for (std::size_t i = 0; i < std::min(rows.size(), slowest_listed); ++i)

@@ -24,6 +24,7 @@ void recent_activity::type_counts::increment(std::size_t position) {
     if (static_cast<std::uint32_t>(each.count) < saturated) ++each.count;
     return;
   }
+  if (buckets.empty()) buckets.reserve(6); // Short-lived actors should allocate only once.
   buckets.push_back({wanted, 1});
 }
 
@@ -70,6 +71,7 @@ void recent_activity::add(const handled_message& message, std::uint64_t receiver
   }
   // Only busy actors get a long history, which keeps an idle node small.
   const std::size_t capacity = ++handled_in_period_ > 100 ? 32 : 8;
+  if (ring_.empty()) ring_.reserve(4);
   if (ring_next_ == ring_.size() && ring_.size() < capacity) ring_.emplace_back();
   if (ring_next_ == ring_.size()) ring_next_ = 0;
   ring_[ring_next_++] = message;

@@ -119,6 +119,7 @@ TEST_F(causal_tracing, a_periodic_timer_leaves_the_trace) {
   for (int i = 0; i < 6; ++i)
     advance(1s);
   EXPECT_THAT(seen_, testing::ElementsAre(1U, 1U, 1U, 1U, 1U, 0U, 0U));
+  EXPECT_THAT(last_span().detail, testing::HasSubstr("not traced further"));
 }
 
 TEST_F(causal_tracing, a_pause_is_time_in_the_mailbox) {
@@ -126,6 +127,7 @@ TEST_F(causal_tracing, a_pause_is_time_in_the_mailbox) {
   in_trace(1, [] {});
   advance(2s);
   EXPECT_EQ(last_span().start_ns - last_span().queued_ns, 2'000'000'000);
+  EXPECT_EQ(self_->core().stats().received.load(), self_->core().stats().handled.load());
 }
 
 TEST_F(causal_tracing, a_child_inherits_the_trace_and_is_a_named_sender_after_its_exit) {
@@ -171,6 +173,15 @@ TEST_F(causal_tracing, a_local_cause_wins_and_expires_with_its_trace) {
   EXPECT_FALSE(spans_->has_causes());
   EXPECT_EQ(spans_->stats().bytes, 0U);
   EXPECT_EQ(spans_->open(remote(1)), 0U);
+}
+
+TEST_F(causal_tracing, a_small_host_has_a_small_buffer) {
+  spans_->set_memory_budget(256U << 20);
+  const auto cause = spans_->begin({0, 1}, tracing::trace_kind::requested, 10s);
+  for (int i = 0; i < 6'000; ++i) {
+    const tracing::scope step(system_, cause, "step");
+  }
+  EXPECT_LE(spans_->stats().bytes, 1U << 20);
 }
 
 TEST_F(causal_tracing, a_full_buffer_counts_its_losses_and_prefers_requested_traces) {

@@ -88,6 +88,8 @@ TEST(table, slow_actors_stand_out_from_busy_ones) {
   node.actors.push_back({.id = 2, .name = "sparse", .recent = lone, .types = {{"put", lone}}, .slowest_type = "put"});
   node.actors.push_back({.id = 3, .name = "stuck", .running_ns = 3 * second, .running_type = "sync"});
   node.actors.push_back({.id = 4, .name = "held", .mailbox = 1, .waiting_ns = second});
+  node.actors.push_back({.id = 5, .name = "kernel", .recent = lone, .has_own_thread = true});
+  node.actors.push_back({.id = 6, .name = "burst", .recent = {.count = 50, .queue_p99_ns = second / 5}});
   const auto rows = rows_of({}, {read_node(document(node))});
   EXPECT_EQ(slow_actors_text(rows), "SLOW stuck on a: a handler has run for 3.0s: sync\n"
                                     "SLOW held on a: a message has waited for 1.0s (1 in the mailbox)\n"
