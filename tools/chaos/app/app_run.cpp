@@ -28,7 +28,7 @@ struct defect_search {
   const target_cluster& cluster;
   const model::scenario& scenario;
   model::unready_objects unready{};
-  std::set<std::string> defects{}, endpoints{}, notes{}, ongoing_errors{}, remaining{};
+  std::set<std::string> defects{}, endpoints{}, notes{}, unexplained{}, remaining{};
   std::string error{};
 
   api::json::array diagnose(const std::string& ns, std::string_view object = {}) {
@@ -47,11 +47,13 @@ struct defect_search {
     return rows.get_array();
   }
 
-  /// Tells errors that continue from those that were only logged during a fault. An unreadable log proves no recovery.
-  [[nodiscard]] bool still_logs_errors(const std::string& ns, const std::string& pod) const {
-    const auto log = cluster.run(
-        troupe_command({"kubectl", "logs", "-n", ns, pod, "--all-containers", "--since=10s", "--tail=1000"}));
-    return !log.ok() || model::has_logged_error(log.out);
+  /// A dead worker is also silent, so a normal line must follow the errors. An unreadable log proves no recovery.
+  [[nodiscard]] bool log_shows_recovery(const std::string& ns, const std::string& pod) const {
+    const auto is_clean = [&](const char* since, const char* tail) {
+      const auto log = cluster.run(troupe_command({"kubectl", "logs", "-n", ns, pod, "--all-containers", since, tail}));
+      return log.ok() && !model::has_logged_error(log.out);
+    };
+    return is_clean("--since=10s", "--tail=1000") && is_clean("--since=24h", "--tail=1");
   }
 
   /// Returns whether the problem fails the run. `is_cause` is true for the problems that a scan shows.
@@ -72,19 +74,23 @@ struct defect_search {
       notes.insert("Accepted: " + line);
       return false;
     }
+    const bool is_explained =
+        is_logged ? !scenario.faults.empty() && !unexplained.contains(line) && log_shows_recovery(ns, object)
+                  : api::bool_at(problem, {"notice"}) || object.starts_with("node/") ||
+                        model::is_trace_of_faults(problem, scenario.faults);
     if (is_defect)
       defects.insert(line);
-    else if (is_logged && (ongoing_errors.contains(line) || still_logs_errors(ns, object)))
-      ongoing_errors.insert(line);
+    else if (!is_explained)
+      unexplained.insert(line);
     else if (is_cause)
       remaining.insert(line);
     return is_defect;
   }
 
   [[nodiscard]] std::string doubt_text() const {
-    if (!error.empty() || ongoing_errors.empty()) return error;
-    return fmt::format("'troupe inspect why' reports {}. If that is harmless, list RepeatedErrors in 'acceptProblems'",
-                       text::join(ongoing_errors, "; "));
+    if (!error.empty() || unexplained.empty()) return error;
+    return fmt::format("'troupe inspect why' reports {}. If that is harmless, list the reason in 'acceptProblems'",
+                       text::join(unexplained, "; "));
   }
 
   void probe_endpoints() try {

@@ -48,6 +48,17 @@ bool is_logged_problem(const api::json::value& problem) {
          (detail == inspection::details::logged || detail == inspection::details::logged_symptom);
 }
 
+bool is_trace_of_faults(const api::json::value& problem, const std::vector<fault>& faults) {
+  namespace codes = inspection::codes;
+  const auto reason = api::string_at(problem, {"reason"}), detail = api::string_at(problem, {"detail"});
+  if (detail == inspection::details::out_of_memory) return false;
+  if (reason == codes::cpu_throttled) return std::ranges::count(faults, fault_type::cpu, &fault::type) > 0;
+  // A fault can also crash the clients of its target, and a new pod has no metrics yet.
+  return !faults.empty() && (reason == codes::restarting || reason == codes::killed_by_probe ||
+                             reason == codes::evicted || detail == inspection::details::logged_at_exit ||
+                             (reason == codes::failed_get_resource_metric && detail.empty()));
+}
+
 bool has_logged_error(std::string_view log) {
   return std::ranges::any_of(inspection::parse_logged_lines(log), [](const inspection::logged_line& line) {
     return !inspection::final_errors(std::vector<inspection::logged_line>(1, line)).empty();
@@ -56,10 +67,10 @@ bool has_logged_error(std::string_view log) {
 
 bool is_accepted(const api::json::value& problem, const std::vector<std::string>& accepted) {
   std::set<std::string> names{std::string(api::string_at(problem, {"reason"})), defect_name(problem)};
-  if (is_logged_problem(problem)) {
-    names.emplace(inspection::codes::repeated_errors);
-    for (const auto& object : api::strings_at(problem, {"affected"}))
-      names.insert(fmt::format("{} {}", inspection::codes::repeated_errors, object));
+  if (is_logged_problem(problem)) names.emplace(inspection::codes::repeated_errors);
+  for (const auto& object : api::strings_at(problem, {"affected"})) {
+    if (!is_defect(problem)) names.insert(fmt::format("{} {}", api::string_at(problem, {"reason"}), object));
+    if (is_logged_problem(problem)) names.insert(fmt::format("{} {}", inspection::codes::repeated_errors, object));
   }
   return std::ranges::any_of(accepted, [&](const std::string& each) { return names.contains(each); });
 }

@@ -13,9 +13,11 @@ namespace troupe::policies::chaos::app {
 [[nodiscard]] bool is_defect(const api::json::value& problem);
 /// Whether the problem comes from the log of a running container. It outlasts the last error by some time.
 [[nodiscard]] bool is_logged_problem(const api::json::value& problem);
+/// Whether the problem describes a past event that the faults can cause. The application must have settled.
+[[nodiscard]] bool is_trace_of_faults(const api::json::value& problem, const std::vector<fault>& faults);
 [[nodiscard]] bool has_logged_error(std::string_view log);
 /// Each entry of `accepted` is like "NoEndpoints" or "NoEndpoints service/web". "RepeatedErrors" stands for all logged
-/// problems, and can name the pod's workload.
+/// problems. Unless the problem is a defect, an entry can also name the pod's workload.
 [[nodiscard]] bool is_accepted(const api::json::value& problem, const std::vector<std::string>& accepted);
 /// Returns text such as "NoEndpoints service/web".
 [[nodiscard]] std::string defect_name(const api::json::value& problem);

@@ -1,4 +1,5 @@
 #include "policies/diagnostics/chaos/app/pipeline.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <map>
 #include <re2/re2.h>
@@ -8,17 +9,20 @@ namespace troupe::policies::chaos::app {
 
 namespace {
 
-// On Debian 12, sh is a dash without pipefail. The options give bash the same `echo` and `$(...)`.
+// On Debian 12, sh is a dash without pipefail. The options give bash the same `echo`, `{a,b}` and `$(...)`.
 constexpr const char* pipefail_launcher = R"sh(
 (set -o pipefail) 2>/dev/null && exec /bin/sh -o pipefail -ec "$1" sh
-command -v bash >/dev/null && exec bash -p -O xpg_echo -O inherit_errexit -o pipefail -ec "$1" sh
+command -v bash >/dev/null && exec bash -p +B -O inherit_errexit -O xpg_echo -o pipefail -ec "$1" sh
 echo "cannot run a pipeline, because /bin/sh has no pipefail option; install bash" >&2; exit 127)sh";
 
 // The status 213 means that the relay broke the pipe. A trap tests it, because `||` would disable -e in the writer.
-constexpr const char* relay_function = R"sh(troupe_relay() { cat 2>/dev/null && return; )sh"
+// The writer may read `$?`, and the script may change PATH or define functions with the names of the relay's commands.
+constexpr const char* relay_function = R"sh(troupe_guard() { trap '[ "$?" != 213 ] || exit 0' EXIT; return "$1"; }; )sh"
+                                       R"sh(troupe_path=$PATH; troupe_relay() { export PATH="$troupe_path"; )sh"
+                                       R"sh(unset -f cat head timeout wc; cat 2>/dev/null && return; )sh"
                                        R"sh(timeout 1 head -c 4194304 >/dev/null || :; )sh"
                                        R"sh([ "$(head -c 1 | wc -c)" = 0 ] || return 213; }; )sh";
-constexpr const char* before_pipe_writer = " ( trap '[ $? != 213 ] || exit 0' EXIT; ";
+constexpr const char* before_pipe_writer = R"sh( ( troupe_guard "$?" && :; )sh";
 constexpr const char* after_pipe_operator = " troupe_relay ) | ";
 
 /// Reads just enough of the shell's grammar to find each command that writes to a pipe.
@@ -84,6 +88,7 @@ private:
     if (take("${")) return read_enclosed("}", is_quoted);
     if (take("$(")) return is_at("(") ? read_enclosed(")", false) : read_commands(")");
     if (take("`")) return read_commands("`");
+    if ((in_backquotes_ && is_at("\\")) || (!is_quoted && is_at("$'"))) is_valid_ = false; // Other escapes apply.
     if (!is_quoted && take("'"))
       read_until("'");
     else
@@ -102,9 +107,10 @@ private:
 
   bool read_redirection() {
     if (take("<<<")) return true;
-    if (!take("<<-") && !take("<<"))
+    const bool strips_tabs = take("<<-");
+    if (!strips_tabs && !take("<<"))
       return take(">&") || take("<&") || take(">|") || take("&>") || take("<") || take(">");
-    std::erase_if(here_delimiters_.emplace_back(read_word()),
+    std::erase_if(here_delimiters_.emplace_back(std::string(read_word()), strips_tabs).first,
                   [](char c) { return c == '"' || c == '\'' || c == '\\'; });
     return true;
   }
@@ -112,10 +118,10 @@ private:
   /// Also skips the here-documents that the line has announced.
   bool read_newline() {
     if (!take("\n")) return false;
-    for (const auto& delimiter : std::exchange(here_delimiters_, {}))
+    for (const auto& [delimiter, strips_tabs] : std::exchange(here_delimiters_, {}))
       for (bool is_last = false; has_more() && !is_last; advance()) {
         const auto line = read_until("\n");
-        is_last = line.substr(std::min(line.find_first_not_of('\t'), line.size())) == delimiter;
+        is_last = line.substr(strips_tabs ? std::min(line.find_first_not_of('\t'), line.size()) : 0) == delimiter;
       }
     return true;
   }
@@ -136,6 +142,9 @@ private:
   bool read_compound(std::string_view word) {
     static const std::map<std::string_view, std::string_view> closers{
         {"{", "}"}, {"if", "fi"}, {"case", "esac"}, {"for", "done"}, {"while", "done"}, {"until", "done"}};
+    // These change the grammar, or work differently in a subshell.
+    static constexpr std::string_view unsupported[] = {"alias", "coproc", "jobs", "select", "time"};
+    if (std::ranges::count(unsupported, word) > 0) is_valid_ = false;
     if (word == "[[") read_until(" ]]");
     if (word == "for" || word == "function") read_word();
     if (word == "case") skip_patterns();
@@ -150,9 +159,14 @@ private:
       skip_patterns();
       return true;
     }
-    if (read_newline() || take(";") || take("||") || take("&&") || (!is_at("&>") && take("&"))) return true;
+    if (read_newline() || take(";") || take("||") || take("&&")) return true;
+    if (!is_at("&>") && take("&")) {
+      background_end_ = at_;
+      return true;
+    }
     if (!take("|&") && !take("|")) return false;
     if (start == no_command) is_valid_ = false;
+    if (background_end_ > start) return true; // A relay would wait for the writer's background processes.
     insertions_[start] += before_pipe_writer;
     insertions_[at_] += after_pipe_operator;
     return true;
@@ -196,14 +210,16 @@ private:
   std::size_t at_ = 0;
   int depth_ = 0;
   bool is_valid_ = true, in_backquotes_ = false;
-  std::vector<std::string> here_delimiters_;
+  std::size_t background_end_ = 0; ///< The position after the latest `&`
+  std::vector<std::pair<std::string, bool>> here_delimiters_;
   std::map<std::size_t, std::string> insertions_;
 };
 
 } // namespace
 
 std::vector<std::string> shell_command(const std::string& script) {
-  if (script.find('|') == std::string::npos) return {"/bin/sh", "-ec", script, "sh"};
+  if (troupe::text::replace_all(script, "||", "").find('|') == std::string::npos)
+    return {"/bin/sh", "-ec", script, "sh"};
   return {"/bin/sh", "-c", pipefail_launcher, "sh", pipe_finder(script).with_relays()};
 }
 

@@ -4,7 +4,6 @@
 #include "policies/diagnostics/chaos/app/defects.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
 #include "policies/diagnostics/chaos/reader.hpp"
-#include "policies/diagnostics/why/codes.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
 #include <charconv>
@@ -258,9 +257,8 @@ error_or<scenario> read_scenario(const documents::document& document) {
   if (out.name.empty()) r.fail("name", "is missing");
   if (out.checks.empty()) r.fail("checks", "is missing", "add a check such as {http: \"http://web/\"}");
   for (const auto& each : out.accepted_problems)
-    if (const auto reason = each.substr(0, each.find(' '));
-        !is_defect_reason(reason) && reason != inspection::codes::repeated_errors)
-      r.fail("acceptProblems", fmt::format("has '{}', which is not a problem that fails a run", each),
+    if (each.empty() || each.front() < 'A' || each.front() > 'Z') // Conditions and Events can supply any reason.
+      r.fail("acceptProblems", fmt::format("has '{}', which does not start with a reason", each),
              "write a reason and optionally an object, such as 'NoEndpoints service/web'");
   check_intervals(r, out);
   if (!r.wrong.empty()) return tl::make_unexpected(document.wrong(r.wrong_at, r.wrong).text());

@@ -23,6 +23,15 @@ TEST(app_defects, a_late_restart_of_the_same_pods_can_hide_damage) {
   EXPECT_FALSE(after_kill({.at_ms = 30'000, .pods = "app=web"}));
 }
 
+TEST(app_defects, faults_explain_only_past_events) {
+  const std::vector<fault> one_kill(1);
+  const auto restart = api::parse_or_null(R"({"reason": "Restarting"})");
+  EXPECT_TRUE(is_trace_of_faults(restart, one_kill));
+  EXPECT_FALSE(is_trace_of_faults(restart, {}));
+  for (const auto* problem : {R"({"reason": "RequestDenied"})", R"({"reason": "Restarting", "detail": "OutOfMemory"})"})
+    EXPECT_FALSE(is_trace_of_faults(api::parse_or_null(problem), one_kill)) << problem;
+}
+
 TEST(app_defects, logged_errors_are_accepted_by_their_workload) {
   const auto problem = api::parse_or_null(
       R"({"reason": "WrongAddress", "detail": "Logged", "object": "pod/a-1", "affected": ["deployment/a"]})");

@@ -38,12 +38,21 @@ TEST(app_pipeline, other_bars_keep_their_meaning) {
     EXPECT_EQ(script_status(script + "\nyes | head -1"), 0) << script;
 }
 
+TEST(app_pipeline, a_relay_does_not_change_the_script) {
+  for (const auto* script :
+       {"(exit 7) || echo $? | grep -x 7", "cat() { :; }; echo a | grep a", "PATH=/none; echo a | read x",
+        "grep -x a.b <<END\n\tEND\na|b\nEND", R"(x="`echo \"a|b\"`"; test ${#x} = 3)"})
+    EXPECT_EQ(script_status(script), 0) << script;
+  EXPECT_TRUE(shell_command("(a & b) | c").back().ends_with("(a & b) | c"));
+  EXPECT_EQ(shell_command("a || b").at(2), "a || b");
+}
+
 TEST(app_pipeline, any_input_keeps_its_characters) {
   const std::vector<std::string> tokens{"|", "(",  ")",  "$(", "${", "}",   "{ ", "'",     "\"",    "`",
                                         ";", "\\", "\n", "<<", "#",  "[[ ", "a ", "case ", "esac ", "&"};
   std::mt19937 generator(1);
   for (int i = 0; i < 5'000; ++i) {
-    std::string script = "a|";
+    std::string script = "a| ";
     for (auto count = generator() % 12; count > 0; --count)
       script += tokens[generator() % tokens.size()];
     const auto command = shell_command(script);
