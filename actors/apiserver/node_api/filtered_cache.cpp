@@ -35,7 +35,6 @@ void filtered_cache_state::source_changed() {
 
 void filtered_cache_state::changed(const informer::update& u) {
   if (u.type != config.type) return;
-  if (!u.replace && !subscriptions.empty()) informer::trace_changes(u, "node API");
   if (u.replace && !std::exchange(started, true)) {
     informer::apply(objects, u);
     oldest = newest = u.revision;
@@ -206,6 +205,18 @@ namespace {
 /// Events of one batch, as of a watch cache.
 constexpr std::size_t batch_limit = 256;
 
+/// Each node gets its own cause. Otherwise the span for one node would become the parent of the span for the next.
+void trace_events_for_node(const filtered_cache_config& config, const caf::node_id& process,
+                           const watch_cache::event_batch& batch) {
+  for (const auto& each : batch.events) {
+    const auto key = informer::change_key(*each->after, each->type == event_type::removed);
+    const tracing::scope span(tracing::find_cause(key), "node API");
+    if (!tracing::is_active()) continue;
+    tracing::set_detail(config.type.text() + "/" + each->after->key().text());
+    tracing::note_cause(informer::delivery_key(key, process));
+  }
+}
+
 } // namespace
 
 caf::result<object_handle> filtered_cache_state::read(const api::object_key& key, std::int64_t at_least) {
@@ -278,6 +289,7 @@ void filtered_cache_state::send_events(subscription& s) {
     if (batch.events.empty()) return;
     batch.revision = s.sent;
     --s.credit;
+    if (tracing::has_causes()) trace_events_for_node(config, s.subscriber.node(), batch);
     send(s, std::move(batch));
   }
 }

@@ -107,7 +107,7 @@ private:
   std::string trailer_for(const message_stamp& stamp, const caf::type_erased_tuple& forwarded) {
     const auto& receiver = forwarded.get_as<caf::strong_actor_ptr>(receiver_field);
     if (!receiver) return {};
-    auto changes = causes_to_send(*spans_, receiver->id(), forwarded.get_as<caf::message>(content_field));
+    auto changes = causes_to_send(*spans_, *receiver, forwarded.get_as<caf::message>(content_field));
     if (!peers_.contains(receiver->node())) return {};
     return encode_trailer({stamp.sender.id, stamp.sender.kind, stamp.cause, std::move(changes)});
   }

@@ -4,6 +4,7 @@
 #include "actors/store/interface/messages.hpp"
 #include "storage/mvcc/codec.hpp"
 #include <algorithm>
+#include <caf/actor_control_block.hpp>
 #include <caf/message.hpp>
 
 namespace troupe::actors::link {
@@ -81,14 +82,17 @@ std::vector<tracing::noted_cause> take_raft_causes(tracing::span_buffer& spans, 
   return causes;
 }
 
-std::vector<tracing::noted_cause> causes_to_send(tracing::span_buffer& spans, std::uint64_t receiver,
+std::vector<tracing::noted_cause> causes_to_send(tracing::span_buffer& spans, const caf::actor_control_block& receiver,
                                                  const caf::message& content) {
   if (!spans.has_causes()) return {};
   if (const auto* message = shared_payload_of<storage::raft::envelope>(content))
-    return take_raft_causes(spans, receiver, *message);
+    return take_raft_causes(spans, receiver.id(), *message);
   std::vector<tracing::noted_cause> causes;
   const auto include = [&](std::uint64_t key) {
-    if (const auto cause = spans.find_cause(key)) causes.push_back({key, cause});
+    const auto common = spans.find_cause(key);
+    if (!common) return;
+    const auto own = spans.take_causes(informer::delivery_key(key, receiver.node()));
+    causes.push_back({key, own.empty() ? common : own.back()});
   };
   if (const auto* batch = shared_payload_of<store::event_batch>(content))
     for (const auto& each : batch->events)

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/span_buffer.hpp"
+#include <caf/fwd.hpp>
 #include <optional>
 #include <string>
 
@@ -22,8 +23,8 @@ struct trailer {
 [[nodiscard]] std::optional<trailer> decode_trailer(std::string_view encoded, std::int64_t now_ns);
 
 /// Returns the causes that the actor `receiver` needs for the changes in a message.
-[[nodiscard]] std::vector<tracing::noted_cause> causes_to_send(tracing::span_buffer& spans, std::uint64_t receiver,
-                                                               const caf::message& content);
+[[nodiscard]] std::vector<tracing::noted_cause>
+causes_to_send(tracing::span_buffer& spans, const caf::actor_control_block& receiver, const caf::message& content);
 /// Also removes them, because each is for one message.
 [[nodiscard]] std::vector<tracing::noted_cause> take_raft_causes(tracing::span_buffer& spans, std::uint64_t receiver,
                                                                  const storage::raft::envelope& message);

@@ -1,5 +1,6 @@
 #include "actors/framework/informer/cause.hpp"
 #include "policies/api/schema/fingerprint.hpp"
+#include <caf/node_id.hpp>
 
 namespace troupe::actors::informer {
 
@@ -15,6 +16,10 @@ std::uint64_t change_key(const api::object& object, bool removed) {
 std::uint64_t change_key(const change& changed) {
   if (changed.after) return change_key(*changed.after, false);
   return changed.before ? change_key(*changed.before, true) : 0;
+}
+
+std::uint64_t delivery_key(std::uint64_t key, const caf::node_id& process) {
+  return policies::schema::fingerprint(caf::to_string(process), key);
 }
 
 tracing::context cause_of(const change& changed) {

@@ -9,6 +9,8 @@ namespace troupe::actors::informer {
 /// the same on all hosts, and for a partial object. Any version of an object gives the key of its removal.
 [[nodiscard]] std::uint64_t change_key(const api::object& object, bool removed);
 [[nodiscard]] std::uint64_t change_key(const change& changed);
+/// The key of a cause that applies only to the copy of a change that is sent to `process`.
+[[nodiscard]] std::uint64_t delivery_key(std::uint64_t key, const caf::node_id& process);
 
 /// Returns an empty context if the change is not traced. Coalesced changes have the cause of the last one.
 [[nodiscard]] tracing::context cause_of(const change& changed);
