@@ -22,7 +22,7 @@ def web_manifest(node: str) -> str:
         {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
          "spec": {"selector": labels, "ports": [{"port": 80}]}},
         {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
-         "spec": {"selector": {"matchLabels": labels}, "template": template}}]})
+         "spec": {"selector": {"matchLabels": labels}, "minReadySeconds": 3, "template": template}}]})
 
 
 def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
@@ -49,7 +49,7 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
         expect(trace["accountedNs"] >= 0.9 * trace["elapsedNs"] > 0, shown)
         expect(all(row["startNs"] >= 0 and row["durationNs"] >= 0 for row in trace["rows"]), shown)
         milestones = {row["name"] for row in trace["rows"] if row["milestone"]}
-        expect({"response sent", "pod created", "pod scheduled", "pod ready"} <= milestones, shown)
+        expect({"response sent", "pod created", "pod scheduled", "pod ready", "minReadySeconds ended"} <= milestones, shown)
         critical = [row for row in trace["rows"] if row["critical"]]
         expect({host.name for host in hosts} <= {row["node"] for row in critical}, shown)
         expect(any("scheduler" in row["actor"] for row in critical), shown)
@@ -61,4 +61,5 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
         patched = request("--timeout=0", "--", c.troupe, "kubectl", "patch", "svc/web", "--type=json", "-p", patch)
         expect_in("Largest contributors", patched.stdout)
         expect_in("No traced request reached", request("--", "sh", "-c", "exit 7", status=7).stderr)
+        expect_equal(request("--", "sh", "-c", "umask", status=1).stdout.strip(), server.run("sh", "-c", "umask").strip())
         expect_equal(os.listdir(home), [])

@@ -3,7 +3,7 @@ import json
 
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, pod, service, wait_for
-from hosts import Hosts
+from hosts import Host, Hosts
 from stream_checks import streams_deliver_every_byte
 
 RUNS = "hosts"
@@ -78,6 +78,7 @@ def test_pods_of_all_hosts_reach_each_other(c):
                 expect_equal(fleet.kubectl(at).run("exec", caller, "--", "hostname").strip(), caller)
         streams_deliver_every_byte(k, worker.name)
         the_sender_is_the_pod(k, ips)
+        a_trace_reaches_the_service_rules(fleet, one, worker)
         a_node_less(fleet, k, worker, callers, names)
         for host in (worker, far, one):
             done = host.start(c.troupe, "down", "--data-dir", host.data, "--purge")
@@ -94,6 +95,20 @@ def the_sender_is_the_pod(k, ips):
     with k.stream("exec", "web-host1", "--", "sh", "-c", "tail -f /dev/null | nc -l -p 9000"), \
             k.stream("exec", "client-host2", "--", "sh", "-c", connect):
         wait_for("the pod's own address", lambda: f"{own}:" in k.run("exec", "web-host1", "--", "netstat", "-tn"))
+
+
+def a_trace_reaches_the_service_rules(fleet: Fleet, server: Host, worker: Host) -> None:
+    backend = web(worker)
+    backend["metadata"].update(name="traced", labels={"app": "traced"})
+    manifest = json.dumps({"apiVersion": "v1", "kind": "List", "items": [service("traced", "traced"), backend]})
+    done = server.call(fleet.bench.troupe, "inspect", "request", "--data-dir", server.data, "-o", "json", "--all",
+                       "--timeout=60s", "--", fleet.bench.kubectl, "apply", "-f", "-", stdin=manifest)
+    expect(done.returncode == 0, done.stderr)
+    reached = [(row["name"], row["node"]) for row in json.loads(done.stdout)["rows"] if row["milestone"]]
+    expect_in(("pod ready", worker.name), reached)
+    after_start = reached[reached.index(("container started", worker.name)):]
+    for host in (server, worker):
+        expect_in(("Service rules applied", host.name), after_start)
 
 
 def a_node_less(fleet, k, worker, callers, names):

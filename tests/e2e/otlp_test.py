@@ -42,7 +42,7 @@ class Export(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         if (self.path, self.headers["Content-Type"]) == ("/v1/traces", "application/x-protobuf"):
             self.server.bodies.append(body)
-        self.send_response(200 if len(self.server.bodies) > 1 else 503)
+        self.send_response(self.server.status if len(self.server.bodies) > 1 else 503)
         self.end_headers()
 
     def log_message(self, *_: object) -> None:
@@ -55,6 +55,7 @@ class Collector(http.server.HTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), Export)
         self.bodies: list[bytes] = []
+        self.status = 200
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def __exit__(self, *_: object) -> None:
@@ -114,3 +115,21 @@ def test_a_trace_continues_in_a_webhook_and_is_exported_below_its_caller(k: Kube
     (call,) = [span for span in spans.values() if span.get("troupe.detail") == "webhook slow.example.com"]
     expect(int(call["troupe.outside_ns"]) >= 150e6, call)
     expect_in(f"00-{TRACE}-{call['parentSpanId']}-01", [request.headers["traceparent"] for request in hook.seen])
+
+
+def test_failed_exports_are_health_problems(k: Kubectl) -> None:
+    with k.folder() as folder, Collector() as collector:
+        collector.status = 503
+        flags = f"--tracing-endpoint=http://127.0.0.1:{collector.server_port}", "--tracing-sampling-rate=0"
+        other, second = beside(k, folder, "unexported", *flags, runtime="hollow")
+
+        def has_problem(reason: str) -> bool:
+            return f'troupe_health_problems{{reason="{reason}"}} 1' in second.run("get", "--raw", "/metrics")
+
+        try:
+            create_with_traceparent(other.kubeconfig)
+            wait_for("the failing export", lambda: has_problem("TraceExportFailed"))
+            collector.status = 400
+            wait_for("the dropped trace", lambda: has_problem("TracesDropped") and not has_problem("TraceExportFailed"))
+        finally:
+            other.stop()

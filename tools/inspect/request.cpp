@@ -1,3 +1,4 @@
+#include "actors/cluster/process/data_directory.hpp"
 #include "policies/diagnostics/inspector/aligned_trace.hpp"
 #include "policies/diagnostics/inspector/waterfall_text.hpp"
 #include "policies/text/duration.hpp"
@@ -11,6 +12,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
+#include <sys/stat.h>
 
 namespace troupe::tools::inspect {
 
@@ -98,7 +100,9 @@ int run_traced_command(const std::vector<std::string>& command, const server_opt
                                  "KUBECACHEDIR=" + scratch.path + "/cache",
                                  fmt::format("TRACEPARENT=00-{}-{}-01", id, text::to_hex(kubectl::random_bytes(8)))};
   std::string output;
+  ::umask(actors::cluster::keep_files_private()); // The command creates its files with the user's umask.
   const int status = kubectl::run_program(command, variables, output_to_stderr ? &output : nullptr);
+  actors::cluster::keep_files_private();
   kubectl::write_err(output);
   return status;
 } catch (const kubectl::failure& problem) {
@@ -130,9 +134,9 @@ api::json::object await_trace(api_client& cluster, const inspect_settings& s, co
     if (!has_spans(waterfall) || api::bool_at(waterfall, {"finished"})) return waterfall;
     if (bench::interrupted() || clock::now() - start >= timeout) break;
     const auto& pending = api::list_at(waterfall, {"pending"});
-    const auto* pod = pending.empty() ? nullptr : pending.front().if_string();
+    const auto* work = pending.empty() ? nullptr : pending.front().if_string();
     const auto line = fmt::format("Waiting ({}s, Ctrl-C to stop): {}", (clock::now() - start) / 1s,
-                                  pod ? policies::inspection::trace_label(*pod) : "more work may follow");
+                                  work ? policies::inspection::trace_label(*work) : "more work may follow");
     progress.say(line.substr(0, terminal_columns() - 1));
     // Collecting a large trace too often would slow down the work that it measures.
     interval = std::clamp<std::chrono::nanoseconds>(10 * (clock::now() - sent), 300ms, 3s);
@@ -195,7 +199,7 @@ subcommand declare_request(CLI::App& inspect, const settings_ptr& s) {
   c->prefix_command();
   add_direct(c, s);
   c->add_flag("--all", s->all, "Show every span, or every entry of the lists");
-  add_with_default(*c, "--timeout", given->timeout, "How long to wait for pods after the command exits")
+  add_with_default(*c, "--timeout", given->timeout, "How long to wait for its effects after the command exits")
       ->type_name("DURATION");
   return {c, [=] { return run_request_command(*s, *given, c->remaining()); }};
 }

@@ -14,6 +14,7 @@
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/queueing/backoff.hpp"
+#include "policies/framework/tracing/workload_wait.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
@@ -105,6 +106,22 @@ void trace_pod_write(const operation& op, const write_intent& intent) {
     tracing::milestone("pod scheduled", pod + " on " + std::string(written.spec().node_name()));
   else if (!intent.before->deleting() && written.metadata().deletion_timestamp())
     tracing::milestone("pod terminating", pod);
+}
+
+/// Lets a trace wait for a workload while its controller is slow or in a backoff.
+void trace_workload_write(const operation& op, const write_intent& intent, std::int64_t revision) {
+  if (!tracing::is_active()) return;
+  const auto type = op.type->storage.text();
+  if (!tracing::is_workload_type(type)) return;
+  const bool is_update = intent.before && intent.body;
+  if (is_update && !op.sub && intent.before->generation() == api::int_at(*intent.body, {"metadata", "generation"}))
+    return;
+  const auto subject = type + "/" + intent.key.text();
+  const auto reason = intent.body ? tracing::workload_wait(type, *intent.body) : std::string_view();
+  const tracing::scope written(tracing::current(), tracing::workload_written, tracing::category::handler);
+  tracing::set_detail(subject + "@" + std::to_string(revision) + " " + std::string(reason));
+  if (is_update && reason.empty() && tracing::workload_wait(type, intent.before->body()) == tracing::min_ready_wait)
+    tracing::milestone("minReadySeconds ended", subject);
 }
 
 /// Records the write in the object's timeline. `remote` is the store member if it is on another node.
@@ -318,6 +335,7 @@ void committer::on_success(const commitment& c, std::int64_t revision) {
   const bool remote = member && member->node() != env_.self()->node();
   note_commit(*env_.config().env, *c.op, c.intent, revision, remote ? member : nullptr);
   trace_pod_write(*c.op, c.intent);
+  trace_workload_write(*c.op, c.intent, revision);
   addresses_.on_commit(*c.op, c.intent, revision);
   for (auto& side : c.op->also)
     cache_side_write(side, revision);

@@ -157,7 +157,11 @@ error_or<> delete_admin_files(const std::string& data_dir) {
   return {};
 }
 
-void keep_files_private() noexcept { ::umask(S_IRWXG | S_IRWXO); }
+unsigned keep_files_private() noexcept {
+  const auto previous = ::umask(S_IRWXG | S_IRWXO);
+  static const auto inherited = previous;
+  return inherited;
+}
 
 error_or<> close_directories(const cluster_config& config) {
   error_or<> out;

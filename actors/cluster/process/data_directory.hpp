@@ -28,7 +28,8 @@ namespace troupe::actors::cluster {
 [[nodiscard]] error_or<> delete_admin_files(const std::string& data_dir);
 
 /// Sets the umask so that new files are private by default. Every command calls this first.
-void keep_files_private() noexcept;
+/// Returns the umask that the process was started with.
+unsigned keep_files_private() noexcept;
 
 /// Removes the permissions of other users, which older releases granted. Only cluster.json, the lock and the
 /// certificates stay readable. It continues after an error, and returns the first one.

@@ -9,6 +9,7 @@
 #include "policies/api/status.hpp"
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/framework/metrics/exposition.hpp"
+#include "policies/framework/tracing/traceparent.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -90,10 +91,12 @@ error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& con
   c.limits.strangers_bytes_max = budget.share(32, 4 << 20, c.limits.strangers_bytes_max);
   c.limits.handled_bytes_max = budget.share(128, 1 << 20, 64 << 20);
   c.long_running = [](const net::http::request& r) {
-    const auto parts = text::split(r.path, '/');
-    const std::size_t subresource = r.path.starts_with("/api/v1/namespaces/") ? 7 : 5;
-    return r.method == "GET" ||
-           (r.path.starts_with("/api/") && parts.size() > subresource && parts[subresource] == "proxy");
+    if (r.method == "GET") return true;
+    auto path = r.path;
+    (void)tracing::take_trace_prefix(path);
+    const auto parts = text::split(path, '/');
+    const std::size_t subresource = path.starts_with("/api/v1/namespaces/") ? 7 : 5;
+    return path.starts_with("/api/") && parts.size() > subresource && parts[subresource] == "proxy";
   };
   auto server = net::http::server::start(std::move(c), [entry, pages](net::http::request r, net::http::responder to) {
     if (pages && pages(r, to)) return;

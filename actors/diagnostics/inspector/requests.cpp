@@ -13,10 +13,15 @@ namespace {
 
 constexpr const char* invalid_trace_id = "?trace= must be a trace ID of 32 hexadecimal digits";
 
-/// An actor that has exited has no entry, and is shown by its kind.
-std::map<std::uint64_t, std::string> span_actor_names(const inspector_state& state) {
-  std::map<std::uint64_t, std::string> out;
-  for (const auto& actor : state.local().sample(true).actors) out.emplace(actor.id, actor.label);
+json::array describe_blocked_actors(std::vector<policies::inspection::actor_sample> samples) {
+  constexpr std::uint64_t blocked_ns = 500'000'000;
+  std::erase_if(samples, [](const auto& each) { return !each.paused && each.waiting_ns < blocked_ns; });
+  std::ranges::sort(samples, std::greater(), [](const auto& each) { return std::pair(each.paused, each.waiting_ns); });
+  json::array out;
+  for (const auto& each : samples) {
+    if (out.size() == policies::inspection::max_blocked_per_node) break;
+    out.emplace_back("actor " + each.shown_name() + (each.paused ? " is paused" : " is behind with its messages"));
+  }
   return out;
 }
 
@@ -54,12 +59,15 @@ json::object report_spans(inspector_state& state, const json::object& parameters
   const auto now = buffer->now_ns();
   auto dropped = batch.dropped;
   if (batch.more) dropped += buffer->read(id, batch.cursor, SIZE_MAX).spans.size();
-  json::array spans;
+  json::array spans, blocked;
   if (!batch.spans.empty()) {
-    auto names = span_actor_names(state);
+    auto samples = state.local().sample(true).actors;
+    std::map<std::uint64_t, std::string> names; // An actor that has exited has no entry, and is shown by its kind.
+    for (const auto& each : samples) names.emplace(each.id, each.label);
+    blocked = describe_blocked_actors(std::move(samples));
     for (const auto& span : batch.spans) spans.push_back(policies::inspection::encode_span(span, names[span.actor]));
   }
-  return {{"nowNs", now}, {"dropped", dropped}, {"spans", std::move(spans)}};
+  return {{"nowNs", now}, {"dropped", dropped}, {"spans", std::move(spans)}, {"blockedActors", std::move(blocked)}};
 }
 
 json::object report_requests(inspector_state& state, const json::object& /*parameters*/) {

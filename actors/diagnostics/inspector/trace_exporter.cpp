@@ -8,6 +8,7 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "net/curl/client.hpp"
+#include "policies/diagnostics/inspector/critical_path.hpp"
 #include "policies/diagnostics/inspector/otlp.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 
@@ -110,7 +111,7 @@ task<> trace_exporter_state::collect(tracing::trace_id id) {
   const auto wanted = waiting.at(id);
   error_or<policies::inspection::aligned_trace> trace = troupe::failure("the inspector is not running");
   if (local_inspector) trace = co_await request_trace(self, local_inspector, id);
-  const bool is_quiet = trace && policies::inspection::is_ready_for_export(*trace);
+  const bool is_quiet = trace && policies::inspection::progress_of_trace(*trace).finished;
   const auto now = self->clock().now();
   if (!is_quiet && now < wanted.deadline) co_return;
   auto& rest = waiting.at(id);

@@ -88,6 +88,9 @@ clock_bounds read_span_report(const api::json::value& report, std::size_t clock,
     trace.warnings.push_back(fmt::format("node {} dropped {} spans; trace a smaller change", node, dropped));
     trace.truncated = true;
   }
+  const auto blocked = api::strings_at(report, {"blockedActors"});
+  for (std::size_t i = 0; i < std::min(blocked.size(), max_blocked_per_node); ++i)
+    trace.blocked_actors.push_back(fmt::format("node {}: {}", node, trace_label(blocked[i])));
   const auto received = api::int_at(report, {"receivedNs"});
   trace.now_ns = std::max(trace.now_ns, received);
   if (api::bool_at(report, {"collector"})) return out;

@@ -6,7 +6,7 @@
 /// Combines the spans of all nodes into one trace on one clock.
 namespace troupe::policies::inspection {
 
-inline constexpr std::size_t max_spans_per_node = 30'000;
+inline constexpr std::size_t max_spans_per_node = 30'000, max_blocked_per_node = 4;
 
 /// Its times are in order, and not before the start of its parent. With a local cause, `arrived_ns` is `caused_ns`.
 struct aligned_span : tracing::span {
@@ -22,6 +22,8 @@ struct aligned_trace {
   std::int64_t now_ns = 0;
   std::vector<std::string> warnings{}; ///< Name the nodes whose spans are missing
   bool truncated = false;              ///< A node had no room for some spans.
+  /// Describes the actors that are paused or behind with their messages.
+  std::vector<std::string> blocked_actors{};
 };
 
 /// Encodes a span as a list, because a trace can have many thousands. New fields go at the end.

@@ -1,4 +1,6 @@
 #include "policies/diagnostics/inspector/critical_path.hpp"
+#include "policies/framework/tracing/workload_wait.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <map>
 #include <set>
@@ -33,13 +35,54 @@ std::vector<std::string> unfinished_pods(const pod_milestones& pods) {
     if (reached.contains("pod terminating") && !reached.contains("pod deleted"))
       out.push_back(fmt::format("pod {} is terminating", pod));
     else if (std::ranges::none_of(reached, is_final_pod_milestone))
-      out.push_back(fmt::format("pod {} is not ready", pod));
+      out.push_back(fmt::format("pod {} is {}", pod, reached.contains("pod running") ? "still running" : "not ready"));
   }
   return out;
 }
 
+/// Revisions order the writes, because a slow API server can learn of its commit after a later one.
+std::vector<std::string> unfinished_workloads(const aligned_trace& trace) {
+  std::map<std::string_view, std::pair<std::int64_t, std::string_view>> latest;
+  for (const auto& span : trace.spans) {
+    if (span.name != tracing::workload_written) continue;
+    std::string_view rest = span.detail;
+    auto& known = latest[text::take_until(rest, '@')];
+    const auto revision = text::parse_integer<std::int64_t>(text::take_until(rest, ' ')).value_or(0);
+    if (revision > known.first) known = {revision, rest};
+  }
+  std::vector<std::string> out;
+  for (const auto& [workload, state] : latest)
+    if (!state.second.empty()) out.push_back(fmt::format("{} {}", workload, state.second));
+  return out;
+}
+
+/// The response to a create also has the object's name, so a request matches by prefix, the longest first.
+std::vector<std::string> requests_without_response(const aligned_trace& trace) {
+  std::multiset<std::string_view, std::greater<>> requests;
+  std::multiset<std::string_view> responses;
+  for (const auto& span : trace.spans) {
+    if (span.parent == 0 && span.name == "request") requests.insert(span.detail);
+    if (span.name == "response sent") responses.insert(span.detail);
+  }
+  if (responses.size() >= requests.size()) return {};
+  std::vector<std::string> out;
+  for (const auto request : requests) {
+    const auto response = responses.lower_bound(request);
+    if (response != responses.end() && response->starts_with(request)) responses.erase(response);
+    else out.push_back(fmt::format("the request \"{}\" has no response", request));
+  }
+  return out;
+}
+
+std::vector<std::string> unfinished_work(const aligned_trace& trace) {
+  auto out = requests_without_response(trace);
+  for (const auto& more : {unfinished_pods(milestones_by_pod(trace)), unfinished_workloads(trace)})
+    out.insert(out.end(), more.begin(), more.end());
+  return out;
+}
+
 const aligned_span* end_of_critical_path(const aligned_trace& trace) {
-  const bool is_complete = unfinished_pods(milestones_by_pod(trace)).empty();
+  const bool is_complete = unfinished_work(trace).empty();
   const auto rank = [&](const aligned_span& span) { return std::pair(is_complete && span.milestone, span.end_ns); };
   const aligned_span* last = nullptr;
   for (const auto& span : trace.spans)
@@ -58,14 +101,6 @@ const aligned_span* last_span_before(const span_timeline& spans, std::int64_t ti
 bool is_write_request(std::string_view detail) {
   constexpr std::string_view verbs[] = {"create ", "update ", "patch ", "delete "};
   return std::ranges::any_of(verbs, [&](std::string_view verb) { return detail.starts_with(verb); });
-}
-
-/// Whether the span is the response to a change that usually creates or deletes pods.
-bool is_workload_write(const aligned_span& span) {
-  if (span.name != "response sent" || span.failed) return false;
-  constexpr std::string_view groups[] = {".apps/", " jobs.batch/", " pods/", " replicationcontrollers/"};
-  return is_write_request(span.detail) &&
-         std::ranges::any_of(groups, [&](std::string_view part) { return span.detail.find(part) != part.npos; });
 }
 
 } // namespace
@@ -126,19 +161,30 @@ std::vector<trace_step> critical_path(const aligned_trace& trace) {
 trace_progress progress_of_trace(const aligned_trace& trace) {
   if (trace.spans.empty()) return {};
   constexpr std::int64_t second = 1'000'000'000, max_quiet = 15 * second;
-  const auto pods = milestones_by_pod(trace);
-  // A message has no span while it is in a mailbox, so a slow cluster must be quiet for longer.
-  auto quiet = pods.empty() && std::ranges::any_of(trace.spans, is_workload_write) ? 5 * second : second;
-  auto last_span = trace.spans.front().end_ns, last_milestone = last_span;
+  auto quiet = second;
+  const auto* last = &trace.spans.front();
+  auto last_milestone = last->end_ns;
+  bool has_write = false, is_merged = false;
   for (const auto& span : trace.spans) {
+    // A message has no span while it is in a mailbox, so a slow cluster must be quiet for longer.
     quiet = std::max(quiet, 3 * step_until(span, span.end_ns).internal_ns());
-    last_span = std::max(last_span, span.end_ns);
+    if (span.end_ns > last->end_ns) last = &span;
     if (span.milestone) last_milestone = std::max(last_milestone, span.end_ns);
+    has_write = has_write || (span.name == "response sent" && !span.failed && is_write_request(span.detail));
+    is_merged = is_merged || span.name == "merged";
   }
-  trace_progress out{unfinished_pods(pods)};
-  const bool is_quiet = trace.now_ns >= std::min(last_span + quiet, last_milestone + max_quiet);
-  // The milestone of a pending pod may be among the dropped spans.
+  trace_progress out{unfinished_work(trace)};
+  // It is unknown whether a blocked actor holds work of this trace, so the wait for it is limited.
+  if (has_write || !out.pending.empty()) out.warnings = trace.blocked_actors;
+  if (!out.warnings.empty()) quiet = max_quiet;
+  const auto idle = trace.now_ns - last->end_ns;
+  const bool is_quiet = idle >= quiet || trace.now_ns >= last_milestone + max_quiet;
+  // The span that ends a wait may have been dropped.
   out.finished = is_quiet && (out.pending.empty() || trace.truncated);
+  if (out.pending.empty() || idle < second) return out;
+  out.warnings.push_back(fmt::format("no progress for {}s; the last step was in {} on {}: {} {}", idle / second,
+                                     last->actor_name, last->node, last->name, last->detail));
+  if (is_merged) out.warnings.emplace_back("some work was merged with another change, and may finish in its trace");
   return out;
 }
 

@@ -22,12 +22,14 @@ struct trace_step {
 struct trace_progress {
   std::vector<std::string> pending{}; ///< Such as "pod default/web-1 is not ready"
   bool finished = false;              ///< More spans are unlikely.
+  /// Show where unfinished work may be stuck.
+  std::vector<std::string> warnings{};
 };
 
 /// Returns the part of a span before `end_ns`. Time after the span's own end is unknown.
 [[nodiscard]] trace_step step_until(const aligned_span& span, std::int64_t end_ns);
 
-/// Returns steps that cover the time from the first request to the last milestone without overlap. While a pod is
+/// Returns steps that cover the time from the first request to the last milestone without overlap. While work is
 /// pending, they end at the last span instead. A gap before a request belongs to the client. A gap before a span whose
 /// parent is missing is unknown.
 [[nodiscard]] std::vector<trace_step> critical_path(const aligned_trace& trace);

@@ -119,16 +119,6 @@ bool seek_otlp_field(schema::wire_reader& reader, std::uint32_t field, schema::w
 
 } // namespace
 
-bool is_ready_for_export(const aligned_trace& trace) {
-  // A request that waits for a slow webhook or disk adds no spans.
-  std::int64_t open_requests = 0;
-  for (const auto& span : trace.spans) {
-    if (span.parent == 0) ++open_requests;
-    if (span.milestone && span.name == "response sent") --open_requests;
-  }
-  return open_requests <= 0 && progress_of_trace(trace).finished;
-}
-
 std::string encode_otlp(const aligned_trace& trace, const exported_requests& requests, std::int64_t wall_now_ns) {
   constexpr std::int64_t internal_kind = 1, server_kind = 2, error_status = 2;
   const auto wall = [&](std::int64_t ns) { return static_cast<std::uint64_t>(wall_now_ns - (trace.now_ns - ns)); };

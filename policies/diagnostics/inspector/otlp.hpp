@@ -12,9 +12,6 @@ struct exported_request {
 /// By the ID of the request's first span.
 using exported_requests = std::map<std::uint64_t, exported_request>;
 
-/// Whether every request has its response, and more spans are unlikely.
-[[nodiscard]] bool is_ready_for_export(const aligned_trace& trace);
-
 /// Returns an ExportTraceServiceRequest with the spans that `requests` caused, or an empty string if there are none.
 /// Other requests in the trace are left to their own API server or to another export. Results can be concatenated.
 /// `wall_now_ns` is the Unix time of `trace.now_ns`.

@@ -191,6 +191,8 @@ api::json::object waterfall_document(const aligned_trace& trace, bool all) {
   auto rows = waterfall_rows(trace, steps, all);
   auto hidden = std::ssize(trace.spans);
   for (const auto& row : rows) hidden -= api::int_at(row, {"spans"});
+  api::json::array warnings(trace.warnings.begin(), trace.warnings.end());
+  for (const auto& warning : progress.warnings) warnings.emplace_back(warning);
   return {{"traceId", trace_id_text(trace.id)},
           {"title", title},
           {"elapsedNs", elapsed},
@@ -199,7 +201,7 @@ api::json::object waterfall_document(const aligned_trace& trace, bool all) {
           {"hiddenSpans", hidden},
           {"finished", progress.finished},
           {"pending", api::json::array(progress.pending.begin(), progress.pending.end())},
-          {"warnings", api::json::array(trace.warnings.begin(), trace.warnings.end())},
+          {"warnings", std::move(warnings)},
           {"categories", categories},
           {"rows", std::move(rows)},
           {"contributors", largest_contributors(trace, steps)}};

@@ -29,13 +29,36 @@ TEST(trace_critical_path, a_quiet_trace_is_not_finished_while_a_pod_starts) {
   EXPECT_TRUE(progress_of_trace(b.trace).finished);
 }
 
-TEST(trace_critical_path, a_workload_gets_more_time_to_create_its_pods) {
-  for (const bool is_workload : {false, true}) {
-    trace_builder b;
-    b.milestone("response sent", is_workload ? "create deployments.apps/default" : "create configmaps/default");
-    b.trace.now_ns += 2'000 * trace_ms;
-    EXPECT_EQ(progress_of_trace(b.trace).finished, !is_workload);
-  }
+bool finishes_after(trace_builder& b, std::int64_t seconds) {
+  b.trace.now_ns += seconds * 1'000 * trace_ms;
+  return progress_of_trace(b.trace).finished;
+}
+
+TEST(trace_critical_path, a_workload_is_pending_until_its_latest_revision_is_handled) {
+  trace_builder b;
+  b.milestone("workload written", "deployments.apps/default/web@8 waits for its controller");
+  EXPECT_FALSE(finishes_after(b, 60));
+  EXPECT_THAT(progress_of_trace(b.trace).warnings, testing::ElementsAre(testing::HasSubstr("in reporter on a")));
+  b.milestone("workload written", "deployments.apps/default/web@10 ");
+  b.milestone("workload written", "deployments.apps/default/web@9 waits for its controller");
+  EXPECT_TRUE(finishes_after(b, 1));
+}
+
+TEST(trace_critical_path, a_quiet_trace_waits_for_its_response) {
+  trace_builder b;
+  b.milestone("request", "create configmaps/default");
+  EXPECT_FALSE(finishes_after(b, 60));
+  b.milestone("response sent", "create configmaps/default/a");
+  EXPECT_TRUE(finishes_after(b, 1));
+}
+
+TEST(trace_critical_path, a_blocked_actor_is_named_and_extends_the_wait) {
+  trace_builder b;
+  b.milestone("response sent", "create services/default/web");
+  b.trace.blocked_actors.emplace_back("node a: actor proxy is paused");
+  EXPECT_FALSE(finishes_after(b, 10));
+  EXPECT_TRUE(finishes_after(b, 10));
+  EXPECT_EQ(progress_of_trace(b.trace).warnings, b.trace.blocked_actors);
 }
 
 } // namespace

@@ -36,17 +36,6 @@ TEST(otlp, a_request_covers_its_effects_and_other_requests_are_left_out) {
   EXPECT_THAT(encoded, testing::Not(HasSubstr("other-")));
 }
 
-TEST(otlp, a_quiet_trace_waits_for_its_response) {
-  aligned_trace trace{.now_ns = 20'000'000'000};
-  trace.spans.emplace_back().id = 1;
-  EXPECT_FALSE(is_ready_for_export(trace));
-  auto& response = trace.spans.emplace_back();
-  response.parent = 1;
-  response.name = "response sent";
-  response.milestone = true;
-  EXPECT_TRUE(is_ready_for_export(trace));
-}
-
 TEST(otlp, only_temporary_failures_are_retried) {
   for (const int status : {0, 429, 502, 503, 504})
     EXPECT_TRUE(read_otlp_response(status, "").retry) << status;
