@@ -3,6 +3,7 @@
 #include "net/dns/handover.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/poll.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/strings.hpp"
 #include <csignal>
@@ -71,7 +72,8 @@ error_or<> start_standby(const std::string& run_dir, const service& running, con
   if (!child) return tl::unexpected(child.error());
   listener->reset();
   pollfd exited{child->handle.number(), POLLIN, 0};
-  if (::poll(&exited, 1, standby_load_timeout_ms) == 0) net::owned::signal_child(*child, SIGKILL);
+  if (net::process::poll_for(exited, std::chrono::milliseconds(standby_load_timeout_ms)) == 0)
+    net::owned::signal_child(*child, SIGKILL);
   if (const int status = net::process::reap(*child); status != 0)
     return failure(fmt::format("the standby process exited with status {}", status));
   // The standby responds only after its server has started.

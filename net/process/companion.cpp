@@ -1,5 +1,6 @@
 #include "net/process/companion.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/poll.hpp"
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -44,11 +45,7 @@ std::string companion::read_line() const {
 std::string companion::read_line_or_kill(std::chrono::milliseconds timeout) const {
   owned::signal_child(child_, SIGCONT);
   pollfd output{socket_.number(), POLLIN, 0};
-  int ready = 0;
-  do {
-    ready = ::poll(&output, 1, static_cast<int>(timeout.count()));
-  } while (ready < 0 && errno == EINTR);
-  if (ready > 0) return read_line();
+  if (poll_for(output, timeout) > 0) return read_line();
   owned::signal_child(child_, SIGKILL);
   return {};
 }

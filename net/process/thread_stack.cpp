@@ -1,5 +1,7 @@
 #include "net/process/thread_stack.hpp"
+#include "policies/text/strings.hpp"
 #include <absl/debugging/symbolize.h>
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -7,9 +9,12 @@
 #include <dlfcn.h>
 #include <execinfo.h>
 #include <fmt/format.h>
+#include <fstream>
 #include <future>
 #include <semaphore.h>
+#include <sys/syscall.h>
 #include <thread>
+#include <unistd.h>
 
 namespace troupe::net::process {
 
@@ -21,16 +26,42 @@ constexpr int signal_frames = 2; ///< The handler and the kernel's trampoline
 /// It is static, because the signal can arrive long after the caller has given up.
 struct stack_request {
   std::atomic<bool> in_use{false};
-  std::atomic<pthread_t> target{}; ///< The handler resets it to accept the request, and the caller to withdraw it.
+  std::atomic<pid_t> target{}; ///< The handler resets it to accept the request, and the caller to withdraw it.
   std::array<void*, stack_frames_max> frames{};
   std::atomic<int> depth{0};
   sem_t finished{};
 };
 stack_request requested_stack;
 
+/// The kernel or the caller resumes these after a signal. Others can fail or end early, such as a call on a socket with
+/// a timeout, or on a network file system.
+constexpr long resumable_calls[] = {
+#ifdef SYS_poll
+    SYS_poll,  SYS_epoll_wait,
+#endif
+    SYS_ppoll, SYS_epoll_pwait, SYS_futex, SYS_wait4, SYS_waitid, SYS_flock, SYS_clock_nanosleep, SYS_restart_syscall};
+
+std::string first_word_of_task_file(pid_t thread, std::string_view name) {
+  std::string word;
+  std::ifstream file(fmt::format("/proc/self/task/{}/{}", thread, name));
+  file >> word;
+  return word;
+}
+
+/// Returns an empty string if the thread can take a signal.
+std::string reason_against_signal(pid_t thread) {
+  const auto state = first_word_of_task_file(thread, "syscall");
+  if (state == "running" || state == "-1") return {};
+  const auto call = text::parse_integer<long>(state);
+  if (!call) return "cannot read the state of the thread from /proc";
+  if (std::ranges::count(resumable_calls, *call) > 0) return {};
+  return fmt::format("the thread is waiting in system call {} (kernel function {}), which is not safe to interrupt",
+                     *call, first_word_of_task_file(thread, "wchan"));
+}
+
 void write_own_stack(int) {
-  auto self = ::pthread_self();
-  if (!requested_stack.target.compare_exchange_strong(self, pthread_t{})) return;
+  auto self = ::gettid();
+  if (!requested_stack.target.compare_exchange_strong(self, 0)) return;
   const int saved_errno = errno;
   requested_stack.depth = ::backtrace(requested_stack.frames.data(), stack_frames_max);
   ::sem_post(&requested_stack.finished);
@@ -55,14 +86,15 @@ bool await_stack_handler() {
   return true;
 }
 
-error_or<std::vector<const char*>> stack_addresses(pthread_t thread) {
+error_or<std::vector<const char*>> stack_addresses(pid_t thread) {
   static const bool is_installed = install_stack_handler();
   if (!is_installed) return failure("cannot install the signal handler");
+  if (const auto reason = reason_against_signal(thread); !reason.empty()) return failure(reason);
   auto& request = requested_stack;
   if (request.in_use.exchange(true)) return failure("another thread is still reading its stack");
   request.target = thread;
-  if (::pthread_kill(thread, SIGURG) != 0 || !await_stack_handler()) {
-    const bool is_withdrawn = request.target.exchange(pthread_t{}) == thread;
+  if (::tgkill(::getpid(), thread, SIGURG) != 0 || !await_stack_handler()) {
+    const bool is_withdrawn = request.target.exchange(0) == thread;
     // A handler that never finishes keeps the buffer.
     if (is_withdrawn || await_stack_handler()) request.in_use = false;
     return failure("the thread does not respond to signals; it is probably waiting for a disk in the kernel");
@@ -103,13 +135,17 @@ std::vector<std::string> frame_functions(const std::vector<const char*>& address
 
 } // namespace
 
-error_or<std::vector<std::string>> stack_of(pthread_t thread) {
+bool is_runnable(pid_t thread) { return first_word_of_task_file(thread, "syscall") == "running"; }
+
+error_or<std::vector<std::string>> stack_of(pid_t thread) {
   const auto addresses = stack_addresses(thread);
   if (!addresses) return tl::make_unexpected(addresses.error());
   auto frames = frame_functions(*addresses);
   frames.resize(addresses->size());
   for (std::size_t i = 0; i < frames.size(); ++i) {
     const auto location = frame_location((*addresses)[i]);
+    // A release numbers the functions that have the same short name (tools/package/symbols.py).
+    frames[i].resize(std::min(frames[i].find('\''), frames[i].size()));
     frames[i] = frames[i].empty() ? location : fmt::format("{} ({})", frames[i], location);
   }
   return frames;

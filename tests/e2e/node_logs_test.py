@@ -4,11 +4,28 @@ import json
 from typing import Any
 
 from fleet import Fleet
-from harness import expect, expect_in
+from harness import expect, expect_in, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
 NEEDS = ("node", "token", "inspect", "logs")
+
+
+def check_permissions(k: Any) -> None:
+    """Permission to inspect does not include the logs, and the reverse."""
+    allowed = {"inspect/*": ("recordings", "recording"), "logs": ("logs", "%6cogs")}
+    for number, (rule, paths) in enumerate(allowed.items()):
+        user = f"reader{number}"
+        k.run("create", "clusterrole", user, "--verb=get", f"--non-resource-url=/troupe/v1/{rule}")
+        k.run("create", "clusterrolebinding", user, f"--clusterrole={user}", f"--user={user}")
+        k.run("create", "clusterrolebinding", f"{user}-admin", "--clusterrole=admin", f"--user={user}")
+        # The allowed paths come first, so the denials are checked after the rule is in effect.
+        for path in dict.fromkeys((*paths, *allowed["inspect/*"], *allowed["logs"])):
+            request = ("get", "--raw", f"/troupe/v1/inspect/{path}", f"--as={user}")
+            if path in paths:
+                wait_for(f"access to {path}", lambda request=request: k.call(*request).returncode == 0)
+            else:
+                expect_in("Forbidden", k.fails(*request))
 
 
 def test_logs_are_filtered_and_followed_across_a_restart(c: Any) -> None:
@@ -31,3 +48,4 @@ def test_logs_are_filtered_and_followed_across_a_restart(c: Any) -> None:
         fleet.again(worker)
         follower.says(f"node {worker.name}: Troupe restarted", 20)
         expect("inspect/logs" not in follower.text(), follower.text())
+        check_permissions(fleet.kubectl(server))

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import contents
+import symbols
 from sysroot import TREE, Architecture, DebianRoot, Package, needed_libraries, output_of
 
 HERE = Path(__file__).resolve().parent
@@ -59,7 +60,7 @@ def add_programs(path: Path, root: DebianRoot, binary: Path) -> set[Path]:
     for directory in ("bin", "libexec"):
         (path / directory).mkdir(parents=True)
     output_of(f"{triplet}-gcc", *LAUNCHER_FLAGS, f"-I{TREE}", "-o", launcher, HERE / "launcher.c")
-    output_of(f"{triplet}-strip", "-o", path / "libexec/troupe", binary)
+    symbols.strip(triplet, binary, path / "libexec/troupe")
     wanted = {f"programs/{name}": root.program(name) for name in contents.PROGRAMS}
     wanted |= {f"fallback/{name}": root.program(file) for name, file in contents.FALLBACKS.items()}
     wanted |= {f"cni/{plugin.name}": plugin for plugin in sorted(root.find("cni", "lib").iterdir())}

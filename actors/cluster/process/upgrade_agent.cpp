@@ -3,6 +3,7 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/poll.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/strings.hpp"
@@ -28,7 +29,7 @@ constexpr const char* on_trial_variable = "TROUPE_UPGRADE_ON_TRIAL";
 
 bool becomes_readable(const net::process::fd& file, std::chrono::milliseconds timeout) {
   pollfd wanted{file.number(), POLLIN, 0};
-  return ::poll(&wanted, 1, static_cast<int>(timeout.count())) > 0;
+  return net::process::poll_for(wanted, timeout) > 0;
 }
 
 /// The node blocked these signals before it restarted, so they stay pending.

@@ -24,6 +24,12 @@ std::chrono::nanoseconds thread_cpu_time(pthread_t thread) {
   return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
 }
 
+/// glibc has no function for this before 2.42. Linux encodes the ID in that of the thread's CPU clock.
+pid_t kernel_id_of(pthread_t thread) {
+  clockid_t id{};
+  return ::pthread_getcpuclockid(thread, &id) == 0 ? ~(id >> 3) : 0;
+}
+
 /// The state of the monitor's thread.
 class stall_watch {
 public:
@@ -66,6 +72,7 @@ private:
       auto& entry = on_threads[activity[i].actor];
       entry.thread = i;
       entry.thread_cpu = std::chrono::floor<std::chrono::milliseconds>(total - std::exchange(cpu_times_[i], total));
+      entry.is_runnable = net::process::is_runnable(kernel_id_of(handle_of(i)));
     }
     const auto paused = paused_actors();
     std::vector<inspection::actor_progress> out;
@@ -108,11 +115,10 @@ private:
       settings.problems.raise(each.problem);
   }
 
-  /// A signal can end a system call early, so each stuck handler gets only one.
   api::json::object read_stack(std::uint64_t actor, std::size_t thread) {
     api::json::object out;
     if (threads_.activity()[thread].actor != actor) return out;
-    if (const auto frames = net::process::stack_of(handle_of(thread))) {
+    if (const auto frames = net::process::stack_of(kernel_id_of(handle_of(thread)))) {
       spdlog::warn("inspector: stuck_handler actor={} stack={:?}", actor, text::join(*frames, " < "));
       out["stack"] = api::json::array(frames->begin(), frames->end());
     } else {

@@ -1,5 +1,6 @@
 #include "actors/kubelet/probes/check_connection.hpp"
 #include "net/asio/guard.hpp"
+#include "net/process/poll.hpp"
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -18,7 +19,7 @@ check_connection::~check_connection() {
 bool check_connection::wait(short events) {
   auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now()).count();
   pollfd p{fd_, events, 0};
-  return left > 0 && ::poll(&p, 1, static_cast<int>(left)) > 0;
+  return left > 0 && net::process::poll_for(p, std::chrono::milliseconds(left)) > 0;
 }
 
 template <class Step> int check_connection::tls(Step step) {

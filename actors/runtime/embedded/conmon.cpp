@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/conmon.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/layout.hpp"
+#include "net/process/poll.hpp"
 #include "net/process/process.hpp"
 #include "net/process/programs.hpp"
 #include "policies/api/json.hpp"
@@ -54,8 +55,7 @@ error_or<std::uint32_t> read_answer(int n, const std::string& runtime_log) {
   while (text.find('\n') == std::string::npos) {
     auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd p{n, POLLIN, 0};
-    if (left.count() <= 0 || ::poll(&p, 1, static_cast<int>(left.count())) == 0)
-      return failure("timed out waiting for the runtime");
+    if (left.count() <= 0 || net::process::poll_for(p, left) == 0) return failure("timed out waiting for the runtime");
     char buffer[4096];
     auto got = ::read(n, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;

@@ -29,7 +29,7 @@ bool actor_stall::needs_recording() const {
 void stall_tracker::history::advance(const actor_progress& now, bool has_idle_thread) {
   constexpr std::chrono::milliseconds none{0};
   const bool is_same = now.paused == last.paused && (now.paused || now.handled == last.handled);
-  const bool is_blocked = now.thread && now.thread_cpu < interval / 100;
+  const bool is_blocked = now.thread && !now.is_runnable && now.thread_cpu < interval / 100;
   const bool is_passed_over = !now.thread && has_idle_thread;
   // On an overloaded host, a handler that computes gets up to six times as long.
   const auto spent = is_blocked ? interval : std::clamp(now.thread_cpu, interval / 6, interval);

@@ -14,6 +14,7 @@ struct actor_progress {
   std::optional<std::size_t> thread = {};  ///< The index of the shared thread that runs it
   std::chrono::milliseconds thread_cpu{0}; ///< What that thread has used since the last sample
   const char* message_type = "";           ///< Of the running handler
+  bool is_runnable = false;                ///< The thread runs, or waits only for a CPU.
 };
 
 enum class stall_kind : std::uint8_t { paused, stuck_handler, stalled_mailbox, slow_mailbox };
