@@ -17,7 +17,8 @@ TOKENS = re.compile(r"\boperator(?:\(\)|<=>|<<?=?|>>?=?|->| )|->|[<>()]|\w+|.")
 def short_name(demangled: str) -> str:
     """Drops the return type, the parameters and the template arguments, which are most of a name."""
     kept, depth = [], 0
-    for token in TOKENS.findall(re.sub(r"\(anonymous namespace\)::|\btroupe::| ?\[(?:abi:|clone )[^]]*]| const\b", "", demangled)):
+    plain = re.sub(r"\(anonymous namespace\)::|\btroupe::| ?\[(?:abi:|clone )[^]]*]| const\b", "", demangled)
+    for token in TOKENS.findall(plain):
         if token in ("<", "("):
             depth += 1
         elif token in (">", ")"):
