@@ -1,6 +1,5 @@
 #include "policies/diagnostics/inspector/otlp.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
-#include "policies/diagnostics/inspector/critical_path.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
