@@ -185,10 +185,10 @@ export async function an_actor_shows_its_state_and_is_paused(world) {
   await press(page, "Start trace");
   await sees(page, "Tracing …");
   await deploy(world, await namespace(world, "messages"), "web", 1);
-  await page.getByRole("columnheader", { name: "Sender" }).waitFor();
+  await page.getByRole("row", { name: "Sender" }).waitFor();
   await press(page, "Stop trace");
   await openTab(page, "Last messages");
-  await page.getByRole("columnheader", { name: "Sender" }).waitFor();
+  await page.getByRole("row", { name: "Sender" }).waitFor();
   await openTab(page, "State");
   await sees(page.getByRole("tabpanel").locator("pre"), /\w: /);
   await press(page, "Pause for a minute");

@@ -90,8 +90,13 @@ export async function shop(at) {
   const [pod] = await running(at, ns, "web", 3);
   const node = (await at.api("GET", core(ns, `pods/${pod}`))).spec.nodeName;
   const web = "/object/deployments.apps/shop/web";
+  const actor = await until("the scheduler", async () => {
+    const [host] = (await at.api("GET", "/troupe/v1/inspect/actors")).nodes;
+    const found = host.actors?.find(({ name }) => name === "scheduler");
+    return found && `/actors/${host.name}/${found.id}`;
+  });
   return {
-    overview: ["/", "Insufficient cpu"],
+    overview: ["/?ns=shop", "Insufficient cpu"],
     load: ["/load", /\d MiB/],
     pods: ["/list/pods", pod],
     events: ["/list/events?q=report", "FailedScheduling"],
@@ -115,6 +120,7 @@ export async function shop(at) {
     create: ["/create", "Environment variables"],
     components: ["/components", "scheduler active"],
     actors: ["/actors", "scheduler"],
+    actor: [actor, "Recent messages by type"],
     requests: ["/requests", "Slow requests"],
     store: ["/store", "Shard 0"],
     backups: ["/backups", "Cluster and volumes"],

@@ -6,6 +6,7 @@ import { signInWanted, words } from "./api/http";
 import { discover, kindNamed, pathOf } from "./api/kinds";
 import { isAllowed, pods } from "./api/rights";
 import { user, whoAmI } from "./api/user";
+import { ActorPage } from "./pages/actor";
 import { Actors } from "./pages/actors";
 import { Backups } from "./pages/backups";
 import { Components } from "./pages/components";
@@ -17,8 +18,10 @@ import { Load } from "./pages/load";
 import { Missing } from "./pages/missing";
 import { ObjectPage } from "./pages/object";
 import { Overview } from "./pages/overview";
+import { Requests } from "./pages/requests";
 import { SignIn } from "./pages/sign_in";
 import { Store } from "./pages/store";
+import { WaterfallPage } from "./pages/waterfall";
 import { Problem } from "./parts/blocks";
 import { scope } from "./parts/scope";
 import { useTable } from "./parts/use";
@@ -85,7 +88,9 @@ function Page() {
     case "components":
       return <Components />;
     case "actors":
-      return <Actors />;
+      return rest[0] && rest[1]?.match(/^\d+$/) ? <ActorPage node={rest[0]} id={rest[1]} /> : <Actors />;
+    case "requests":
+      return rest[0] ? <WaterfallPage id={rest[0]} /> : <Requests />;
     case "backups":
       return <Backups />;
     case "store":

@@ -22,6 +22,7 @@ export interface Options {
   body?: string;
   type?: string;
   accept?: string;
+  traceparent?: string;
   signal?: AbortSignal;
 }
 
@@ -83,6 +84,7 @@ export function mayBeStarting(): boolean {
 export async function ask(path: string, options: Options = {}): Promise<Response> {
   const headers = new Headers({ Accept: options.accept ?? "application/json" });
   if (bearer()) headers.set("Authorization", `Bearer ${bearer()}`);
+  if (options.traceparent) headers.set("traceparent", options.traceparent);
   if (options.body !== undefined) headers.set("Content-Type", options.type ?? "application/json");
   const answer = await fetch(path, {
     method: options.method ?? "GET",

@@ -52,3 +52,9 @@ export function inspectPath(what: string, query: Query = {}): string {
 export function aboutObject(what: "why" | "follow", { kind, ns, name }: Place): string {
   return inspectPath(what, { object: `${nameOf(kind)}/${name}`, namespace: ns });
 }
+
+export function randomHex(bytes: number): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join(
+    "",
+  );
+}

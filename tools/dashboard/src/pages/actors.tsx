@@ -1,192 +1,137 @@
 import { useRef, useState } from "preact/hooks";
 import { get } from "../api/http";
-import { inspectPath, type OfNodes } from "../api/inspect";
-import { Awaited, Badge, Dialog, Filter, Head, Note, Panel, Problem, Table } from "../parts/blocks";
-import { attempt } from "../parts/notice";
-import { useAllowed, useAnswer } from "../parts/use";
-import { toYaml } from "../parts/yaml_editor";
-import { bytes, duration, figure, latency, t } from "../text";
+import { inspectPath } from "../api/inspect";
+import {
+  conditionOf,
+  groupedRows,
+  handlerNs,
+  queueNs,
+  ratedActors,
+  rowOf,
+  slowestFirst,
+  treeRows,
+  type ActorRow,
+  type NodeSample,
+  type Rated,
+} from "../model/actors";
+import { Awaited, Badge, Filter, Head, Note, Panel } from "../parts/blocks";
+import { CappedTable } from "../parts/capped";
+import { ActorLink, Delay, HostChoice, MissingNodes } from "../parts/inspection";
+import { useAnswer } from "../parts/use";
+import { refine, route } from "../route";
+import { bytes, figure, t } from "../text";
 
-interface Actor {
-  id: number;
-  parent: number;
-  name: string;
-  label?: string;
-  roles?: string[];
-  mailbox: number;
-  handled: number;
-  busyNs: number;
-  ageNs: number;
-  p99Ns: number;
-  restarts: number;
-  paused?: boolean;
-  lastError?: string;
-}
-interface Rated extends Actor {
-  /** Of one thread's time. */
-  busy: number;
-  rate: number;
-  depth: number;
-}
-type Sample = OfNodes<{ memoryBytes: number; actors: Actor[] }>;
+const views = ["grouped", "asTree", "slowestFirst"] as const;
+const columns = ["actor", "messageRate", "queueP99", "handlerP99", "mailbox", "busy", "restarts"] as const;
 
-const rowsMax = 400;
-
-/** Between two samples; of an actor that is in the last alone, over its life. */
-function rated(actors: readonly Actor[], before: readonly Actor[]): Rated[] {
-  const earlier = new Map(before.map((actor) => [actor.id, actor]));
-  return actors.map((actor) => {
-    const last = earlier.get(actor.id);
-    const since = last && last.ageNs < actor.ageNs ? last : { ageNs: 0, busyNs: 0, handled: 0 };
-    const passed = actor.ageNs - since.ageNs || Infinity;
-    return {
-      ...actor,
-      depth: 0,
-      busy: (actor.busyNs - since.busyNs) / passed,
-      rate: (1e9 * (actor.handled - since.handled)) / passed,
-    };
-  });
-}
-
-/** Each actor below the one that has made it. */
-function tree(actors: readonly Rated[]): Rated[] {
-  const below = new Map<number, Rated[]>([[0, []], ...actors.map(({ id }): [number, Rated[]] => [id, []])]);
-  for (const actor of actors) (below.get(actor.parent) ?? below.get(0))?.push(actor);
-  const from = (id: number, depth: number): Rated[] =>
-    (below.get(id) ?? []).flatMap((actor) => [{ ...actor, depth }, ...from(actor.id, depth + 1)]);
-  return from(0, 0);
-}
-
-function Order(props: { action: "pause" | "resume" | "restart"; node: string; id: number; done: () => void }) {
-  const allowed = useAllowed({ verb: "post", path: `/troupe/v1/inspect/${props.action}/${props.id}` });
-  const give = async () => {
-    const order = get(inspectPath(`actors/${props.id}/${props.action}`, { node: props.node }), { method: "POST" });
-    if (await attempt(order, t("done"))) props.done();
-  };
-  return allowed ? <button onClick={() => void give()}>{t(props.action)}</button> : null;
-}
-
-function OneActor({ node, actor, close }: { node: string; actor: Actor; close: () => void }) {
-  const path = inspectPath(`actors/${actor.id}`, { node });
-  const look = async () => {
-    const {
-      actor: now,
-      state,
-      stateError,
-      waiting,
-      asks,
-    } = await get<Record<string, unknown> & { actor: Actor }>(path);
-    return {
-      paused: now.paused,
-      text: await toYaml({ lastError: now.lastError, state: state ?? stateError, waiting, asks }),
-    };
-  };
-  const answer = useAnswer(look, path, 3000);
-  return (
-    <Dialog title={`${actor.label ?? actor.name} · ${node}`} close={close}>
-      {(!answer.value || answer.problem) && <Awaited answer={answer} />}
-      {answer.value && (
-        <>
-          <pre class="code" tabIndex={0}>
-            {answer.value.text}
-          </pre>
-          <div class="bar">
-            <Order action={answer.value.paused ? "resume" : "pause"} node={node} id={actor.id} done={answer.again} />
-            <Order action="restart" node={node} id={actor.id} done={close} />
-          </div>
-        </>
-      )}
-    </Dialog>
-  );
-}
-
-function ActorRow({ actor, open }: { actor: Rated; open: () => void }) {
-  const name = actor.label ?? actor.name;
+function Row({ row, open, toggle }: { row: ActorRow; open: boolean; toggle: () => void }) {
+  const { actor, members, title } = row;
+  const sum = (field: "rate" | "busy" | "mailbox" | "restarts") => members.reduce((all, each) => all + each[field], 0);
+  const longest = (time: (actor: Rated) => number) => members.reduce((most, each) => Math.max(most, time(each)), 0);
+  const condition = conditionOf(members);
   return (
     <tr>
-      <td class="actor" style={{ paddingLeft: `${actor.depth * 1.2 + 1}rem` }}>
-        <button class="link" onClick={open}>
-          {name}
-        </button>{" "}
-        <small>
-          {actor.roles
-            ?.filter((role) => role !== name)
-            .slice(0, 2)
-            .join(", ")}
-        </small>{" "}
-        {actor.paused && <Badge text={t("paused")} tone="busy" />}
+      <td class="actor" style={{ paddingLeft: `${row.depth * 1.2 + 1}rem` }}>
+        {actor ? (
+          <ActorLink node={actor.node} id={actor.id} name={title} />
+        ) : (
+          <button class="plain group" aria-expanded={open} onClick={toggle}>
+            {title || t("olderNodes")}
+          </button>
+        )}{" "}
+        <small>{actor ? actor.node : `×${members.length}`}</small>{" "}
+        {condition && <Badge text={t(condition)} tone="busy" />}
       </td>
-      <td class={actor.mailbox > 100 ? "tone bad" : actor.mailbox ? "" : "faint"}>{actor.mailbox}</td>
-      <td>{actor.rate >= 0.05 && figure(actor.rate)}</td>
+      <td>{sum("rate") >= 0.05 && figure(sum("rate"))}</td>
       <td>
-        <progress value={actor.busy} max={1} aria-hidden="true" />{" "}
-        {actor.busy >= 0.0005 && `${figure(100 * actor.busy)} %`}
+        <Delay ns={longest(queueNs)} />
       </td>
-      <td>{actor.p99Ns > 0 && latency(actor.p99Ns / 1e9)}</td>
-      <td class="tone bad" title={actor.lastError}>
-        {actor.restarts || ""}
+      <td>
+        <Delay ns={longest(handlerNs)} />
       </td>
-      <td>{duration(actor.ageNs / 1e9)}</td>
+      <td class={sum("mailbox") > 100 ? "tone bad" : sum("mailbox") ? "" : "faint"}>{sum("mailbox")}</td>
+      <td>
+        <progress value={sum("busy")} max={1} aria-hidden="true" />{" "}
+        {sum("busy") >= 0.0005 && `${figure(100 * sum("busy"))} %`}
+      </td>
+      <td class="tone bad" title={actor?.lastError}>
+        {sum("restarts") || ""}
+      </td>
     </tr>
   );
 }
 
+function Rows(props: { actors: Rated[]; view: (typeof views)[number]; startsOpen: (key: string) => boolean }) {
+  const { actors, view } = props;
+  const [chosen, setChosen] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const isOpen = (key: string) => chosen.get(key) ?? props.startsOpen(key);
+  if (!actors.length) return <Note>{t("nothingFound")}</Note>;
+  const rows = {
+    grouped: () => groupedRows(actors, isOpen),
+    asTree: () => treeRows(actors),
+    slowestFirst: () => slowestFirst(actors).map((actor) => rowOf(actor)),
+  }[view]();
+  return (
+    <CappedTable most={view === "slowestFirst" ? 25 : 200} columns={columns.map((key) => t(key))}>
+      {rows.map((row) => (
+        <Row
+          key={row.key}
+          row={row}
+          open={isOpen(row.key)}
+          toggle={() => setChosen(new Map(chosen).set(row.key, !isOpen(row.key)))}
+        />
+      ))}
+    </CappedTable>
+  );
+}
+
 export function Actors() {
-  const last = useRef<Sample>();
-  const look = async () => {
-    const before = last.current;
-    last.current = await get<Sample>(inspectPath("actors"));
-    return last.current.nodes.map((node) => ({
-      ...node,
-      actors: rated(node.actors ?? [], before?.nodes.find(({ name }) => name === node.name)?.actors ?? []),
-    }));
+  const last = useRef<Rated[]>([]);
+  const read = async () => {
+    const { nodes } = await get<{ nodes: NodeSample[] }>(inspectPath("actors"));
+    last.current = ratedActors(nodes, last.current);
+    return { nodes, actors: last.current };
   };
-  const answer = useAnswer(look, "actors", 2000);
-  const [filter, setFilter] = useState("");
-  const [order, setOrder] = useState<"asTree" | "byLoad">("asTree");
-  const [opened, setOpened] = useState<{ node: string; actor: Actor }>();
+  const answer = useAnswer(read, "actors", 2000);
+  const { nodes = [], actors = [] } = answer.value ?? {};
+  const { host = "", component = "", q = "", view: wanted } = Object.fromEntries(route.value.query);
+  const view = views.find((each) => each === wanted) ?? "grouped";
+  const found = actors.filter(
+    (actor) =>
+      (!host || actor.node === host) &&
+      (!component || !actor.component || actor.component === component) &&
+      [actor.node, actor.name, actor.label, actor.roles].join(" ").toLowerCase().includes(q.toLowerCase()),
+  );
+  const memory = nodes.reduce((sum, node) => sum + (!host || node.name === host ? (node.memoryBytes ?? 0) : 0), 0);
   return (
     <div class="page">
       <Head title={t("actors")} hint={t("actorsHint")}>
         <div class="choice">
-          {(["asTree", "byLoad"] as const).map((each) => (
-            <button key={each} aria-pressed={each === order} onClick={() => setOrder(each)}>
+          {views.map((each) => (
+            <button key={each} aria-pressed={each === view} onClick={() => refine({ view: each })}>
               {t(each)}
             </button>
           ))}
         </div>
-        <Filter value={filter} change={setFilter} />
+        <HostChoice nodes={nodes} value={host} change={(name) => refine({ host: name })} />
+        <Filter value={q} change={(text) => refine({ q: text })} />
+        {component && <button onClick={() => refine({ component: "" })}>{t("allComponents")}</button>}
       </Head>
       {(!answer.value || answer.problem) && <Awaited answer={answer} />}
-      {answer.value?.map(({ name, error, memoryBytes, actors }) => {
-        const found = actors.filter((a) =>
-          [name, a.name, a.label, a.roles].join(" ").toLowerCase().includes(filter.toLowerCase()),
-        );
-        const rows = order === "asTree" ? tree(found) : found.sort((a, b) => b.mailbox - a.mailbox || b.busy - a.busy);
-        return (
-          <Panel
-            key={name}
-            title={name}
-            aside={!error && <span class="faint">{t("actorsOfNode", actors.length, bytes(memoryBytes ?? 0))}</span>}
-          >
-            {error ? (
-              <Problem text={error} />
-            ) : (
-              <Table
-                columns={(["actor", "mailbox", "messageRate", "busy", "handlerP99", "restarts", "age"] as const).map(
-                  (key) => t(key),
-                )}
-              >
-                {rows.slice(0, rowsMax).map((actor) => (
-                  <ActorRow key={actor.id} actor={actor} open={() => setOpened({ node: name, actor })} />
-                ))}
-              </Table>
-            )}
-            {rows.length > rowsMax && <Note>{t("more", rows.length - rowsMax)}</Note>}
-          </Panel>
-        );
-      })}
-      {opened && <OneActor {...opened} close={() => setOpened(undefined)} />}
+      <MissingNodes nodes={nodes} />
+      {answer.value && (
+        <Panel
+          title={host || t("allHosts")}
+          aside={!component && !q && <span class="faint">{t("actorsOfNode", found.length, bytes(memory))}</span>}
+        >
+          <Rows
+            key={`${view} ${q}`}
+            actors={found}
+            view={view}
+            startsOpen={(key) => q !== "" || (key !== "" && key === component)}
+          />
+        </Panel>
+      )}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 import { useRef, useState } from "preact/hooks";
-import { send, words } from "../api/http";
+import { get, words } from "../api/http";
+import { randomHex } from "../api/inspect";
 import { kindNamed, kindOf, pathOf } from "../api/kinds";
 import { writeOptions, type Thing } from "../api/objects";
 import { Head, Problem } from "../parts/blocks";
@@ -8,20 +9,22 @@ import { tell } from "../parts/notice";
 import { scope } from "../parts/scope";
 import { Kept, Tabs } from "../parts/tabs";
 import { toYaml, YamlEditor } from "../parts/yaml_editor";
-import { go, objectLink, route } from "../route";
+import { go, link, objectLink, route } from "../route";
 import { t } from "../text";
 
 const fileBytesMax = 3 << 20;
 
-/** Makes an object; the address of its page. */
-async function create(thing: Partial<Thing>, dryRun: boolean): Promise<string> {
+/** Creates an object. Returns the URL of its page, or of the waterfall if there is a trace ID. */
+async function create(thing: Partial<Thing>, dryRun: boolean, traceId: string): Promise<string> {
   if (!thing.apiVersion || !thing.kind) throw new Error(t("noKind"));
   const known = kindOf(thing.apiVersion, thing.kind);
   if (!known) throw new Error(`no matches for kind "${thing.kind}" in version "${thing.apiVersion}"`);
   const kind = { ...known, version: thing.apiVersion.slice(thing.apiVersion.indexOf("/") + 1) };
   const ns = kind.namespaced ? (thing.metadata?.namespace ?? (scope.value || "default")) : "";
-  const made = await send<Thing>("POST", pathOf(kind, ns) + writeOptions(dryRun), thing);
-  return objectLink(kind, ns, made.metadata.name);
+  const traceparent = traceId && !dryRun ? `00-${traceId}-${randomHex(8)}-01` : "";
+  const options = { method: "POST", body: JSON.stringify(thing), traceparent };
+  const made = await get<Thing>(pathOf(kind, ns) + writeOptions(dryRun), options);
+  return traceId ? link(["requests", traceId]) : objectLink(kind, ns, made.metadata.name);
 }
 
 /** A deployment, and a service if the form names a port. */
@@ -55,15 +58,15 @@ function applicationOf(form: HTMLFormElement): Thing[] {
   return [{ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }, ...(port ? [service] : [])];
 }
 
-function Form({ edit }: { edit: (text: string) => void }) {
+function Form({ edit, traceId }: { traceId: string; edit: (text: string) => void }) {
   const [problem, setProblem] = useState("");
   const [busy, setBusy] = useState(false);
   const run = async (things: Thing[]) => {
     setBusy(true);
     try {
       // So that no deployment is left without its service.
-      await Promise.all(things.map((thing) => create(thing, true)));
-      const [page = ""] = await Promise.all(things.map((thing) => create(thing, false)));
+      await Promise.all(things.map((thing) => create(thing, true, traceId)));
+      const [page = ""] = await Promise.all(things.map((thing) => create(thing, false, traceId)));
       tell(t("created", things.length));
       go(page);
     } catch (e) {
@@ -147,6 +150,8 @@ function skeletonOf(type: string): string {
 
 export function Create() {
   const type = route.value.query.get("type") ?? "";
+  const [newTraceId] = useState(() => randomHex(16));
+  const traceId = route.value.query.has("trace") ? newTraceId : "";
   const draftKey = `create ${type}`;
   const text = drafts.value[draftKey]?.text ?? skeletonOf(type);
   const setText = (edited: string) => setDraft(draftKey, edited === skeletonOf(type) ? undefined : { text: edited });
@@ -157,7 +162,7 @@ export function Create() {
     for (const each of thing.kind === "List" ? (thing["items"] as Thing[]) : [thing]) {
       const key = JSON.stringify(each);
       if (made.has(key)) continue;
-      const page = await create(each, dryRun);
+      const page = await create(each, dryRun, traceId);
       if (!dryRun) made.set(key, page);
     }
   };
@@ -178,10 +183,10 @@ export function Create() {
   };
   return (
     <div class="page fill">
-      <Head title={t("create")} hint={t(tab === "fromForm" ? "formHint" : "createHint")} />
+      <Head title={t(traceId ? "createAndTrace" : "create")} hint={t(tab === "fromForm" ? "formHint" : "createHint")} />
       <Tabs all={["fromForm", "fromYaml"]} open={tab} choose={setTab}>
         <Kept shown={tab === "fromForm"}>
-          <Form edit={edit} />
+          <Form traceId={traceId} edit={edit} />
         </Kept>
         <Kept shown={tab === "fromYaml"}>
           <YamlEditor

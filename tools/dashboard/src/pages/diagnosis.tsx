@@ -4,7 +4,8 @@ import { aboutObject, byCause, inspectPath, type Coverage, type Reason, type Sca
 import { kindNamed, kinds } from "../api/kinds";
 import type { Place, Thing } from "../api/objects";
 import { conciseCause, parseObject } from "../model/causes";
-import { Badge, Note, Panel, Problem, Table } from "../parts/blocks";
+import { Badge, Note, Panel, Problem } from "../parts/blocks";
+import { CappedTable, useCapped } from "../parts/capped";
 import { useAnswer } from "../parts/use";
 import { objectLink } from "../route";
 import { t } from "../text";
@@ -93,6 +94,20 @@ export function ObjectDiagnosis({ place, thing }: { place: Place; thing: Thing }
   );
 }
 
+function Affected({ objects, ns }: { objects: string[]; ns: string | undefined }) {
+  const [shown, more] = useCapped(objects, 3);
+  return (
+    <>
+      {shown.map((object) => (
+        <div key={object}>
+          <ObjectLink object={object} ns={ns} />
+        </div>
+      ))}
+      {more}
+    </>
+  );
+}
+
 /** All problems of a namespace, or of the cluster if `ns` is empty. `fallback` is shown if there is no diagnosis. */
 export function ProblemList({ ns, fallback }: { ns: string; fallback: ComponentChildren }) {
   const path = inspectPath("why", ns ? { namespace: ns } : { allNamespaces: "true" });
@@ -108,23 +123,19 @@ export function ProblemList({ ns, fallback }: { ns: string; fallback: ComponentC
   return (
     <Panel title={problems.length ? `${t("troubles")} (${problems.length})` : t("troubles")}>
       {problems.length ? (
-        <Table columns={[t("affected"), t("why")]}>
+        <CappedTable most={5} columns={[t("affected"), t("why")]}>
           {problems.map((each, at) => (
             <tr key={at} class="stacking">
               <td>
                 {each.namespace !== ns && <small>{each.namespace}</small>}
-                {each.affected.map((object) => (
-                  <div key={object}>
-                    <ObjectLink object={object} ns={ns || each.namespace} />
-                  </div>
-                ))}
+                <Affected objects={each.affected} ns={ns || each.namespace} />
               </td>
               <td class="prose">
                 <Explanation of={each} withFix />
               </td>
             </tr>
           ))}
-        </Table>
+        </CappedTable>
       ) : (
         <Note>
           <Badge text={t(healthy ? "noTroubles" : "partlyChecked")} tone={healthy ? "good" : "busy"} />

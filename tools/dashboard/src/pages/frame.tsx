@@ -108,9 +108,9 @@ function Menu() {
           </Group>
         ))}
         <Group name="inside" open>
-          {(["components", "actors", "store", "backups", "faults"] as const).map((each) => (
+          {(["components", "actors", "requests", "store", "backups", "faults"] as const).map((each) => (
             <Entry key={each} to={[each]} here={page === each}>
-              {t(each)}
+              {t(each === "requests" ? "apiRequests" : each)}
             </Entry>
           ))}
         </Group>

@@ -1,6 +1,7 @@
 import { get } from "../api/http";
 import { inspectPath, type OfNodes } from "../api/inspect";
-import { Badge, Panel, Problem, Table } from "../parts/blocks";
+import { Badge, Panel, Problem } from "../parts/blocks";
+import { CappedTable, useCapped } from "../parts/capped";
 import { useAnswer } from "../parts/use";
 import { duration, t } from "../text";
 
@@ -25,20 +26,25 @@ export function useHealth(): Health {
   const { value, problem, code } = useAnswer(read, "problems", 15_000);
   const nodes = value?.nodes ?? [];
   const problems = nodes.flatMap((node) => (node.problems ?? []).map((each) => ({ ...each, node: node.name })));
+  // The list is capped, so ongoing errors come first.
+  const urgency = ({ ongoing, severity }: HealthProblem) => 2 * Number(ongoing) + Number(severity === "error");
+  problems.sort((a, b) => urgency(b) - urgency(a));
   const errors = nodes.flatMap(({ name, error }) => (error ? [`${name}: ${error}`] : []));
   if (problem && code !== 403) errors.push(problem);
   return { problems, errors };
 }
 
 export function HealthProblems({ health: { problems, errors } }: { health: Health }) {
+  const [firstErrors, moreErrors] = useCapped(errors, 3);
   if (!problems.length && !errors.length) return null;
   return (
     <Panel title={t("healthProblems")}>
-      {errors.map((error) => (
+      {firstErrors.map((error) => (
         <Problem key={error} text={t("healthNotChecked", error)} />
       ))}
+      {moreErrors}
       {problems.length > 0 && (
-        <Table columns={[t("node"), t("reason"), t("age"), t("why")]}>
+        <CappedTable most={5} columns={[t("node"), t("reason"), t("age"), t("why")]}>
           {problems.map((each, index) => (
             <tr key={index} class="stacking">
               <td>{each.node}</td>
@@ -53,7 +59,7 @@ export function HealthProblems({ health: { problems, errors } }: { health: Healt
               </td>
             </tr>
           ))}
-        </Table>
+        </CappedTable>
       )}
     </Panel>
   );

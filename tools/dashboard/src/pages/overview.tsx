@@ -2,7 +2,8 @@ import { get } from "../api/http";
 import { kindNamed, pathOf, type Kind } from "../api/kinds";
 import type { LiveTable, Row } from "../api/live";
 import { workloadOf } from "../model/causes";
-import { Age, Badge, Head, Panel, Table } from "../parts/blocks";
+import { Age, Badge, Head, Panel } from "../parts/blocks";
+import { CappedTable } from "../parts/capped";
 import { now } from "../parts/clock";
 import { Events } from "../parts/events";
 import { scope, ScopeChoice } from "../parts/scope";
@@ -11,6 +12,7 @@ import { toneOf, toneOfShare } from "../parts/tone";
 import { useAnswer, useObjects, useTable } from "../parts/use";
 import { link, objectLink } from "../route";
 import { bytes, figure, quantity, t } from "../text";
+import { ClusterMap } from "./cluster_map";
 import { ProblemList } from "./diagnosis";
 import { HealthProblems, useHealth } from "./health";
 import { LoadInBrief } from "./load";
@@ -138,11 +140,11 @@ function NotReady({ among }: { among: Watched[] }) {
   const lasting = overdue.filter(({ row }) => !row.owner || !listed.has(`${row.ns}/${workloadOf(row.owner)}`));
   if (!lasting.length) return null;
   return (
-    <Table columns={[t("object"), t("state"), t("age")]}>
+    <CappedTable most={5} columns={[t("object"), t("state"), t("age")]}>
       {lasting.map((each) => (
         <Trouble key={each.row.uid} {...each} />
       ))}
-    </Table>
+    </CappedTable>
   );
 }
 
@@ -167,6 +169,7 @@ export function Overview() {
           </a>
         </div>
       )}
+      <ClusterMap />
       <div class="cards">
         <Count of={nodes} />
         <Count of={deployments} />

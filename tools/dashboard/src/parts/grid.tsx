@@ -18,6 +18,8 @@ const controlsWidth = 10;
 interface Shown {
   name: string;
   at: number;
+  /** Whether the cell has the namespace above its text. */
+  withNamespace?: boolean;
 }
 
 const collator = new Intl.Collator(undefined, { numeric: true });
@@ -65,7 +67,8 @@ function widthOf(column: Shown, rows: readonly Row[]): number {
 }
 
 /** Other columns give up their padding before the name is cut off. */
-function minWidthOf({ at, width }: Shown & { width: number }): number {
+function minWidthOf({ at, width, withNamespace }: Shown & { width: number }): number {
+  if (withNamespace) return least;
   return Math.min(at === 0 ? width : Math.max(width - (width > 10 ? 3 : 2), 5), least);
 }
 
@@ -116,6 +119,7 @@ function GridRow(props: { row: Row; index: number; shown: Shown[]; template: str
           const cell = <Cell row={row} column={column} />;
           return (
             <span role="cell" key={column.at} title={textIn(row, column)}>
+              {column.withNamespace && <small>{row.ns}</small>}
               {column.at === 0 ? <a href={to}>{cell}</a> : cell}
             </span>
           );
@@ -176,13 +180,17 @@ export function Grid(
 
   const shown = useMemo(() => {
     const all = props.columns.map(({ name, priority }, at) => ({ name, at, priority }));
-    // On a narrow screen the state is worth more than the namespace.
+    // On a narrow screen the namespace is shown above the name. Its column moves to the end, for sorting.
     if (props.withNamespace && all.length)
       all.splice(size.width < 600 ? all.length : 1, 0, { name: "Namespace", at: namespaceAt, priority: 0 });
-    // It is also the column that must be visible without scrolling.
+    // The status must also be visible without scrolling.
     const status = all.findIndex(({ name }) => name === "Status");
     if (size.width < 600 && status > 1) all.splice(1, 0, ...all.splice(status, 1));
-    const measured = all.map((column) => ({ ...column, width: widthOf(column, props.rows) }));
+    const measured = all.map((column) => ({
+      ...column,
+      width: widthOf(column, props.rows),
+      withNamespace: props.withNamespace && size.width < 600 && column.at === 0,
+    }));
     // Columns of `kubectl get -o wide` come as far as there is room, and only if they say something.
     let room =
       size.width / 8.5 -

@@ -47,7 +47,16 @@ function optionsOf({ curves, format, height, inBytes }: Props, width: number): u
     height,
     padding: [10, 22, 0, 0],
     cursor: { y: false, drag: { x: false, y: false } },
-    scales: { y: { range: (_, __, most) => [0, most > 0 ? most * 1.15 : 1] } },
+    scales: {
+      // Without a minimum, the axis of a single point would span years.
+      x: {
+        range: (plot) => {
+          const last = plot.data[0].at(-1) ?? 0;
+          return [Math.min(plot.data[0][0] ?? 0, last - 30), last];
+        },
+      },
+      y: { range: (_, __, most) => [0, most > 0 ? most * 1.15 : 1] },
+    },
     axes: [
       {
         ...axis,

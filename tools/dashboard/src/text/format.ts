@@ -16,6 +16,10 @@ export function latency(seconds: number): string {
   return seconds >= 1 ? `${figure(seconds)} s` : `${figure(seconds * 1000)} ms`;
 }
 
+export function nanoseconds(ns: number): string {
+  return ns < 1e6 ? `${figure(ns / 1000)} µs` : latency(ns / 1e9);
+}
+
 /** "5m", "3d4h": as kubectl writes it. */
 export function duration(seconds: number): string {
   const s = Math.max(0, Math.floor(seconds));
