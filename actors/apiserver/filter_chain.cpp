@@ -190,8 +190,8 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
 void filter_chain::route(const http_exchange_ptr& x, http_call&& c) {
   const bool lacks_settings = env_.config().lacks_settings;
   if (lacks_settings && c.path.is_resource && !can_repair_settings(c.what))
-    return respond_error(
-        *x, api::service_unavailable("this API server lacks the cluster's settings; run 'troupe doctor'"));
+    return respond_error(*x,
+                         api::service_unavailable("this API server lacks the cluster's settings; run 'troupe doctor'"));
   const auto types = env_.types();
   if (const auto* group = remote_group_of(*types, c)) return remote_.proxy(*group, std::move(c), *x);
   const auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);

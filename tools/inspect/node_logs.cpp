@@ -53,8 +53,10 @@ void print_log_batch(const node_log_reader::batch& batch, const std::string& for
   if (is_document(format) && !follow) return print_documents(batch.lines, format);
   for (const auto& line : batch.lines) {
     if (format == "yaml") fmt::print("---\n");
-    if (format == "table") fmt::print("{}\n", policies::inspection::node_log_text(line));
-    else print_document(line, format);
+    if (format == "table")
+      fmt::print("{}\n", policies::inspection::node_log_text(line));
+    else
+      print_document(line, format);
   }
   if (std::fflush(stdout) != 0) throw command_error("cannot write to standard output");
 }

@@ -42,8 +42,10 @@ void print_waterfall(const api::json::object& waterfall, const inspect_settings&
 
 int show_recent_requests(const inspect_settings& s) {
   const auto response = tracing_response(unwrap(open_inspector(s))->get("/troupe/v1/inspect/requests"), s);
-  if (s.where.format == "table") fmt::print("{}", policies::inspection::recent_requests_text(response, s.all));
-  else print_document(response, s.where.format);
+  if (s.where.format == "table")
+    fmt::print("{}", policies::inspection::recent_requests_text(response, s.all));
+  else
+    print_document(response, s.where.format);
   return 0;
 }
 
@@ -61,8 +63,10 @@ int show_recorded_trace(const inspect_settings& s, const std::string& id) {
 /// Unlike other commands, this one does not prefer the local node, because that would redirect the traced command.
 server_options traced_server(const cluster_choice& where) {
   server_options out{.context = where.context};
-  if (!where.kubeconfig.empty() || !where.data_dir.empty()) out.kubeconfig = kubeconfig_of(where);
-  else if (kubectl::environment("KUBECONFIG").empty()) out.last_resort = local_data_dir() + "/kubeconfig";
+  if (!where.kubeconfig.empty() || !where.data_dir.empty())
+    out.kubeconfig = kubeconfig_of(where);
+  else if (kubectl::environment("KUBECONFIG").empty())
+    out.last_resort = local_data_dir() + "/kubeconfig";
   return out;
 }
 
@@ -84,8 +88,8 @@ std::string write_trace_overlay(const server_options& from, const endpoint& serv
   auto cluster = config["clusters"].item_with("name", name).value();
   if (!cluster.is_object()) throw command_error("tracing a command requires a kubeconfig: set one with --kubeconfig");
   const auto url = kubectl::view(cluster)["cluster.server"].text();
-  kubectl::place(cluster, "cluster.server") = fmt::format(
-      "{}{}/troupe/trace/{}", kubectl::has(url, "://") ? "" : "https://", text::trim(url, "/"), id);
+  kubectl::place(cluster, "cluster.server") =
+      fmt::format("{}{}/troupe/trace/{}", kubectl::has(url, "://") ? "" : "https://", text::trim(url, "/"), id);
   api::json::object overlay{{"apiVersion", "v1"}, {"kind", "Config"}, {"current-context", server.context}};
   overlay["clusters"].emplace_array().push_back(std::move(cluster));
   kubectl::write_file(file, api::json::serialize(overlay));

@@ -63,9 +63,11 @@ json::object report_spans(inspector_state& state, const json::object& parameters
   if (!batch.spans.empty()) {
     auto samples = state.local().sample(true).actors;
     std::map<std::uint64_t, std::string> names; // An actor that has exited has no entry, and is shown by its kind.
-    for (const auto& each : samples) names.emplace(each.id, each.label);
+    for (const auto& each : samples)
+      names.emplace(each.id, each.label);
     blocked = describe_blocked_actors(std::move(samples));
-    for (const auto& span : batch.spans) spans.push_back(policies::inspection::encode_span(span, names[span.actor]));
+    for (const auto& span : batch.spans)
+      spans.push_back(policies::inspection::encode_span(span, names[span.actor]));
   }
   return {{"nowNs", now}, {"dropped", dropped}, {"spans", std::move(spans)}, {"blockedActors", std::move(blocked)}};
 }

@@ -11,6 +11,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 #include <utility>
 
 namespace troupe::actors {
@@ -146,6 +147,8 @@ void probe::note_enqueued(std::int64_t now_ns) noexcept {
 }
 
 void probe::begin(const handled_message& message) noexcept {
+  thread_local const int thread_id = ::gettid();
+  running_thread.store(thread_id, std::memory_order_relaxed);
   running_type.store(message.type, std::memory_order_release);
   running_since_ns.store(message.started_ns, std::memory_order_release);
 }

@@ -46,6 +46,7 @@ struct probe {
   std::shared_ptr<vital_record> vitals; ///< from the start of the actor on
   std::atomic<std::int64_t> running_since_ns{0}; ///< 0 between handlers
   std::atomic<const char*> running_type{""};
+  std::atomic<int> running_thread{0};       ///< The kernel's ID of the thread that ran the latest handler
   std::atomic<std::int64_t> filled_ns{0};   ///< When a message last entered an empty mailbox
   std::atomic<std::int64_t> advanced_ns{0}; ///< When the last finished handler started
   std::int64_t held_ns = 0;                 ///< How long `slow` has held the next message. Only the actor uses it.

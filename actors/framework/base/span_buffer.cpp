@@ -107,9 +107,8 @@ struct span_buffer::tables {
 
   bool evict_below(trace_rank rank, std::int64_t now) {
     const auto order = [now](const buffered_trace& trace) { return std::pair(trace.rank_at(now), trace.until_ns); };
-    const auto victim = std::min_element(traces.begin(), traces.end(), [&](const auto& a, const auto& b) {
-      return order(a.second) < order(b.second);
-    });
+    const auto victim = std::min_element(
+        traces.begin(), traces.end(), [&](const auto& a, const auto& b) { return order(a.second) < order(b.second); });
     if (victim == traces.end() || victim->second.rank_at(now) >= rank) return false;
     if (now < victim->second.until_ns) ++totals.dropped_traces;
     remove(victim);

@@ -15,8 +15,8 @@ public:
   stamped_mail(caf::strong_actor_ptr from, caf::message_id id, caf::message body)
       : caf::mailbox_element(std::move(from), id, {}), body_(std::move(body)) {}
   explicit stamped_mail(caf::mailbox_element_ptr inner)
-      : caf::mailbox_element(std::move(inner->sender), inner->mid, std::move(inner->stages)),
-        inner_(std::move(inner)) {}
+      : caf::mailbox_element(std::move(inner->sender), inner->mid, std::move(inner->stages)), inner_(std::move(inner)) {
+  }
 
   caf::type_erased_tuple& content() override {
     if (inner_) return inner_->content();

@@ -82,7 +82,7 @@ public:
   pod_parent_actor kubelet;
   object_handle pod; ///< The newest known version.
   policies::node::pod_record record;
-  tracing::context trace; ///< Empty once the pod is ready or has finished.
+  tracing::context trace;                   ///< Empty once the pod is ready or has finished.
   policies::offline::checkpoint checkpoint; ///< Stays empty unless `saves_checkpoints`.
   api::time_point seen_since{};             ///< When this actor started, by `steady_now`.
   std::int64_t first_user = 0;              ///< The host's user that is root in the pod.

@@ -98,7 +98,7 @@ void raft_tracer::sending(std::uint64_t receiver, const raft::envelope& message)
 }
 
 void raft_tracer::send_entries(std::uint64_t key, raft::log_index& reported, raft::log_index upto,
-                               tracing::context traced_entry::*stage) {
+                               tracing::context traced_entry::* stage) {
   for (auto at = entries_.upper_bound(reported); at != entries_.end() && at->first <= upto; ++at)
     spans_->add_cause(key, record(at->second.*stage, "raft send"));
   reported = std::max(reported, upto);

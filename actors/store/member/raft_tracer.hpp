@@ -58,7 +58,7 @@ private:
   void add_entry(raft::entry_id id, const tracing::context& cause);
   void add_read(const traced_read& added);
   void send_entries(std::uint64_t key, raft::log_index& reported, raft::log_index upto,
-                    tracing::context traced_entry::*stage);
+                    tracing::context traced_entry::* stage);
   void send_reads(std::uint64_t key, const raft::envelope& message);
   void receive_reads(const raft::envelope& message, const cause_list& causes);
   template <class Cause> void commit(Cause cause_for);

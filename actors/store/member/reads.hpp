@@ -32,7 +32,7 @@ private:
     asker caller;
     shared<mvcc::range_request> request; ///< Null if the caller wants only the revision.
     std::chrono::nanoseconds since;
-    bool is_remote_page = false; ///< The response must fit into a frame of a link.
+    bool is_remote_page = false;                       ///< The response must fit into a frame of a link.
     tracing::category wait = tracing::category::queue; ///< What delays the entries that it waits for
   };
   struct index_request {

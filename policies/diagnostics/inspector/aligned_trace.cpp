@@ -53,12 +53,16 @@ private:
 aligned_span decode_span(const api::json::array& encoded) {
   span_fields fields(encoded);
   aligned_span out;
-  for (auto* id : {&out.id, &out.parent, &out.actor}) *id = static_cast<std::uint64_t>(fields.number());
-  for (auto* label : {&out.actor_kind, &out.actor_name, &out.name, &out.detail}) *label = fields.label();
+  for (auto* id : {&out.id, &out.parent, &out.actor})
+    *id = static_cast<std::uint64_t>(fields.number());
+  for (auto* label : {&out.actor_kind, &out.actor_name, &out.name, &out.detail})
+    *label = fields.label();
   for (auto* time : {&out.caused_ns, &out.arrived_ns, &out.queued_ns, &out.start_ns, &out.end_ns})
     *time = fields.number();
-  for (auto* category : {&out.wait, &out.work}) *category = fields.category();
-  for (auto* flag : {&out.milestone, &out.failed}) *flag = fields.number() != 0;
+  for (auto* category : {&out.wait, &out.work})
+    *category = fields.category();
+  for (auto* flag : {&out.milestone, &out.failed})
+    *flag = fields.number() != 0;
   if (out.actor_name.empty()) out.actor_name = out.actor_kind;
   return out;
 }
@@ -103,12 +107,15 @@ clock_bounds read_span_report(const api::json::value& report, std::size_t clock,
 /// Orders the spans with parents first. Leaves out repeated IDs, and spans that descend from a cycle.
 std::vector<reported_span> link_to_parents(std::vector<reported_span> spans) {
   std::map<std::uint64_t, std::size_t> by_id;
-  for (std::size_t i = 0; i < spans.size(); ++i) by_id.emplace(spans[i].span.id, i);
+  for (std::size_t i = 0; i < spans.size(); ++i)
+    by_id.emplace(spans[i].span.id, i);
   std::multimap<std::uint64_t, std::size_t> children;
   std::vector<reported_span> out;
   for (const auto& [id, index] : by_id) {
-    if (by_id.contains(spans[index].span.parent)) children.emplace(spans[index].span.parent, index);
-    else out.push_back(std::move(spans[index]));
+    if (by_id.contains(spans[index].span.parent))
+      children.emplace(spans[index].span.parent, index);
+    else
+      out.push_back(std::move(spans[index]));
   }
   for (std::size_t parent = 0; parent < out.size(); ++parent)
     for (auto [child, end] = children.equal_range(out[parent].span.id); child != end; ++child)
@@ -160,13 +167,17 @@ std::string trace_label(std::string_view input) {
 
 api::json::array encode_span(const tracing::span& span, std::string_view actor_name) {
   api::json::array out;
-  for (const auto id : {span.id, span.parent, span.actor}) out.emplace_back(static_cast<std::int64_t>(id));
+  for (const auto id : {span.id, span.parent, span.actor})
+    out.emplace_back(static_cast<std::int64_t>(id));
   const std::string_view labels[] = {span.actor_kind, actor_name, span.name, span.detail};
-  for (const auto label : labels) out.emplace_back(label);
+  for (const auto label : labels)
+    out.emplace_back(label);
   for (const auto time : {span.caused_ns, span.arrived_ns, span.queued_ns, span.start_ns, span.end_ns})
     out.emplace_back(time);
-  for (const auto category : {span.wait, span.work}) out.emplace_back(static_cast<int>(category));
-  for (const bool flag : {span.milestone, span.failed}) out.emplace_back(flag ? 1 : 0);
+  for (const auto category : {span.wait, span.work})
+    out.emplace_back(static_cast<int>(category));
+  for (const bool flag : {span.milestone, span.failed})
+    out.emplace_back(flag ? 1 : 0);
   return out;
 }
 
@@ -175,7 +186,8 @@ aligned_trace align_trace(tracing::trace_id id, const api::json::array& reports)
   std::vector<reported_span> reported;
   std::vector<clock_bounds> clocks;
   clocks.reserve(reports.size());
-  for (const auto& report : reports) clocks.push_back(read_span_report(report, clocks.size(), out, reported));
+  for (const auto& report : reports)
+    clocks.push_back(read_span_report(report, clocks.size(), out, reported));
   const auto count = reported.size();
   auto linked = link_to_parents(std::move(reported));
   if (linked.size() < count)

@@ -68,8 +68,10 @@ std::vector<std::string> requests_without_response(const aligned_trace& trace) {
   std::vector<std::string> out;
   for (const auto request : requests) {
     const auto response = responses.lower_bound(request);
-    if (response != responses.end() && response->starts_with(request)) responses.erase(response);
-    else out.push_back(fmt::format("the request \"{}\" has no response", request));
+    if (response != responses.end() && response->starts_with(request))
+      responses.erase(response);
+    else
+      out.push_back(fmt::format("the request \"{}\" has no response", request));
   }
   return out;
 }

@@ -84,8 +84,10 @@ api::json::object waterfall_row(step_group steps, std::int64_t origin, bool crit
   for (const auto& step : steps) {
     for (const auto& interval : step.intervals) {
       const auto same = std::ranges::find(sums, interval.category, &trace_interval::category);
-      if (same == sums.end()) sums.push_back(interval);
-      else same->duration_ns += interval.duration_ns;
+      if (same == sums.end())
+        sums.push_back(interval);
+      else
+        same->duration_ns += interval.duration_ns;
     }
     if (!step.span) continue;
     ++spans;
@@ -110,7 +112,8 @@ api::json::object waterfall_row(step_group steps, std::int64_t origin, bool crit
 
 api::json::array waterfall_rows(const aligned_trace& trace, step_group steps, bool all) {
   std::set<const aligned_span*> critical;
-  for (const auto& step : steps) critical.insert(step.span);
+  for (const auto& step : steps)
+    critical.insert(step.span);
   std::vector<trace_step> beside;
   for (const auto& span : trace.spans)
     if (!critical.contains(&span)) beside.push_back(step_until(span, span.end_ns));
@@ -121,7 +124,8 @@ api::json::array waterfall_rows(const aligned_trace& trace, step_group steps, bo
   for (const auto& step : beside)
     by_start.emplace(step.start_ns, waterfall_row(step_group(&step, 1), steps.front().start_ns, false));
   api::json::array out;
-  for (auto& [start, row] : by_start) out.push_back(std::move(row));
+  for (auto& [start, row] : by_start)
+    out.push_back(std::move(row));
   return out;
 }
 
@@ -151,15 +155,18 @@ api::json::array largest_contributors(const aligned_trace& trace, step_group ste
   const auto duration = [](const time_contributor& each) { return each.total.duration_ns; };
   std::vector<time_contributor> parts, sums;
   for (const auto& step : steps)
-    for (const auto interval : step.intervals) parts.push_back(contributor_of(trace, step, interval));
+    for (const auto interval : step.intervals)
+      parts.push_back(contributor_of(trace, step, interval));
   std::ranges::stable_sort(parts, std::greater(), duration);
   std::map<std::tuple<std::string, std::string, tracing::category, std::string>, std::size_t> indexes;
   for (const auto& part : parts) {
     const auto call = part.total.category == tracing::category::outside ? part.detail : std::string();
     const auto [known, is_new] =
         indexes.try_emplace(std::tuple(part.node, part.actor, part.total.category, call), sums.size());
-    if (is_new) sums.push_back(part);
-    else sums[known->second].total.duration_ns += part.total.duration_ns;
+    if (is_new)
+      sums.push_back(part);
+    else
+      sums[known->second].total.duration_ns += part.total.duration_ns;
   }
   std::ranges::stable_sort(sums, std::greater(), duration);
   sums.resize(std::min(sums.size(), max_contributors));
@@ -180,7 +187,8 @@ api::json::object waterfall_document(const aligned_trace& trace, bool all) {
   const auto steps = critical_path(trace);
   const auto progress = progress_of_trace(trace);
   api::json::object categories;
-  for (const auto name : waterfall_categories) categories[name] = 0;
+  for (const auto name : waterfall_categories)
+    categories[name] = 0;
   std::string_view title;
   for (const auto& step : steps) {
     for (const auto& [category, duration] : step.intervals)
@@ -190,9 +198,11 @@ api::json::object waterfall_document(const aligned_trace& trace, bool all) {
   const auto elapsed = steps.empty() ? 0 : steps.back().end_ns - steps.front().start_ns;
   auto rows = waterfall_rows(trace, steps, all);
   auto hidden = std::ssize(trace.spans);
-  for (const auto& row : rows) hidden -= api::int_at(row, {"spans"});
+  for (const auto& row : rows)
+    hidden -= api::int_at(row, {"spans"});
   api::json::array warnings(trace.warnings.begin(), trace.warnings.end());
-  for (const auto& warning : progress.warnings) warnings.emplace_back(warning);
+  for (const auto& warning : progress.warnings)
+    warnings.emplace_back(warning);
   return {{"traceId", trace_id_text(trace.id)},
           {"title", title},
           {"elapsedNs", elapsed},

@@ -31,7 +31,8 @@ std::string waterfall_bar(const api::json::value& row, std::int64_t elapsed, std
   std::string out(first, ' ');
   if (api::bool_at(row, {"milestone"}) && length == 0) return out + "◆";
   if (length == 0) return out + (critical ? "▏" : "·");
-  for (std::size_t i = 0; i < length; ++i) out += critical ? "█" : "░";
+  for (std::size_t i = 0; i < length; ++i)
+    out += critical ? "█" : "░";
   return out;
 }
 
@@ -77,7 +78,8 @@ std::string critical_path_summary(const api::json::object& waterfall, std::int64
     if (const auto* ns = each.value().if_int64(); ns && *ns > 0) categories.emplace(*ns, trace_label(each.key()));
   auto out = fmt::format("Critical path: {}, {}% accounted for\n", trace_duration(elapsed),
                          scale_to_trace(api::int_at(waterfall, {"accountedNs"}), elapsed, 100));
-  for (const auto& [ns, name] : categories) out += fmt::format("  {} {}", name, trace_duration(ns));
+  for (const auto& [ns, name] : categories)
+    out += fmt::format("  {} {}", name, trace_duration(ns));
   cells table{{"TIME", "SHARE", "CATEGORY", "NODE", "ACTOR", "LONGEST STEP"}};
   for (const auto& each : api::list_at(waterfall, {"contributors"})) {
     const auto ns = api::int_at(each, {"durationNs"});

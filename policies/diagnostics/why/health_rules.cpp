@@ -32,11 +32,12 @@ bool is_about_any(const health::listed_problem& found, const evidence& e) {
          std::ranges::any_of(e.below, [&](const evidence& each) { return is_about_any(found, each); });
 }
 
-/// Attributes the problem to its object, or else to the node that reports it.
+/// Attributes the problem to its object, or else to its node or the cluster.
 reason standalone_reason(const health::listed_problem& found, bool is_problem) {
   const auto ns = namespace_of_problem(found);
-  const auto object = ns.empty() ? "node/" + found.node : text::replace_all(found.subject, "/" + ns + "/", "/");
-  const auto message = ns.empty() ? problem_message(found) : found.cause;
+  const auto host = found.node.empty() ? std::string("cluster") : "node/" + found.node;
+  const auto object = ns.empty() ? host : text::replace_all(found.subject, "/" + ns + "/", "/");
+  const auto message = ns.empty() && found.subject != "nodes/" + found.node ? problem_message(found) : found.cause;
   return {object,
           found.reason,
           found.ongoing ? message : "past incident: " + message,

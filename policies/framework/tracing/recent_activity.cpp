@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 namespace troupe::policies::inspection {
@@ -69,6 +70,8 @@ void recent_activity::add(const handled_message& message, std::uint64_t receiver
     from.queue_ns += queue_ns;
     from.last_type = message.type;
   }
+  // Watching an actor must not overwrite its history.
+  if (std::string_view(message.sender_kind) == "inspector") return;
   // Only busy actors get a long history, which keeps an idle node small.
   const std::size_t capacity = ++handled_in_period_ > 100 ? 32 : 8;
   if (ring_.empty()) ring_.reserve(4);

@@ -7,13 +7,19 @@ namespace troupe::policies::inspection {
 namespace {
 
 tracing::span span_arriving(std::uint64_t id, std::int64_t caused, std::int64_t arrived) {
-  return {.id = id, .parent = id - 1, .caused_ns = caused, .arrived_ns = arrived, .queued_ns = arrived,
-          .start_ns = arrived, .end_ns = arrived + 10};
+  return {.id = id,
+          .parent = id - 1,
+          .caused_ns = caused,
+          .arrived_ns = arrived,
+          .queued_ns = arrived,
+          .start_ns = arrived,
+          .end_ns = arrived + 10};
 }
 
 api::json::object span_report(std::string_view node, std::int64_t now, const std::vector<tracing::span>& spans) {
   api::json::array encoded;
-  for (const auto& span : spans) encoded.push_back(encode_span(span, "store\x1b\n"));
+  for (const auto& span : spans)
+    encoded.push_back(encode_span(span, "store\x1b\n"));
   return {{"name", node},        {"nowNs", now},     {"sentNs", 5'000},
           {"receivedNs", 9'000}, {"spans", encoded}, {"collector", node == "a"}};
 }
@@ -48,7 +54,8 @@ TEST(trace_alignment, arbitrary_reports_give_ordered_times_and_categories_that_a
       std::vector<tracing::span> spans(10);
       for (auto& s : spans) {
         s = {.id = random() % 40, .parent = random() % 40, .milestone = random() % 4 == 0};
-        for (auto* time : {&s.caused_ns, &s.arrived_ns, &s.queued_ns, &s.start_ns, &s.end_ns}) *time = any_time();
+        for (auto* time : {&s.caused_ns, &s.arrived_ns, &s.queued_ns, &s.start_ns, &s.end_ns})
+          *time = any_time();
         s.wait = static_cast<tracing::category>(random() % 9);
       }
       reports.push_back(span_report(node, reports.empty() ? 5'000 : any_time(), spans));
@@ -61,7 +68,8 @@ TEST(trace_alignment, arbitrary_reports_give_ordered_times_and_categories_that_a
     }
     const auto result = waterfall_document(trace, false);
     std::int64_t sum = 0;
-    for (const auto& each : result.at("categories").as_object()) sum += each.value().as_int64();
+    for (const auto& each : result.at("categories").as_object())
+      sum += each.value().as_int64();
     EXPECT_EQ(sum, api::int_at(result, {"elapsedNs"}));
   }
 }

@@ -1,5 +1,5 @@
-#include "policies/diagnostics/inspector/otlp.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
+#include "policies/diagnostics/inspector/otlp.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::policies::inspection {

@@ -6,7 +6,8 @@ namespace {
 
 TEST(trace_waterfall, folds_hundreds_of_spans_and_names_what_is_slow) {
   trace_builder b;
-  for (int i = 0; i < 500; ++i) b.add("a", "store");
+  for (int i = 0; i < 500; ++i)
+    b.add("a", "store");
   b.add("a", "scheduler", 2'000);
   b.add("b", "kubelet", 900, tracing::category::network);
   b.add("a", "scheduler", 1'000);
