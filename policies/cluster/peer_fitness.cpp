@@ -7,8 +7,8 @@
 namespace troupe::policies::cluster {
 
 std::string notice_role(std::uint64_t node, fitness_notice notice) {
-  constexpr std::array names{"reporting",  "stopping",        "impaired", "no-quorum",
-                             "restarting", "impaired-worker", "linked",   "partitioned"};
+  constexpr std::array names{"reporting",       "stopping", "impaired",    "no-quorum", "restarting",
+                             "impaired-worker", "linked",   "partitioned", "responsive"};
   return fmt::format("{}{}/{}", notice_role_prefix, node, names.at(static_cast<std::size_t>(notice)));
 }
 
@@ -44,6 +44,19 @@ bool restart_history::is_looping(instant now) const {
   // The third exit is counted before the next process confirms it, so that this process gets no duties.
   const auto exits = restarts_ + (is_linked_ || is_planned_ ? 0U : 1U);
   return exits >= 3 && now < changed_at_ + stable_time;
+}
+
+void peer_fitness::start_round(bool is_pinged) {
+  constexpr int probation_length = 150;
+  unanswered_pings = is_pinged ? unanswered_pings + 1 : 0;
+  // The probation begins a round early, so that no host reports a blocked process as responsive once it is stuck.
+  probation_rounds = unanswered_pings > 2 ? probation_length : std::max(probation_rounds - 1, 0);
+  stuck_rounds = is_responsive() ? 0 : stuck_rounds + (is_stuck() ? 1 : 0);
+}
+
+bool peer_fitness::has_stalled_link() const {
+  constexpr int stalled_rounds_max = 15;
+  return is_stuck() && stuck_rounds <= stalled_rounds_max && notices.contains(fitness_notice::responsive);
 }
 
 bool peer_fitness::is_impaired() const {

@@ -18,11 +18,13 @@ enum class fitness_notice : std::uint8_t {
   restarting,      ///< From a peer: the node is in a restart loop.
   impaired_worker, ///< From a control-plane node: repeats `impaired`, because workers have no links to each other.
   linked,          ///< From a control-plane node: it has a link to this control-plane node.
-  partitioned,     ///< The control-plane node lacks a link to a node that is `linked`.
+  partitioned,     ///< The control-plane node lacks a link to a node that is `linked`, or that link has stalled.
+  responsive,      ///< From a control-plane node: this control-plane node has responded to its recent pings.
 };
 inline constexpr fitness_notice fitness_notices[] = {
     fitness_notice::reporting,  fitness_notice::stopping,        fitness_notice::impaired, fitness_notice::no_quorum,
-    fitness_notice::restarting, fitness_notice::impaired_worker, fitness_notice::linked,   fitness_notice::partitioned};
+    fitness_notice::restarting, fitness_notice::impaired_worker, fitness_notice::linked,   fitness_notice::partitioned,
+    fitness_notice::responsive};
 inline constexpr std::string_view notice_role_prefix = "fitness/";
 
 [[nodiscard]] std::string notice_role(std::uint64_t node, fitness_notice notice);
@@ -56,7 +58,14 @@ struct peer_fitness {
   restart_history restarts;
   /// Counts pings and not time, so that a process that was paused does not blame its peers.
   std::uint64_t unanswered_pings = 0;
+  int probation_rounds = 0; ///< Counts down after the peer has missed pings.
+  int stuck_rounds = 0;     ///< Since the probation began
 
+  void start_round(bool is_pinged);
+  [[nodiscard]] bool is_responsive() const { return probation_rounds == 0; }
+  /// Whether the peer is stuck for this host but not for another one, so that either end may be at fault. A slow peer
+  /// also stalls its link to the next leader, so the finding expires.
+  [[nodiscard]] bool has_stalled_link() const;
   [[nodiscard]] bool is_stuck() const { return unanswered_pings > 3; }
   [[nodiscard]] bool is_impaired() const;
   [[nodiscard]] health::host_rank rank() const;

@@ -15,6 +15,7 @@ bool slow_links::record(const node_identity& peer, bool is_slow, std::uint64_t b
   auto& entry = links_[peer.id];
   const bool is_new = is_slow && !entry.is_slow;
   entry.peer = peer;
+  has_probed_server_ = has_probed_server_ || peer.control_plane;
   entry.rounds_since_probe = 0;
   entry.score = std::clamp(entry.score + (is_slow ? 1 : -1), 0, slow_link_score);
   entry.fast_rounds = is_slow ? 0 : std::min(entry.fast_rounds + 1, proven_fast_rounds);
@@ -32,8 +33,10 @@ bool slow_links::impairs_host(std::uint64_t bytes_in_round) const {
 
 std::map<std::string, std::string> slow_links::end_round(const node_identity& self) {
   std::erase_if(links_, [](const auto& each) { return each.second.rounds_since_probe >= remembered_link_rounds; });
-  const bool is_own_fault =
-      links_.size() > 1 && std::ranges::all_of(links_, [](const auto& each) { return each.second.is_slow; });
+  // A growing delay closes links, which does not move the fault to the last peer.
+  const bool is_own_fault = links_.size() > (was_own_fault_ ? 0U : 1U) &&
+                            std::ranges::all_of(links_, [](const auto& each) { return each.second.is_slow; });
+  was_own_fault_ = is_own_fault;
   const bool has_fast_link = std::ranges::any_of(links_, [](const auto& each) {
     return each.second.rounds_since_probe == 0 && each.second.fast_rounds == proven_fast_rounds;
   });
@@ -49,9 +52,10 @@ std::map<std::string, std::string> slow_links::end_round(const node_identity& se
     entry.is_peer_at_fault =
         entry.is_slow && !is_own_fault && !is_saturated && (entry.is_peer_at_fault || has_fast_link);
     // A worker leaves its only link to the server, which usually has others to compare it with.
-    const bool is_undecided = entry.is_slow && (links_.size() == 1 || is_saturated) && self.control_plane;
+    const bool is_undecided =
+        entry.is_slow && !is_own_fault && (links_.size() == 1 || is_saturated) && self.control_plane;
     const auto& name = entry.peer.name;
-    if (entry.is_peer_at_fault || (is_undecided && !entry.peer.control_plane))
+    if (entry.is_peer_at_fault || (is_undecided && !has_probed_server_))
       out.emplace("nodes/" + name, cause(name));
     else if (is_undecided)
       out.emplace(fmt::format("links/{},{}", std::min(self.name, name), std::max(self.name, name)), cause(name));

@@ -31,6 +31,7 @@ private:
     bool is_busy = false; ///< It has carried heavy traffic since it became slow.
   };
   std::map<std::uint64_t, link_history> links_;
+  bool was_own_fault_ = false, has_probed_server_ = false;
 };
 
 } // namespace troupe::policies::cluster

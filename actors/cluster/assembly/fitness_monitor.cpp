@@ -196,7 +196,7 @@ void fitness_monitor_state::probe_peers() {
     quorum.confirm();
   for (auto& [id, peer] : peers) {
     const bool is_probed = peer.presence && (peer.control_plane ? has_several_servers : peer.is_candidate);
-    peer.unanswered_pings = is_probed ? peer.unanswered_pings + 1 : 0;
+    peer.start_round(is_probed);
     if (!is_probed) continue;
     if (!peer.control_plane && !peer.pinger)
       peer.pinger = any_actor(self->spawn(worker_pinger, self->core().subscriber(), peer.presence)).handle();
@@ -235,8 +235,10 @@ void fitness_monitor_state::update() {
   if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
   const auto now = self->clock().now();
   for (const auto& [id, peer] : peers) {
-    if (own.control_plane && peer.control_plane && peer.presence)
+    if (own.control_plane && peer.control_plane && peer.presence) {
       wanted.insert(notice_role(id, fitness_notice::linked));
+      if (peer.is_responsive()) wanted.insert(notice_role(id, fitness_notice::responsive));
+    }
     const bool is_looping = peer.restarts.is_looping(now);
     if (is_looping) {
       wanted.insert(notice_role(id, fitness_notice::restarting));
@@ -262,8 +264,11 @@ void fitness_monitor_state::update() {
 /// A node that starts or fails does not change all of its links at once, so the finding must last for a while.
 void fitness_monitor_state::update_partition() {
   std::set<std::uint64_t> missing;
-  for (const auto& [id, peer] : peers)
-    if (own.control_plane && !peer.presence && peer.notices.contains(fitness_notice::linked)) missing.insert(id);
+  for (const auto& [id, peer] : peers) {
+    const bool is_cut =
+        peer.presence ? peer.has_stalled_link() && !quorum.lost() : peer.notices.contains(fitness_notice::linked);
+    if (own.control_plane && is_cut) missing.insert(id);
+  }
   const auto has_healed = [&missing](std::uint64_t id) { return !missing.contains(id); };
   std::erase_if(cuts, has_healed);
   std::erase_if(suspected_cuts, has_healed);
@@ -290,6 +295,12 @@ void fitness_monitor_state::update_ranks() {
   host_ranking ranking{summary.unfit_peers, summary.has_fit_server, summary.partitioned};
   if (summary.own_rank != host_rank::fit) ranking.unfit[own.id] = summary.own_rank;
   lagging->set(summary.is_lagging);
+  // A member clears its own report at each message of a leader, however late that message is.
+  if (member && quorum.lost() && !summary.is_lagging)
+    problems.raise(health::quorum_lost, "store/0", "consistent reads from the store keep failing on this node",
+                   store::quorum_probe::interval);
+  else
+    problems.clear_all(health::quorum_lost);
   fitness->set_impaired_peers(summary.impaired_peers);
   fitness->set_ranking(std::move(ranking));
 }

@@ -63,6 +63,8 @@ void membership_admin::watch_cuts(const directory::directory_actor& notices) {
 policies::cluster::voter_reach membership_admin::reach_of(raft::server_id member) const {
   using policies::cluster::voter_reach;
   const auto node = policies::cluster::node_of(member.value);
+  // The notices of a voter behind a stalled link do not arrive.
+  if (member.value != config_.self && host_.rank_of(node) == host_rank::unavailable) return voter_reach::some_voters;
   if (!host_.is_partitioned(node)) return voter_reach::all_servers;
   const bool misses_voter = std::ranges::any_of(member_.fsm().members().voters, [&](raft::server_id other) {
     const auto found = cuts_.find(cut_notice(node, policies::cluster::node_of(other.value)));

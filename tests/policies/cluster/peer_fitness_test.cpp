@@ -64,6 +64,27 @@ TEST_F(peer_fitness_test, a_worker_is_unavailable_without_a_linked_server) {
   EXPECT_FALSE(summary.has_fit_server);
 }
 
+TEST_F(peer_fitness_test, a_link_is_stalled_for_a_limited_time_if_the_peer_responds_to_another_host) {
+  peer_fitness remote;
+  const auto run_rounds = [&remote](int count, bool is_pinged) {
+    for (; count > 0; --count)
+      remote.start_round(is_pinged);
+  };
+  run_rounds(3, true);
+  EXPECT_FALSE(remote.is_responsive() || remote.is_stuck());
+  run_rounds(1, true);
+  EXPECT_FALSE(remote.has_stalled_link());
+  remote.notices.insert(fitness_notice::responsive);
+  EXPECT_TRUE(remote.has_stalled_link());
+  run_rounds(15, true);
+  EXPECT_FALSE(remote.has_stalled_link());
+  run_rounds(149, false);
+  EXPECT_FALSE(remote.is_responsive());
+  run_rounds(1, false);
+  run_rounds(4, true);
+  EXPECT_TRUE(remote.has_stalled_link());
+}
+
 TEST_F(peer_fitness_test, a_member_lags_only_if_another_server_is_fit_and_no_link_is_cut) {
   const std::vector<ranked_peer> peers{{.id = 1, .is_linked = true, .serves_api = true}};
   own_fitness server{.id = 2, .control_plane = true, .has_member = true, .has_lost_quorum = true};

@@ -47,6 +47,20 @@ TEST_F(slow_links_test, only_slow_links_with_little_traffic_impair_the_host) {
   EXPECT_FALSE(tracker.impairs_host(1 << 20));
 }
 
+TEST_F(slow_links_test, a_slow_host_keeps_the_blame_while_its_links_close) {
+  rounds(4, "ss");
+  EXPECT_EQ(rounds(6, "s"), "nodes/own");
+  EXPECT_EQ(rounds(4, "f"), "");
+}
+
+TEST_F(slow_links_test, a_server_that_has_lost_the_other_servers_does_not_blame_its_worker) {
+  rounds(6, "ff");
+  rounds(4, "");
+  for (int i = 0; i < 4; ++i)
+    tracker.record({4, "w", false}, true);
+  EXPECT_EQ(rounds(1, ""), "links/own,w");
+}
+
 TEST_F(slow_links_test, a_saturated_link_between_servers_blames_neither) {
   rounds(6, "ff");
   tracker.record({1, "a", true}, true, 1 << 20);

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/problems.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::cluster {
@@ -105,6 +106,8 @@ TEST_F(fitness_monitor_test, a_server_whose_member_lags_steps_aside_while_anothe
   EXPECT_TRUE(server_env->fitness()->steps_aside());
   offer_from(2, "fitness/2/no-quorum");
   EXPECT_FALSE(server_env->fitness()->is_impaired()) << "a lost quorum is not this host's fault";
+  pass(std::chrono::seconds(4));
+  EXPECT_TRUE(store::has_lost_quorum(sys));
 }
 
 TEST_F(fitness_monitor_test, a_host_in_a_restart_loop_steps_aside_while_a_server_is_fit) {
