@@ -76,7 +76,6 @@ engine::scan_options bounds(const key_range& keys) {
 /// Subtracts the cost of a range from `bytes_left`. It ignores uncommitted changes, which are at most one batch.
 result<void> charge_scan(const state& kv, const range_request& r, std::uint64_t& bytes_left) {
   constexpr std::uint64_t version_bytes = 256; // Less than for a page, because the caller cannot continue a scan.
-  if (r.keys.range_end.empty() || bytes_left == 0) return {};
   auto o = bounds(r.keys);
   if (!o.upper.empty() && o.upper <= o.lower) return {};
   o.may_pause = true;
@@ -90,28 +89,47 @@ result<void> charge_scan(const state& kv, const range_request& r, std::uint64_t&
   return done;
 }
 
-result<void> charge_scans(const state& kv, const txn_request& txn, std::uint64_t& bytes_left) {
-  for (const auto& c : txn.compares) {
-    if (c.keys.range_end.empty()) continue;
-    if (auto ok = charge_scan(kv, range_request{.keys = c.keys}, bytes_left); !ok) return ok;
-  }
+/// Subtracts the size of one key's value from `bytes_left`.
+result<void> charge_lookup(state& kv, const range_request& r, std::uint64_t& bytes_left) {
+  const auto found = kv.range(r);
+  if (!found && found.error().code == errc::storage) return tl::unexpected(found.error());
+  if (!found || found->kvs.empty()) return {}; // Applying the transaction reports other errors.
+  if (const auto& value = found->kvs.front()->value) bytes_left -= std::min<std::uint64_t>(bytes_left, value->size());
+  return {};
+}
+
+/// Collects the reads that scan a range or return a stored value.
+void collect_costly_reads(const txn_request& txn, std::vector<range_request>& out) {
+  for (const auto& c : txn.compares)
+    if (!c.keys.range_end.empty()) out.push_back({.keys = c.keys});
   for (const auto* branch : {&txn.success, &txn.failure})
     for (const auto& op : *branch) {
-      result<void> ok;
-      if (const auto* range = std::get_if<range_request>(&op))
-        ok = charge_scan(kv, *range, bytes_left);
-      else if (const auto* nested = std::get_if<std::shared_ptr<const txn_request>>(&op))
-        ok = charge_scans(kv, **nested, bytes_left);
-      if (!ok) return ok;
+      if (const auto* range = std::get_if<range_request>(&op)) {
+        if (!range->keys.range_end.empty() || (!range->keys_only && !range->count_only)) out.push_back(*range);
+      } else if (const auto* update = std::get_if<put_request>(&op)) {
+        if (update->prev_kv) out.push_back({.keys = {update->key, {}}});
+        if (update->ignore_value) out.push_back({.keys = {update->key, {}}});
+      } else if (const auto* removal = std::get_if<delete_range_request>(&op)) {
+        if (removal->prev_kv) out.push_back({.keys = removal->keys});
+      } else {
+        collect_costly_reads(*std::get<std::shared_ptr<const txn_request>>(op), out);
+      }
     }
-  return {};
 }
 
 } // namespace
 
-result<bool> scans_less_than(const state& kv, const txn_request& txn, std::uint64_t bytes_max) {
+result<bool> scans_less_than(state& kv, const txn_request& txn, std::uint64_t bytes_max) {
+  std::vector<range_request> reads;
+  collect_costly_reads(txn, reads);
+  // One value always fits, so the usual compare-and-swap needs no lookup.
+  if (reads.size() == 1 && reads.front().keys.range_end.empty()) return true;
   auto bytes_left = bytes_max;
-  if (const auto ok = charge_scans(kv, txn, bytes_left); !ok) return tl::unexpected(ok.error());
+  for (const auto& r : reads) {
+    const auto ok = r.keys.range_end.empty() ? charge_lookup(kv, r, bytes_left) : charge_scan(kv, r, bytes_left);
+    if (!ok) return tl::unexpected(ok.error());
+    if (bytes_left == 0) break;
+  }
   return bytes_left > 0;
 }
 

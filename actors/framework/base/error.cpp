@@ -57,8 +57,15 @@ std::string text_of(const caf::error& e) {
   else
     out = to_string(e.category()) + " " + std::to_string(e.code());
   auto& context = e.context();
-  for (std::size_t i = 0; i < context.size(); ++i)
-    if (context.match_element<std::string>(i)) out += ": " + context.get_as<std::string>(i);
+  for (std::size_t i = 0; i < context.size(); ++i) {
+    if (!context.match_element<std::string>(i)) continue;
+    const auto& detail = context.get_as<std::string>(i);
+    // The text of a wrapped error with the same code already starts with the description.
+    if (detail == out || detail.starts_with(out + ": "))
+      out = detail;
+    else
+      out += ": " + detail;
+  }
   return printable_error(out);
 }
 

@@ -58,7 +58,9 @@ caf::error to_error(const storage::mvcc::error& e) {
 }
 
 caf::error to_error(const storage::raft::error& e) {
-  return with_details(code_for(e.code), std::string(sentence(e.code)), from_raft, static_cast<std::uint8_t>(e.code),
+  // Raft's own sentence for `not_leader` would repeat the description in other words.
+  const auto detail = e.code == storage::raft::errc::not_leader ? describe(errc::not_leader) : sentence(e.code);
+  return with_details(code_for(e.code), std::string(detail), from_raft, static_cast<std::uint8_t>(e.code),
                       e.leader ? static_cast<std::int64_t>(e.leader->value) : 0);
 }
 

@@ -1,5 +1,6 @@
 #include "actors/store/member/leases.hpp"
 #include "actors/store/interface/error.hpp"
+#include "actors/store/member/response_size.hpp"
 
 namespace troupe::actors::store {
 
@@ -22,6 +23,8 @@ command_result lease_keeper::query(const lease_query& request) const {
   out.granted_seconds = found->second.ttl_seconds;
   out.ttl_seconds = deadlines_.remaining(request.id, member_.now()).value_or(0);
   if (request.keys) out.keys.assign(found->second.keys.begin(), found->second.keys.end());
+  if (response_bytes(out.keys) > remote_response_bytes_max)
+    return make_error(errc::invalid_argument, "the keys of the lease exceed 64 MiB");
   return share(std::move(out));
 }
 

@@ -110,7 +110,10 @@ namespace {
 watch_table::callbacks watch_callbacks(shard_pointer self) {
   return {[self](const subscriber_actor& to, event_batch b) { self->send(to, event_atom::value, share(std::move(b))); },
           [self](const subscriber_actor& s) { self->monitor(s); },
-          [self](const caf::actor_addr& s) { self->demonitor(s); }};
+          [self](const caf::actor_addr& s) { self->demonitor(s); },
+          [self](const subscriber_actor& to, const std::vector<mvcc::event>& events) {
+            return to.node() != self->node() && response_bytes(events) > remote_response_bytes_max;
+          }};
 }
 
 error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with, const store_config& config) {
@@ -327,8 +330,10 @@ template <class Handler> auto shard::with_turn(Handler handle) {
 
 template <class Response, class Handler> caf::result<shared<Response>> shard::serve(Handler handle) {
   return with_turn([&] {
+    const auto& sender = self_->current_sender(); // Making the promise moves it out of the message.
+    const bool is_remote = sender && sender->node() != self_->node();
     auto promise = self_->make_promise<shared<Response>>();
-    handle(asker(promise));
+    handle(asker(promise, is_remote));
     return promise;
   });
 }
@@ -354,10 +359,10 @@ shard_actor::behavior_type shard::make_behavior() {
         return serve<mvcc::txn_response>([&](asker caller) { write(request, std::move(caller), origin::client); });
       },
       [this](list_atom, const range& request) {
-        const auto& sender = self_->current_sender(); // Making the promise moves it out of the message.
-        const bool is_remote = sender && sender->node() != self_->node();
-        return serve<mvcc::range_response>(
-            [&](asker caller) { reads_.read_range(request, std::move(caller), is_remote); });
+        return serve<mvcc::range_response>([&](asker caller) {
+          const bool is_remote = caller.is_remote();
+          reads_.read_range(request, std::move(caller), is_remote);
+        });
       },
       [this](write_atom, const write_group& group) {
         return serve_group(group, [this](const txn& r, asker caller) { write(r, std::move(caller), origin::client); });

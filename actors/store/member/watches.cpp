@@ -205,6 +205,8 @@ void watch_table::hand_out(slot at, std::span<const std::pair<slot, std::uint32_
   mine.reserve(hits.size());
   for (auto& [same, i] : hits)
     mine.push_back({events[i].type, events[i].kv, w.prev_kv ? events[i].prev_kv : nullptr});
+  if (out_.is_oversized && out_.is_oversized(subscribers_[w.subscriber].handle, mine))
+    return fall_behind(at, next_of(w)); // The watch then reads the events in pages.
   --w.credit;
   deliver(w, std::move(mine), current, hits.empty());
 }
@@ -256,6 +258,10 @@ storage::mvcc::result<void> watch_table::read_page(slot at, storage::mvcc::state
                          {.events_max = limits_.page_events_max, .bytes_max = limits_.page_bytes_max});
   if (!page) return tl::unexpected(page.error());
   std::erase_if(page->events, [&](auto& e) { return !wants(w, e); });
+  if (out_.is_oversized && out_.is_oversized(subscribers_[w.subscriber].handle, page->events)) {
+    end_watch(at, event_batch::end::lagging, 0); // A revision cannot be split, so the subscriber must list again.
+    return {};
+  }
   w.behind = page->upto < kv.current();
   if (active(bug::dropped_event) && w.behind && !page->events.empty()) page->events.pop_back();
   w.next = page->upto + 1;

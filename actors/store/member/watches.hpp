@@ -22,6 +22,8 @@ public:
     std::function<void(const subscriber_actor&, event_batch)> send;
     std::function<void(const subscriber_actor&)> monitor;      ///< the first watch of a subscriber
     std::function<void(const caf::actor_addr&)> demonitor;     ///< its last one is gone
+    /// Whether the events are too large for one message to the subscriber. Optional.
+    std::function<bool(const subscriber_actor&, const std::vector<mvcc::event>&)> is_oversized = nullptr;
   };
   struct limits {
     std::size_t watches_max;

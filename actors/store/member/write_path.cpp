@@ -72,7 +72,7 @@ void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin
       return member_.fail("read", is_bounded.error().detail);
     }
     if (!*is_bounded)
-      return caller.deliver(make_error(errc::invalid_argument, "the ranges of the transaction scan more than 64 MiB; "
+      return caller.deliver(make_error(errc::invalid_argument, "the transaction reads more than 64 MiB of keys; "
                                                                "read them outside of a transaction"));
   }
   auto id = proposals_.propose(encode(*request)); // This schedules `run`.

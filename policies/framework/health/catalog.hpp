@@ -38,7 +38,8 @@ inline constexpr problem_kind disk_unresponsive{
     "DiskUnresponsive",
     "Check the disk of NAME and its kernel log. The node returns by itself when the disk responds."};
 /// The data directory of a node without the store has no free space or inodes. The node gets no new pods.
-inline constexpr problem_kind data_disk_full{"DiskFull", "Free space on the disk of the data directory of NAME."};
+inline constexpr problem_kind data_disk_full{"DiskFull",
+                                             "Free space or inodes on the disk of the data directory of NAME."};
 /// Writes to the node's data directory take so long that they delay the cluster.
 inline constexpr problem_kind disk_slow{
     "DiskSlow", "Reduce the load on the disk of NAME, or move its data directory to a faster disk.", {}, true};
@@ -153,7 +154,8 @@ inline constexpr problem_kind capacity_unknown{
     "Check that /proc is mounted, that the data directory is writable, and that all nodes run the same release. "
     "Until then, the node may not be protected from too much data."};
 /// The store's disk is full.
-inline constexpr problem_kind store_disk_full{"StoreDiskFull", "Free space on the disk of the data directory."};
+inline constexpr problem_kind store_disk_full{"StoreDiskFull",
+                                              "Free space or inodes on the disk of the data directory."};
 /// The node cannot open the file that reserves space for deletions.
 inline constexpr problem_kind disk_reserve_missing{
     "DiskReserveMissing", "Make the store's directory writable. Without the reserve, a full disk stops the store."};
@@ -200,8 +202,9 @@ inline constexpr problem_kind node_unreachable{
     "see 'troupe node readdress --help'. If the host is permanently lost, run 'troupe node remove NAME', or without a "
     "quorum see 'troupe store recover --help'."};
 /// A link is missing, and the node cannot search the LAN for members with new addresses.
-inline constexpr problem_kind member_search_unavailable{"MemberSearchUnavailable", "Free UDP port 6442 on that host.",
-                                                        seconds(10), true};
+inline constexpr problem_kind member_search_unavailable{
+    "MemberSearchUnavailable", "Allow UDP port 6442 in that host's firewall, and stop any other process that uses it.",
+    seconds(10), true};
 /// The node has had no link to any host of a component for ten seconds.
 inline constexpr problem_kind component_unavailable{"ComponentUnavailable",
                                                     "Start its host, or run 'troupe component add NAME --to HOST'."};
@@ -230,8 +233,8 @@ inline constexpr problem_kind peer_message_invalid{"PeerMessageInvalid", "Run th
 inline constexpr problem_kind raft_message_invalid{peer_message_invalid.reason,
                                                    "Run 'troupe store check', and check that member's version."};
 /// The node cannot save the list of members.
-inline constexpr problem_kind roster_not_saved{"RosterNotSaved",
-                                               "Free space on the disk of the data directory, or repair it."};
+inline constexpr problem_kind roster_not_saved{
+    "RosterNotSaved", "Free space or inodes on the disk of the data directory, or repair it."};
 /// The node cannot listen for discovery queries.
 inline constexpr problem_kind discovery_unavailable{"DiscoveryUnavailable",
                                                     "Free UDP port 6442, or join nodes with a token."};
@@ -273,7 +276,7 @@ inline constexpr problem_kind file_not_repaired{
     "memory."};
 /// The node cannot update its recovery copies.
 inline constexpr problem_kind recovery_copy_not_saved{
-    "RecoveryCopyNotSaved", "Free space on the disk of the data directory, or repair it.", seconds(10)};
+    "RecoveryCopyNotSaved", "Free space or inodes on the disk of the data directory, or repair it.", seconds(10)};
 /// The node ignores the host's clock. See docs/guide/clocks.md.
 inline constexpr problem_kind clock_implausible{
     "ClockImplausible",

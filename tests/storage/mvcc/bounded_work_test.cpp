@@ -191,6 +191,23 @@ TEST_F(bounded_work_test, the_ranges_of_a_transaction_share_one_limit) {
   EXPECT_LT(work_of([&] { EXPECT_FALSE(fits(outer)); }).bytes, 60 * value_bytes);
 }
 
+TEST_F(bounded_work_test, single_keys_and_previous_values_count_toward_the_limit) {
+  for (int i = 0; i < 10; ++i)
+    put("k" + std::to_string(i), value);
+  ASSERT_TRUE(kv->commit());
+  const auto fits = [&](std::size_t count, const operation& op) {
+    txn_request txn;
+    txn.success.assign(count, op);
+    return scans_less_than(*kv, txn, 5 * value_bytes).value();
+  };
+  EXPECT_TRUE(fits(4, range_request{.keys = {"k1", {}}}));
+  EXPECT_FALSE(fits(6, range_request{.keys = {"k1", {}}}));
+  EXPECT_TRUE(fits(6, range_request{.keys = {"k1", {}}, .keys_only = true}));
+  EXPECT_FALSE(fits(6, put_request{.key = "k1", .value = make_bytes("v"), .prev_kv = true}));
+  EXPECT_TRUE(fits(1, delete_range_request{.keys = key_range::prefix("k")}));
+  EXPECT_FALSE(fits(1, delete_range_request{.keys = key_range::prefix("k"), .prev_kv = true}));
+}
+
 TEST_F(bounded_work_test, bounded_pages_equal_one_scan) {
   std::mt19937 random(1);
   for (int round = 0; round < 30; ++round) {

@@ -133,6 +133,8 @@ TEST_F(fixture, an_object_survives_the_wire) {
 
 TEST(error, text_has_the_sentence_and_the_context) {
   EXPECT_EQ(text_of(make_error(errc::compacted, "at 7")), "the required revision has been compacted: at 7");
+  EXPECT_EQ(text_of(make_error(errc::not_found, "not found: a")), "not found: a");
+  EXPECT_EQ(text_of(make_error(errc::not_found, "not found")), "not found");
   EXPECT_EQ(text_of(caf::make_error(caf::sec::request_timeout)), "request_timeout");
 }
 

@@ -1,4 +1,5 @@
 #include "actors/framework/base/send.hpp"
+#include "actors/store/member/asker.hpp"
 #include "tests/actors/store/member/fixture.hpp"
 
 namespace troupe::actors::store {
@@ -78,6 +79,23 @@ TEST_F(proposals_test, what_was_decided_for_one_term_is_refused_in_another) {
   ASSERT_FALSE(late.has_value());
   EXPECT_EQ(code_of(late.error()), errc::not_leader);
   EXPECT_TRUE(ask<shared<command_response>>(call_atom::value, term, wanted).has_value());
+}
+
+TEST_F(proposals_test, a_response_larger_than_a_frame_becomes_an_error) {
+  const auto error_of = [](auto response) {
+    const caf::message sent = limit_to_frame(make_envelope(share(std::move(response))));
+    return sent.match_element<caf::error>(0) ? code_of(sent.get_as<caf::error>(0)) : errc::none;
+  };
+  const auto large = std::make_shared<mvcc::key_value>();
+  large->value = mvcc::make_bytes(std::string(1U << 20, 'x'));
+  mvcc::range_response page;
+  page.kvs.assign(63, large);
+  EXPECT_EQ(error_of(page), errc::none);
+  page.kvs.assign(64, large);
+  EXPECT_EQ(error_of(page), errc::invalid_argument);
+  mvcc::txn_response applied;
+  applied.responses.emplace_back(page);
+  EXPECT_EQ(error_of(applied), errc::may_have_happened);
 }
 
 TEST_F(proposals_test, a_giant_is_refused) {
