@@ -198,6 +198,8 @@ void filter_chain::route(const http_exchange_ptr& x, http_call&& c) {
   // After a 404, clients would assume that the type was deleted.
   if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
   if (!c.path.is_resource) {
+    const tracing::scope span(tracing::current(), "serve", tracing::category::handler);
+    tracing::set_detail(x->record->request().path);
     x->record->enter(request_phase::processing);
     const auto health = health_of_server(env_, registry_.has_store(), authorizer_.ready(), registry_.ready());
     if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
@@ -228,7 +230,7 @@ caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
   const auto record = tracer_.record_call(*request);
   auto audited = [this, trail, request, record](reply result) {
     record->finish(result.code);
-    if (!result.ok()) tracing::set_failed();
+    if (!result.ok() && (result.code != 404 || request->what != verb::get)) tracing::set_failed();
     end_trail(env_.config(), trail, *request, result);
     return share(std::move(result));
   };

@@ -52,7 +52,8 @@ void request_record::finish_response(int status) {
                      is_remote ? tracing::category::outside : tracing::category::unknown);
     tracing::set_detail(target());
   }
-  if (status >= 400) tracing::set_failed();
+  // Clients routinely check whether an object exists.
+  if (status >= 400 && (status != 404 || request_.verb != "get")) tracing::set_failed();
   tracing::milestone("response sent", summary());
 }
 

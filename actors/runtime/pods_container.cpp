@@ -127,6 +127,7 @@ void pods_state::collect(const std::string& id, retry_clock::time_point deadline
     if (!running(id)) return {};
     auto record = running(id)->record;
     return [=, this]() -> then {
+      tracing::set_detail("collect exit status");
       auto now = m->collect(record);
       return [=, this]() {
         if (now.status.state == container_state::exited) return set_exited(id, now);

@@ -105,7 +105,7 @@ void trace_pod_write(const operation& op, const write_intent& intent) {
   if (op.sub && op.sub->name == "binding")
     tracing::milestone("pod scheduled", pod + " on " + std::string(written.spec().node_name()));
   else if (!intent.before->deleting() && written.metadata().deletion_timestamp())
-    tracing::milestone("pod terminating", pod);
+    tracing::milestone("pod terminating", pod + " on " + std::string(written.spec().node_name()));
 }
 
 /// Lets a trace wait for a workload while its controller is slow or in a backoff.

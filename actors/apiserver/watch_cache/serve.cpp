@@ -110,7 +110,10 @@ caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query
 
 void watch_cache_state::wait(waiting_read r) {
   r.deadline = self->clock().now() + config.read_timeout;
-  read_timer.start(tick_interval);
+  {
+    const tracing::scope untraced({}, "expire_reads"); // All reads share the timer, and it outlives this one.
+    read_timer.start(tick_interval);
+  }
   if (r.at_least < 0) {
     if (anchoring) return unanchored.push_back(std::move(r));
     waiting.push_back(std::move(r));

@@ -84,7 +84,9 @@ clock_bounds read_span_report(const api::json::value& report, std::size_t clock,
     oldest = std::min(oldest, out.plausible(span.start_ns));
     spans.push_back({std::move(span), clock});
   }
-  if (const auto reason = api::string_at(report, {"error"}); !reason.empty())
+  const auto reason = api::string_at(report, {"error"});
+  if (reason.starts_with("this version does not support")) trace.old_nodes.push_back(node);
+  if (!reason.empty())
     trace.warnings.push_back(fmt::format("node {} is missing from the trace: {}", node, trace_label(reason)));
   const auto dropped = static_cast<std::size_t>(std::max<std::int64_t>(api::int_at(report, {"dropped"}), 0)) +
                        encoded.size() - (spans.size() - before);

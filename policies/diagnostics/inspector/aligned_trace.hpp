@@ -24,6 +24,7 @@ struct aligned_trace {
   bool truncated = false;              ///< A node had no room for some spans.
   /// Describes the actors that are paused or behind with their messages.
   std::vector<std::string> blocked_actors{};
+  std::vector<std::string> old_nodes{}; ///< Their release records no spans.
 };
 
 /// Encodes a span as a list, because a trace can have many thousands. New fields go at the end.

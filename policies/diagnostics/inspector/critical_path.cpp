@@ -4,12 +4,15 @@
 #include <fmt/format.h>
 #include <map>
 #include <set>
+#include <tuple>
 
 namespace troupe::policies::inspection {
 
 namespace {
 
 using pod_milestones = std::map<std::string, std::set<std::string_view>>;
+
+constexpr std::string_view pod_on_old_node = "on an old node", pod_unschedulable = "unschedulable";
 
 pod_milestones milestones_by_pod(const aligned_trace& trace) {
   pod_milestones out;
@@ -21,6 +24,14 @@ pod_milestones milestones_by_pod(const aligned_trace& trace) {
     // A StatefulSet recreates a pod with the same name.
     if (span->name == "pod created" && reached.contains("pod deleted")) reached.clear();
     reached.insert(span->name);
+    for (const auto& node : trace.old_nodes)
+      if (span->detail.ends_with(" on " + node)) reached.insert(pod_on_old_node);
+  }
+  for (const auto& span : trace.spans) {
+    if (!span.failed || span.name != "schedule pod") continue;
+    const auto pod = out.find(span.detail.substr(span.detail.find('/') + 1));
+    if (pod != out.end() && pod->second == std::set<std::string_view>{"pod created"})
+      pod->second.insert(pod_unschedulable);
   }
   return out;
 }
@@ -32,7 +43,10 @@ bool is_final_pod_milestone(std::string_view name) {
 std::vector<std::string> unfinished_pods(const pod_milestones& pods) {
   std::vector<std::string> out;
   for (const auto& [pod, reached] : pods) {
-    if (reached.contains("pod terminating") && !reached.contains("pod deleted"))
+    if (reached.contains(pod_on_old_node)) continue; // Its next milestone would never arrive.
+    if (reached.contains(pod_unschedulable))
+      out.push_back(fmt::format("pod {} cannot be scheduled", pod));
+    else if (reached.contains("pod terminating") && !reached.contains("pod deleted"))
       out.push_back(fmt::format("pod {} is terminating", pod));
     else if (std::ranges::none_of(reached, is_final_pod_milestone))
       out.push_back(fmt::format("pod {} is {}", pod, reached.contains("pod running") ? "still running" : "not ready"));
@@ -85,7 +99,11 @@ std::vector<std::string> unfinished_work(const aligned_trace& trace) {
 
 const aligned_span* end_of_critical_path(const aligned_trace& trace) {
   const bool is_complete = unfinished_work(trace).empty();
-  const auto rank = [&](const aligned_span& span) { return std::pair(is_complete && span.milestone, span.end_ns); };
+  const auto rank = [&](const aligned_span& span) {
+    // A timer that causes no further work is not progress.
+    const bool is_work = span.wait != tracing::category::timer || !span.detail.empty() || span.failed;
+    return std::tuple(is_complete && span.milestone, is_work, span.end_ns);
+  };
   const aligned_span* last = nullptr;
   for (const auto& span : trace.spans)
     if (!last || rank(span) >= rank(*last)) last = &span;
@@ -179,18 +197,29 @@ trace_progress progress_of_trace(const aligned_trace& trace) {
   // It is unknown whether a blocked actor holds work of this trace, so the wait for it is limited.
   if (has_write || !out.pending.empty()) out.warnings = trace.blocked_actors;
   if (!out.warnings.empty()) quiet = max_quiet;
+  for (const auto& [pod, reached] : milestones_by_pod(trace))
+    if (reached.contains(pod_on_old_node))
+      out.warnings.push_back(fmt::format("pod {} is on a node of an older release; its state is unknown", pod));
   const auto idle = trace.now_ns - last->end_ns;
   const bool is_quiet = idle >= quiet || trace.now_ns >= last_milestone + max_quiet;
   // The span that ends a wait may have been dropped.
   out.finished = is_quiet && (out.pending.empty() || trace.truncated);
   if (out.pending.empty() || idle < second) return out;
+  last = end_of_critical_path(trace);
   out.warnings.push_back(fmt::format("no progress for {}s; the last step was in {} on {}: {} {}", idle / second,
-                                     last->actor_name, last->node, last->name, last->detail));
+                                     last->actor_name, last->node, readable_step_name(last->name), last->detail));
   if (is_merged) out.warnings.emplace_back("some work was merged with another change, and may finish in its trace");
   return out;
 }
 
+std::string readable_step_name(std::string_view name) {
+  return std::string(name.starts_with('(') ? "reply" : name.substr(0, name.find('(')));
+}
+
 bool is_better_title(const tracing::span& span, std::string_view title) {
+  // Only the response to a create has the object's name.
+  if (span.name == "response sent" && title.starts_with("create "))
+    return span.detail.starts_with(std::string(title) + '/');
   return span.parent == 0 && !span.detail.empty() && !is_write_request(title);
 }
 

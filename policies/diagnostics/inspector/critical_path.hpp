@@ -39,4 +39,7 @@ struct trace_progress {
 /// A trace is named after its first write, or after its last request. Call this with the spans in their order.
 [[nodiscard]] bool is_better_title(const tracing::span& span, std::string_view title);
 
+/// Removes the C++ types from the name of a message.
+[[nodiscard]] std::string readable_step_name(std::string_view name);
+
 } // namespace troupe::policies::inspection

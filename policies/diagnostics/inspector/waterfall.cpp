@@ -34,27 +34,40 @@ std::vector<step_group> group_steps(step_group steps, std::int64_t limit, const 
   return out;
 }
 
-/// Long steps and the last milestones keep their own rows.
+/// Clients send many reads, such as for discovery, before and after the change that the user wants to see.
+bool is_notable_milestone(const aligned_span& span) {
+  const bool is_read = span.detail.starts_with("get ") || span.detail.starts_with("list ");
+  return span.milestone && (span.name != "response sent" || !is_read);
+}
+
+/// Long steps, the last milestones, and the last decision of each controller and the scheduler keep their own rows.
 std::vector<step_group> fold_steps(step_group steps) {
   static_assert(2 * max_milestone_rows < max_critical_rows, "the search for a limit must end");
   std::set<std::size_t> separate;
-  for (auto i = steps.size(); i > 0 && separate.size() < max_milestone_rows; --i)
-    if (steps[i - 1].span && steps[i - 1].span->milestone) separate.insert(i - 1);
+  std::set<std::string_view> controllers;
+  for (auto i = steps.size(); i > 0 && separate.size() < max_milestone_rows; --i) {
+    const auto* span = steps[i - 1].span;
+    if (!span) continue;
+    const bool is_decision = span->name == "reconcile" || span->name == "schedule pod";
+    if (i == steps.size() || is_notable_milestone(*span) ||
+        (is_decision && controllers.insert(span->actor_name).second))
+      separate.insert(i - 1);
+  }
   for (std::int64_t limit = 10'000;; limit += limit / 4)
     if (auto groups = group_steps(steps, limit, separate); groups.size() <= max_critical_rows) return groups;
 }
 
-/// Selects from the steps beside the critical path: the last milestones and failures of each kind on each node, and
-/// the slowest step of each slow actor.
+/// Selects from the steps beside the critical path: the last milestones and failures of each kind, and the slowest
+/// step of each slow actor.
 std::vector<trace_step> notable_steps(std::vector<trace_step> steps) {
   constexpr std::int64_t slow_ns = 50'000'000;
   std::vector<trace_step> out;
   std::set<std::pair<std::string_view, std::string_view>> results, actors;
-  const auto is_result = [](const trace_step& step) { return step.span->milestone || step.span->failed; };
+  const auto is_result = [](const trace_step& step) { return is_notable_milestone(*step.span) || step.span->failed; };
   std::ranges::stable_sort(steps, std::greater(), &trace_step::end_ns);
   for (const auto& step : steps)
     if (is_result(step) && results.size() < max_milestone_rows &&
-        results.emplace(step.span->node, step.span->name).second)
+        results.emplace(step.span->failed ? "failure" : "milestone", step.span->name).second)
       out.push_back(step);
   std::erase_if(steps, [&](const trace_step& step) { return is_result(step) || step.internal_ns() < slow_ns; });
   std::ranges::stable_sort(steps, std::greater(), &trace_step::internal_ns);
@@ -75,7 +88,7 @@ aligned_span labels_of_step(const trace_step& step) {
 }
 
 /// The longest step gives the row its name.
-api::json::object waterfall_row(step_group steps, std::int64_t origin, bool critical) {
+api::json::object waterfall_row(step_group steps, std::int64_t origin, bool critical, bool all) {
   const auto longest = labels_of_step(*std::ranges::max_element(steps, {}, &trace_step::duration_ns));
   std::vector<trace_interval> sums;
   std::set<std::string_view> actors{longest.actor_name};
@@ -98,7 +111,7 @@ api::json::object waterfall_row(step_group steps, std::int64_t origin, bool crit
   return {{"node", longest.node},
           {"actor", longest.actor_name},
           {"actorId", longest.actor},
-          {"name", longest.name},
+          {"name", all ? longest.name : readable_step_name(longest.name)},
           {"detail", longest.detail},
           {"startNs", steps.front().start_ns - origin},
           {"durationNs", steps.back().end_ns - steps.front().start_ns},
@@ -120,9 +133,9 @@ api::json::array waterfall_rows(const aligned_trace& trace, step_group steps, bo
   if (!all) beside = notable_steps(std::move(beside));
   std::multimap<std::int64_t, api::json::object> by_start;
   for (const auto group : all ? group_steps(steps, -1, {}) : fold_steps(steps))
-    by_start.emplace(group.front().start_ns, waterfall_row(group, steps.front().start_ns, true));
+    by_start.emplace(group.front().start_ns, waterfall_row(group, steps.front().start_ns, true, all));
   for (const auto& step : beside)
-    by_start.emplace(step.start_ns, waterfall_row(step_group(&step, 1), steps.front().start_ns, false));
+    by_start.emplace(step.start_ns, waterfall_row(step_group(&step, 1), steps.front().start_ns, false, all));
   api::json::array out;
   for (auto& [start, row] : by_start)
     out.push_back(std::move(row));
@@ -146,8 +159,8 @@ time_contributor contributor_of(const aligned_trace& trace, const trace_step& st
   const bool inherits = interval.category == tracing::category::outside && span.detail.empty() &&
                         span.work != tracing::category::outside && !parent.detail.empty() && !parent.milestone;
   const auto& named = inherits ? parent : span;
-  return {span.node, span.actor_name, named.detail.empty() ? named.name : named.name + " " + named.detail, span.actor,
-          interval};
+  const auto name = readable_step_name(named.name);
+  return {span.node, span.actor_name, named.detail.empty() ? name : name + " " + named.detail, span.actor, interval};
 }
 
 /// Each outside call is a contributor of its own. The others have the detail of their longest interval.
@@ -195,6 +208,8 @@ api::json::object waterfall_document(const aligned_trace& trace, bool all) {
       categories[waterfall_category(category)].as_int64() += duration;
     if (step.span && is_better_title(*step.span, title)) title = step.span->detail;
   }
+  for (const auto& span : trace.spans)
+    if (span.milestone && is_better_title(span, title)) title = span.detail;
   const auto elapsed = steps.empty() ? 0 : steps.back().end_ns - steps.front().start_ns;
   auto rows = waterfall_rows(trace, steps, all);
   auto hidden = std::ssize(trace.spans);

@@ -60,11 +60,14 @@ std::string waterfall_table(const api::json::array& rows, std::int64_t elapsed, 
     const auto actor = trace_cell(row, "actor");
     table.push_back({(api::bool_at(row, {"critical"}) ? "* " : "  ") + trace_duration(api::int_at(row, {"startNs"})),
                      trace_duration(api::int_at(row, {"durationNs"})), largest_segment(row),
-                     waterfall_bar(row, elapsed, is_narrow ? 8 : 20), trace_cell(row, "node"),
-                     columns == 0 ? actor : short_name(actor, is_narrow ? 18 : 28), waterfall_step_text(row)});
+                     waterfall_bar(row, elapsed, is_narrow ? 8 : 14), trace_cell(row, "node"),
+                     columns == 0 ? actor : short_name(actor, is_narrow ? 16 : 22), waterfall_step_text(row)});
   }
   if (columns == 0) return rendered(table);
-  constexpr std::size_t min_step_width = 14;
+  constexpr std::size_t min_step_width = 14, min_columns_for_category = 100;
+  if (columns < min_columns_for_category)
+    for (auto& row : table)
+      row.erase(row.begin() + 2);
   const auto before_step = rendered(table).find("STEP");
   const auto room = std::max(columns, before_step + min_step_width) - before_step;
   for (auto& row : table)
@@ -83,6 +86,7 @@ std::string critical_path_summary(const api::json::object& waterfall, std::int64
   cells table{{"TIME", "SHARE", "CATEGORY", "NODE", "ACTOR", "LONGEST STEP"}};
   for (const auto& each : api::list_at(waterfall, {"contributors"})) {
     const auto ns = api::int_at(each, {"durationNs"});
+    if (table.size() > 1 && scale_to_trace(ns, elapsed, 100) == 0) break;
     table.push_back({trace_duration(ns), fmt::format("{}%", scale_to_trace(ns, elapsed, 100)),
                      trace_cell(each, "category"), trace_cell(each, "node"), trace_cell(each, "actor"),
                      trace_cell(each, "detail")});

@@ -61,5 +61,23 @@ TEST(trace_critical_path, a_blocked_actor_is_named_and_extends_the_wait) {
   EXPECT_EQ(progress_of_trace(b.trace).warnings, b.trace.blocked_actors);
 }
 
+TEST(trace_critical_path, does_not_wait_for_a_pod_on_an_old_node) {
+  trace_builder b;
+  b.milestone("pod scheduled", "default/web on b");
+  b.trace.old_nodes.emplace_back("b");
+  EXPECT_TRUE(finishes_after(b, 1));
+  EXPECT_THAT(progress_of_trace(b.trace).warnings, testing::ElementsAre(testing::HasSubstr("older release")));
+}
+
+TEST(trace_critical_path, an_unschedulable_pod_is_not_blamed_on_an_idle_timer) {
+  trace_builder b;
+  b.milestone("pod created", "default/web");
+  b.milestone("schedule pod", "pods/default/web");
+  b.trace.spans.back().failed = true;
+  b.add("a", "cache", 250, tracing::category::timer);
+  EXPECT_EQ(critical_path(b.trace).back().span->name, "schedule pod");
+  EXPECT_THAT(progress_of_trace(b.trace).pending, testing::ElementsAre("pod default/web cannot be scheduled"));
+}
+
 } // namespace
 } // namespace troupe::policies::inspection

@@ -42,5 +42,18 @@ TEST(trace_waterfall, a_slow_span_beside_the_critical_path_has_a_row) {
   EXPECT_EQ(api::int_at(result, {"hiddenSpans"}), 1);
 }
 
+TEST(trace_waterfall, names_the_object_and_the_scheduler_but_no_cpp_types) {
+  trace_builder b;
+  b.add("a", "apiserver").detail = "create pods/default";
+  b.add("a", "scheduler").name = "schedule pod";
+  for (int i = 0; i < 500; ++i)
+    b.add("a", "store", 1).name = "credit(@u64)";
+  b.milestone("response sent", "create pods/default/web");
+  const auto result = waterfall_document(b.trace, false);
+  EXPECT_EQ(api::string_at(result, {"title"}), "create pods/default/web");
+  EXPECT_EQ(api::string_at(result.at("rows").as_array().at(1), {"actor"}), "scheduler");
+  EXPECT_EQ(api::string_at(result.at("rows").as_array().at(2), {"name"}), "credit");
+}
+
 } // namespace
 } // namespace troupe::policies::inspection
