@@ -151,7 +151,10 @@ tl::expected<diagnosis, read_error> diagnose_object(std::string_view object, con
   add_permission_reasons(out.reasons, *e, notes, now);
   refine_reasons(out.reasons, *e, notes);
   const bool has_notices = !out.reasons.empty();
-  const auto report = read_health(notes);
+  auto report = read_health(notes);
+  // The diagnosis of a node is complete without the reports of its neighbors.
+  if (known_kind(e->object) == "Node" && report.checked > 0)
+    std::erase_if(report.unchecked, [&](const auto& each) { return "node/" + each.first != out.object; });
   add_health_reasons(out.reasons, *e, report);
   add_health_notices(out.reasons, *e, report);
   out.scope = scope_of_checks(e->object, lacking_sources(out.unreadable, e->unavailable, report));
@@ -252,8 +255,9 @@ std::string diagnosis_text(const diagnosis& result) {
     cells rows{{"OBJECT", "REASON", "MESSAGE"}};
     for (const auto& each : std::span(groups).subspan(1)) {
       const auto words = wording_of(*each.first);
-      const auto message =
-          words.context.empty() ? words.sentence : fmt::format("{}; {}", words.sentence, words.context);
+      const bool is_stated = words.context.empty() || (each.first->object == groups.front().first->object &&
+                                                       groups.front().first->text.ends_with(words.context));
+      const auto message = is_stated ? words.sentence : fmt::format("{}; {}", words.sentence, words.context);
       rows.push_back({objects_text(each), kubectl::printable(each.first->code), kubectl::printable(message)});
     }
     const auto table = groups.size() > 1 ? "\n" + rendered(rows) : std::string();

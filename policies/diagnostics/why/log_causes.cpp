@@ -87,6 +87,16 @@ optional_log_cause read_only_path(const log_context& at, corev1::volume_mount mo
                    "Mount an emptyDir where the application writes."};
 }
 
+/// A shell exits with 126 if it finds a command but cannot execute it.
+bool has_failed_to_execute(const log_context& at) {
+  const auto matches = [&](corev1::container_status each) {
+    const auto ended = each.state().waiting() ? each.last_state().terminated() : each.state().terminated();
+    return each.name() == at.container.name() && ended.exit_code() == 126;
+  };
+  return std::ranges::any_of(at.pod.status().container_statuses(), matches) ||
+         std::ranges::any_of(at.pod.status().init_container_statuses(), matches);
+}
+
 optional_log_cause denied_access(const log_context& at, corev1::volume_mount mount, std::string_view path) {
   const auto volume = mounted_volume(at, mount);
   const auto group = at.pod.spec().security_context().fs_group();
@@ -103,6 +113,9 @@ optional_log_cause denied_access(const log_context& at, corev1::volume_mount mou
                      "effect only for root.",
                      !is_restricted && !has_phrase(at.configuration(), "ip |iptables|sysctl|mount|chown|ping")};
   if (path.empty()) return std::nullopt;
+  if (!mount && has_failed_to_execute(at))
+    return log_cause{codes::file_access_denied, "the file in the image is not executable for the container's user",
+                     "Give the file the mode 0755 in the image, or run it through its interpreter."};
   if (!mount)
     return log_cause{codes::file_access_denied, identity + ", and the path belongs to the image",
                      "Run as the owner of the path, correct its mode, or mount an emptyDir there.", !is_restricted};

@@ -51,7 +51,7 @@ std::string without_wrappers(std::string_view message) {
 std::string_view lost_node_of(const reason& found) {
   if (is_code_in(found.code, {codes::node_status_unknown, health::node_unreachable.reason}))
     return text_after(found.object, "node/");
-  if (found.code != codes::node_not_ready) return {};
+  if (found.code != codes::node_not_ready || !has_phrase(found.text, "the node ")) return {};
   const auto rest = text_after(found.text, "the node ");
   return rest.substr(0, rest.find_first_of(" ,"));
 }
@@ -89,6 +89,11 @@ bool is_paraphrase(const reason& found, const reason& known) {
   if (found.code == codes::not_found && found.detail == details::pod_input) {
     auto name = text_after(found.text, "/");
     return known.text.find(fmt::format("\"{}\" not found", text::take_until(name, ','))) != std::string::npos;
+  }
+  if (known.code == codes::node_not_ready) return is_code_in(found.code, {codes::node_not_ready, "Ready"});
+  if (found.code == codes::cpu_throttled && is_notice(found)) {
+    auto name = text_after(found.text, "container ");
+    return has_phrase(known.text, fmt::format("container {} is throttled", text::take_until(name, ' ')));
   }
   if (known.code == codes::cpu_throttled && !is_notice(known))
     return found.code == codes::probe_port_closed || (!found.text.empty() && known.text.ends_with(own_message(found)));

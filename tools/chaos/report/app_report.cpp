@@ -200,12 +200,15 @@ std::string timeline_of(const run_result& run) {
 std::string app_text(const std::string& scenario, const run_result& run) {
   auto out = fmt::format("{}, seed {}: {}{}\n", scenario, run.seed, verdict_text(run), verdict_remark(run));
   if (!run.error.empty()) out += fmt::format("  ERROR   {}\n", run.error);
-  for (const auto& each : run.checks)
+  for (const auto& each : run.checks) {
+    // "Not proven" has the same line.
+    if (!each.doubt.empty() && result_text(each) == each.doubt && run.error.empty() && !run.interrupted) continue;
     out += fmt::format("  {}  {}: {}\n{}",
                        has_passed(each)       ? "ok    "
                        : each.failure.empty() ? "      "
                                               : "FAILED",
                        each.name, result_text(each), causes_text(each, "          "));
+  }
   for (const auto& each : run.events)
     if (!missed_reason(each).empty()) out += fmt::format("  MISSED  {}\n", event_text(each));
   for (const auto& [title, content] : closing_sections(run))

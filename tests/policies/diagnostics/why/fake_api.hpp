@@ -15,6 +15,7 @@ public:
   api::json::object throttling;    ///< By pod name
   std::set<node_query::topic> forbidden_topics;
   std::string problems;       ///< The health problems of the node "n", as JSON
+  std::string silent_node;    ///< A node that sends no health report
   api::json::object failures; ///< By pod name
   std::string log;            ///< Of all containers
   std::size_t reads = 0;
@@ -95,7 +96,9 @@ private:
     if (query.about == node_query::topic::failures) return api::json::object{{"pods", failures}};
     if (query.about == node_query::topic::log)
       return api::json::object{{"text", log.empty() ? "log of " + query.container : log}};
-    return api::json::parse(fmt::format(R"({{"nodes": [{{"name": "n", "problems": [{}]}}]}})", problems)).as_object();
+    const auto silent = silent_node.empty() ? std::string() : fmt::format(R"(, {{"name": "{}"}})", silent_node);
+    return api::json::parse(fmt::format(R"({{"nodes": [{{"name": "n", "problems": [{}]}}{}]}})", problems, silent))
+        .as_object();
   }
 
   read_answer answer(const reading& r) {

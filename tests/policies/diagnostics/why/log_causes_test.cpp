@@ -30,5 +30,10 @@ TEST_F(logging_pod, a_fault_of_the_image_is_not_blamed_on_a_volume) {
   EXPECT_THAT(cause("open /etc/run.sh: no such file"), testing::HasSubstr("app mounts s at /s"));
 }
 
+TEST_F(logging_pod, a_command_that_cannot_be_executed_needs_another_mode) {
+  state = R"({"terminated": {"exitCode": 126}})";
+  EXPECT_THAT(cause("sh: /app/run: Permission denied"), testing::HasSubstr("not executable"));
+}
+
 } // namespace
 } // namespace troupe::policies::inspection

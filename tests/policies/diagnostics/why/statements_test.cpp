@@ -34,11 +34,24 @@ TEST(statements, a_dead_node_is_one_problem_and_not_that_of_its_neighbor) {
     "conditions": [{"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}]})");
   cluster.problems = R"({"reason": "NodeUnreachable", "subject": "nodes/dead", "ongoing": true},
     {"reason": "ShardDegraded", "subject": "store/0", "ongoing": true})";
+  cluster.silent_node = "dead";
   EXPECT_TRUE(cluster.diagnose("node/n").healthy);
+  EXPECT_THAT(cluster.diagnose("node/dead").unreadable, testing::Contains("the health of dead"));
   const auto all = cluster.complete([&](auto& notes) { return diagnose_namespace("", notes, cluster.now); }).value();
   EXPECT_THAT(diagnosis_text(all),
               testing::AllOf(testing::StartsWith("node/dead, shop/pod/p\n"), testing::HasSubstr("Problems found: 2."),
                              testing::HasSubstr("cluster: ShardDegraded"), testing::Not(testing::HasSubstr("node/n"))));
+}
+
+TEST(statements, a_lost_node_and_throttling_are_stated_once) {
+  const std::vector<reason> lost{{"pod/p", "NodeNotReady", "the node n is not ready"},
+                                 {"pod/p", "NodeNotReady", "Node is not ready"},
+                                 {"pod/p", "Ready", "the condition Ready is False"}};
+  EXPECT_EQ(group_reasons(lost).size(), 1U);
+  std::vector<reason> slow{{"pod/p", "Unhealthy", "refused; container c is throttled by its CPU limit"},
+                           {"pod/p", "CPUThrottled", "the CPU limit of 20m throttles container c in 99%"}};
+  slow.back().detail = details::unrelated;
+  EXPECT_EQ(group_reasons(slow).size(), 1U);
 }
 
 } // namespace

@@ -29,6 +29,14 @@ TEST(app_report, the_output_of_commands_cannot_break_the_markup) {
   EXPECT_THAT(app_junit("shop", failed_app_run()), HasSubstr(R"(tests="2" failures="1" errors="0")"));
 }
 
+TEST(app_report, a_doubt_is_printed_once) {
+  auto runs = failed_app_run();
+  runs[0].checks.emplace_back().doubt = "RepeatedErrors";
+  const auto report = app_text("shop", runs[0]);
+  EXPECT_THAT(report, HasSubstr("RepeatedErrors"));
+  EXPECT_EQ(report.find("RepeatedErrors"), report.rfind("RepeatedErrors"));
+}
+
 TEST(app_report, every_format_has_the_evidence_and_its_gaps) {
   auto runs = failed_app_run();
   runs[0].checks.clear();
