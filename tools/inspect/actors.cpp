@@ -1,5 +1,6 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/component_tree.hpp"
+#include "policies/diagnostics/inspector/flows.hpp"
 #include "policies/diagnostics/inspector/memory_report.hpp"
 #include "policies/diagnostics/inspector/placement.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
@@ -98,6 +99,13 @@ std::vector<inspection::actor_row> top_rows(std::vector<inspection::actor_row> r
   return rows;
 }
 
+std::string link_findings(api_client& cluster, const inspect_settings& s) {
+  auto response = cluster.get("/troupe/v1/inspect/flows?by=node");
+  if (!response) return "Links were not checked. For the reason, run 'troupe inspect flows'.\n";
+  if (!s.node.empty()) inspection::select_flows(*response, s.node);
+  return inspection::slow_links_text(*response);
+}
+
 std::string top_findings(const std::vector<inspection::actor_row>& rows) {
   return inspection::slow_actors_text(rows) +
          "\nLast 15-30s: QUEUE50/99 in the mailbox, P50/99 in the handler. NOW: unfinished.\n";
@@ -142,6 +150,10 @@ private:
     if (!details_.empty()) return;
     const auto before = std::exchange(nodes_, sample(client_, settings_));
     actors_ = inspection::rows_of(before, nodes_);
+    // Flows are costly to collect, and links are probed only every few seconds.
+    if (std::chrono::steady_clock::now() < links_due_) return;
+    links_ = link_findings(client_, settings_);
+    links_due_ = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   }
 
   void open_selected() {
@@ -198,7 +210,7 @@ private:
     // The nodes of a large cluster must not push the table off the screen.
     head += "\n" + fitted(summary(nodes_, actors_), (lines / 4) + 1, std::string::npos);
     if (!head.ends_with('\n')) head += "\n";
-    head += top_findings(actors_);
+    head += links_ + top_findings(actors_);
     const auto used = static_cast<std::size_t>(std::ranges::count(head, '\n')) + 1;
     return head + with_cursor(top_text(rows_, settings_, 2), cursor_, lines > used ? lines - used : 1);
   }
@@ -217,6 +229,8 @@ private:
   const screen& terminal_;
   samples nodes_;
   std::vector<inspection::actor_row> actors_, rows_;
+  std::string links_;
+  std::chrono::steady_clock::time_point links_due_;
   std::size_t cursor_ = 0;
   std::string details_; ///< Empty while the list is shown
   std::ptrdiff_t scroll_ = 0;
@@ -261,7 +275,8 @@ int show_top(const inspect_settings& s) {
     const auto all = inspection::rows_of(before, after);
     const auto rows = top_rows(all, s);
     if (table) {
-      fmt::print("{}", text::escape_controls(summary(after, all) + top_findings(all) + top_text(rows, s, 0)));
+      const auto head = summary(after, all) + link_findings(*cluster, s) + top_findings(all);
+      fmt::print("{}", text::escape_controls(head + top_text(rows, s, 0)));
     } else {
       print_documents(documents(rows), s.where.format);
       tell_missing(after);

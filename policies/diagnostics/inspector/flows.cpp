@@ -181,6 +181,28 @@ void select_flows(json::object& response, std::string_view node) {
   keep("nodes", {"name"}, {"name"});
 }
 
+std::string slow_links_text(const json::object& response) {
+  constexpr std::size_t links_listed = 3;
+  std::map<std::string, std::uint64_t> round_trips;
+  for (const auto& item : api::list_at(response, {"links"})) {
+    const auto ns = reported_count(item, "roundTripNs");
+    if (ns == 0) continue;
+    const auto one = short_line(api::string_at(item, {"node"})), other = short_line(api::string_at(item, {"peer"}));
+    auto& shortest = round_trips[fmt::format("{} <-> {}", std::min(one, other), std::max(one, other))];
+    shortest = shortest == 0 ? ns : std::min(shortest, ns);
+  }
+  std::vector<std::pair<std::uint64_t, std::string>> slowest;
+  for (const auto& [ends, ns] : round_trips)
+    if (ns >= slow_delay_ns) slowest.emplace_back(ns, ends);
+  std::sort(slowest.rbegin(), slowest.rend());
+  std::string out;
+  for (std::size_t i = 0; i < std::min(slowest.size(), links_listed); ++i)
+    out += fmt::format("SLOW link {}: round trip {}\n", slowest[i].second, short_duration(slowest[i].first));
+  if (slowest.size() > links_listed)
+    out += fmt::format("... and {} more in 'troupe inspect flows'\n", slowest.size() - links_listed);
+  return out;
+}
+
 std::string flows_text(const json::object& response, std::size_t rows_max) {
   const auto& links = api::list_at(response, {"links"});
   const auto& flows = api::list_at(response, {"flows"});

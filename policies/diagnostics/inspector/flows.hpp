@@ -11,6 +11,9 @@ namespace troupe::policies::inspection {
 /// Keeps the flows and links that have `node` at one end.
 void select_flows(api::json::object& response, std::string_view node);
 
+/// Returns a line for each of the slowest links. One late probe is not enough if the other end measures no delay.
+[[nodiscard]] std::string slow_links_text(const api::json::object& response);
+
 /// Formats the links, and at most `rows_max` flows unless that is 0.
 [[nodiscard]] std::string flows_text(const api::json::object& response, std::size_t rows_max);
 

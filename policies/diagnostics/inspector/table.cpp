@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <iterator>
 #include <map>
 #include <set>
 #include <tuple>
@@ -77,14 +78,22 @@ std::vector<std::string> timing_cells(const actor_row& r, std::uint64_t count) {
           unfinished_cell(r.actor)};
 }
 
+/// With few messages, the 99th percentile is the maximum, so one late disk sync would look like a slow disk.
+bool has_only_spikes(const actor_row& r) {
+  const auto& a = r.actor;
+  const auto mean_ns = a.recent.busy_ns / std::max<std::uint64_t>(a.recent.count, 1);
+  return std::max<std::uint64_t>({a.recent.handler_p50_ns, a.recent.queue_p50_ns, mean_ns, a.waiting_ns,
+                                  a.running_ns}) < slow_delay_ns;
+}
+
 std::string slowness_text(const actor_row& r) {
   const auto& a = r.actor;
   if (a.running_ns == r.delay_ns())
     return fmt::format("a handler has run for {}: {}", short_duration(a.running_ns), short_line(a.running_type));
   if (a.waiting_ns == r.delay_ns())
     return fmt::format("a message has waited for {} ({} in the mailbox)", short_duration(a.waiting_ns), a.mailbox);
-  return fmt::format("handler {}, queue {} (p99 of {}), slowest: {}", short_duration(a.recent.handler_p99_ns),
-                     short_duration(a.recent.queue_p99_ns), a.recent.count, short_line(a.slowest_type));
+  return fmt::format("handler p50 {}, p99 {}; queue p99 {}", short_duration(a.recent.handler_p50_ns),
+                     short_duration(a.recent.handler_p99_ns), short_duration(a.recent.queue_p99_ns));
 }
 
 void drop_minor_columns(cells& rows, std::size_t columns, sort_key sorted_by) {
@@ -175,13 +184,17 @@ std::string slow_actors_text(std::vector<actor_row> rows) {
   constexpr std::size_t slowest_listed = 3;
   if (std::ranges::none_of(rows, [](const actor_row& r) { return r.window_ns > 0; })) return {};
   std::erase_if(rows, [](const actor_row& r) { return !r.is_slow(); });
-  if (rows.empty()) return "No actor is unusually slow. For links, run 'troupe inspect flows'.\n";
+  if (rows.empty()) return "No actor is unusually slow.\n";
   sort_rows(rows, sort_key::delay);
+  std::vector<actor_row> spikes;
+  std::ranges::copy_if(rows, std::back_inserter(spikes), has_only_spikes);
+  std::erase_if(rows, has_only_spikes);
+  rows.insert(rows.end(), spikes.begin(), spikes.end());
   std::string out;
   for (std::size_t i = 0; i < std::min(rows.size(), slowest_listed); ++i)
-    out += fmt::format("SLOW {}{} on {}: {}\n", short_line(name_cell(rows[i].actor)),
-                       rows[i].actor.name == "log_writer" ? " (writes to the disk)" : "", rows[i].node_name,
-                       slowness_text(rows[i]));
+    out += fmt::format("{} {}{} on {}: {}\n", has_only_spikes(rows[i]) ? "spike" : "SLOW",
+                       short_line(name_cell(rows[i].actor)), rows[i].actor.name == "log_writer" ? " (disk)" : "",
+                       rows[i].node_name, slowness_text(rows[i]));
   if (rows.size() > slowest_listed) out += fmt::format("... and {} more\n", rows.size() - slowest_listed);
   return out;
 }

@@ -39,6 +39,15 @@ TEST(flows, shows_a_slow_link_and_the_number_of_hidden_rows) {
   EXPECT_THAT(flows_text(response, 1), testing::HasSubstr("1 of 2 flows"));
 }
 
+TEST(flows, names_a_link_once_if_every_measuring_end_finds_it_slow) {
+  const auto response = api::json::parse(R"({"links": [
+    {"node": "b", "peer": "a", "roundTripNs": 250000000}, {"node": "a", "peer": "b", "roundTripNs": 240000000},
+    {"node": "a", "peer": "c", "roundTripNs": 900000000}, {"node": "c", "peer": "a", "roundTripNs": 1000000},
+    {"node": "a", "peer": "d", "roundTripNs": 300000000}, {"node": "d", "peer": "a", "roundTripNs": null}]})");
+  EXPECT_EQ(slow_links_text(response.as_object()),
+            "SLOW link a <-> d: round trip 300ms\nSLOW link a <-> b: round trip 240ms\n");
+}
+
 TEST(flows, tolerates_damaged_reports) {
   for (unsigned seed = 0; seed < 300; ++seed) {
     std::mt19937 generator(seed);

@@ -81,8 +81,19 @@ TEST(table, something_is_left_of_both_parts_of_a_short_name) {
   EXPECT_EQ(short_name("a_long_name", 6), "a_lon…");
 }
 
+TEST(table, one_late_sync_ranks_below_an_actor_that_is_always_slow) {
+  const message_timing once{.count = 40, .handler_p50_ns = second / 500, .handler_p99_ns = second / 2};
+  const message_timing always{.count = 5, .handler_p50_ns = second / 10, .handler_p99_ns = second / 10};
+  node_sample node{.name = "a", .window_ns = 20 * second};
+  node.actors.push_back({.id = 1, .name = "log_writer", .recent = once});
+  node.actors.push_back({.id = 2, .name = "scheduler", .recent = always});
+  EXPECT_EQ(slow_actors_text(rows_of({}, {node})),
+            "SLOW scheduler on a: handler p50 100ms, p99 100ms; queue p99 0ns\n"
+            "spike log_writer (disk) on a: handler p50 2.0ms, p99 500ms; queue p99 0ns\n");
+}
+
 TEST(table, slow_actors_stand_out_from_busy_ones) {
-  const message_timing lone{.count = 1, .handler_p99_ns = second / 10};
+  const message_timing lone{.count = 1, .handler_p50_ns = second / 10, .handler_p99_ns = second / 10};
   node_sample node{.name = "a", .window_ns = 20 * second};
   node.actors.push_back({.id = 1, .name = "busy", .recent = {.count = 90'000, .handler_p99_ns = 900}});
   node.actors.push_back({.id = 2, .name = "sparse", .recent = lone, .types = {{"put", lone}}, .slowest_type = "put"});
@@ -93,7 +104,7 @@ TEST(table, slow_actors_stand_out_from_busy_ones) {
   const auto rows = rows_of({}, {read_node(document(node))});
   EXPECT_EQ(slow_actors_text(rows), "SLOW stuck on a: a handler has run for 3.0s: sync\n"
                                     "SLOW held on a: a message has waited for 1.0s (1 in the mailbox)\n"
-                                    "SLOW sparse on a: handler 100ms, queue 0ns (p99 of 1), slowest: put\n");
+                                    "SLOW sparse on a: handler p50 100ms, p99 100ms; queue p99 0ns\n");
   const auto types = type_table(rows_by_type(rows));
   ASSERT_EQ(types.size(), 3U);
   EXPECT_THAT(types[1], testing::Contains("100ms"));
