@@ -362,7 +362,7 @@ part declare_inject(CLI::App& chaos) {
   c->add_option("--by", what->by,
                 "Size of the fault: the delay for slowDisk and slowActor, the clock offset for skew (may be negative), "
                 "or the packet loss for loss, such as 20%");
-  c->add_option("--actor", what->actor, "For slowActor: the actor kind, as shown by 'troupe inspect tree'");
+  c->add_option("--actor", what->actor, "For slowActor: an actor name or kind, as shown by 'troupe inspect tree'");
   declare_choice(*c, where);
   c->footer("The node must have been started with --allow-chaos. The node ends the fault by itself,\n"
             "even if this command is interrupted.\n\n"

@@ -1,6 +1,7 @@
 #include "actors/diagnostics/chaos/chaos.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/trace.hpp"
+#include "actors/framework/base/vitals.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/kubelet/interface/sandbox_hook.hpp"
 #include <algorithm>
@@ -17,6 +18,14 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr std::size_t faults_max = 32; ///< at a time
+
+/// `name` is a kind, such as "controller", or one actor, such as "controller/replicaset".
+std::vector<std::uint64_t> actors_to_slow(const std::string& name) {
+  std::vector<std::uint64_t> ids;
+  for (const auto& row : probe_table::instance().rows())
+    if (row.name == name || supervised_label(row.id) == name) ids.push_back(row.id);
+  return ids;
+}
 
 std::chrono::steady_clock::time_point now(chaos_state::self_pointer self) { return self->system().clock().now(); }
 
@@ -37,9 +46,7 @@ void chaos_state::adjust() const {
 }
 
 void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each) const {
-  std::vector<std::uint64_t> chosen;
-  for (auto& row : probe_table::instance().rows())
-    if (row.name == what.actor) chosen.push_back(row.id);
+  const auto chosen = actors_to_slow(what.actor);
   for (auto& a : probe_table::instance().actors_of(self->system()))
     if (std::find(chosen.begin(), chosen.end(), a->id()) != chosen.end())
       static_cast<void>(slow(caf::actor_cast<caf::actor>(a), each, milliseconds(what.for_ms)));
@@ -178,7 +185,11 @@ json::object chaos_state::answer(const json::object& question) {
     auto wanted = chaos_rules::read_order(question);
     auto begun = wanted ? begin(*wanted, by) : error_or<>(tl::unexpect, wanted.error().message());
     if (!begun) return {{"error", begun.error().message()}};
-    return {{"done", chaos_rules::describe(*wanted)}};
+    auto outcome = chaos_rules::describe(*wanted);
+    // This is not an error, because a random scenario does not know which node runs an elected component.
+    if (wanted->what == fault_kind::slow_actor && actors_to_slow(wanted->actor).empty())
+      outcome += " (no effect: the node runs no actor of that name or kind; see 'troupe inspect tree')";
+    return {{"done", outcome}};
   }
   if (what == "beginApp") return begin_on_app(question, by);
   if (what == "endApp") return on_apps.end(api::string_at(question, {"id"}));

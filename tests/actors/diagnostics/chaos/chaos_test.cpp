@@ -201,6 +201,12 @@ TEST_F(chaos_test, a_slow_actor_does_one_message_at_a_time) {
   EXPECT_EQ(seen(), 20) << "it has caught up";
 }
 
+TEST_F(chaos_test, reports_that_no_actor_has_the_name_to_slow) {
+  const auto result = begin({{"fault", "slowActor"}, {"actor", "typo"}, {"forMs", 1'000}, {"byMs", 200}});
+  EXPECT_TRUE(api::string_at(result, {"done"}).starts_with("slowActor typo by 200ms for 1s (no effect"));
+  pass(2s);
+}
+
 TEST_F(chaos_test, what_is_wrong_is_said) {
   EXPECT_EQ(api::string_at(begin({{"fault", "fire"}}), {"error"}), "\"fire\" is not a known fault");
   EXPECT_EQ(api::string_at(begin({{"fault", "containerKill"}}), {"error"}), "no container is running on the node");
