@@ -203,7 +203,8 @@ export async function a_traced_create_opens_its_waterfall(world) {
   await page.getByLabel("Name", { exact: true }).fill("web");
   await page.getByLabel("Image").fill(image);
   await press(page, "Create");
-  await sees(page.locator(".waterfall .critical"), "pod scheduled");
+  await sees(page.locator(".waterfall"), "pod scheduled");
+  await sees(page.locator(".waterfall .critical"), "pod ready");
   const { hash } = new URL(page.url());
   await go(page, "/requests");
   await page.locator(`a[href="${hash}"]`).first().waitFor();

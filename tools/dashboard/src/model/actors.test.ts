@@ -24,6 +24,17 @@ test("only recent delays make an actor slow", () => {
   expect(slowestFirst(all).map(({ id }) => id)).toEqual([3, 2, 1]);
 });
 
+test.each<[Partial<Rated>, "slow" | undefined]>([
+  [{ recent: { queueP99Ns: 5e8 } }, undefined],
+  [{ recent: { queueP99Ns: 1e9 } }, "slow"],
+  [{ recent: { queueP50Ns: 5e7 } }, "slow"],
+  [{ ownThread: true, runningNs: 5e8 }, undefined],
+  [{ ownThread: true, runningNs: 1e9 }, "slow"],
+  [{ ownThread: true, name: "log_writer", recent: { handlerP99Ns: 5e7 } }, "slow"],
+])("bursts and blocking work are slow only after a second: %j", (fields, condition) => {
+  expect(conditionOf([actor(1, fields)])).toBe(condition);
+});
+
 test("rates ignore a sample from before a restart", () => {
   const now = actor(1, { ageNs: 2e9, handled: 10 });
   expect(rated("a", now, actor(1, { ageNs: 1e9, handled: 8 })).rate).toBe(2);

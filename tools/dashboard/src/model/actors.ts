@@ -28,6 +28,7 @@ export interface Actor {
   waitingNs?: number;
   runningNs?: number;
   runningType?: string;
+  ownThread?: boolean;
 }
 
 export interface NodeSample {
@@ -48,6 +49,7 @@ export interface Rated extends Actor {
 
 /** The threshold of `troupe inspect top`. */
 export const slowNs = 50e6;
+const alwaysSlowNs = 1e9;
 
 export const actorName = (actor: Actor): string => actor.label ?? actor.name;
 export const queueNs = (actor: Actor): number => Math.max(actor.recent?.queueP99Ns ?? 0, actor.waitingNs ?? 0);
@@ -61,9 +63,17 @@ export function delayNs({ recent, waitingNs = 0, runningNs = 0 }: Actor): number
   return Math.max((recent?.queueP99Ns ?? 0) + (recent?.handlerP99Ns ?? 0), waitingNs, runningNs);
 }
 
+/** Must match `actor_row::is_slow`, so that the dashboard and `troupe inspect top` agree. */
+export function isSlow(actor: Actor): boolean {
+  const { recent, waitingNs = 0, runningNs = 0 } = actor;
+  if (delayNs(actor) >= alwaysSlowNs) return true;
+  if (actor.ownThread && actor.name !== "log_writer") return false;
+  return Math.max(recent?.handlerP99Ns ?? 0, recent?.queueP50Ns ?? 0, waitingNs, runningNs) >= slowNs;
+}
+
 export function conditionOf(actors: readonly Actor[]): "paused" | "slow" | undefined {
   if (actors.some((actor) => actor.paused)) return "paused";
-  return actors.some((actor) => delayNs(actor) >= slowNs) ? "slow" : undefined;
+  return actors.some(isSlow) ? "slow" : undefined;
 }
 
 export function slowestFirst(actors: readonly Rated[]): Rated[] {

@@ -24,7 +24,9 @@ function Segments({ all }: { all: Segment[] }) {
 }
 
 function CriticalPath({ trace }: { trace: Waterfall }) {
-  const totals = categories.map((category) => ({ category, durationNs: trace.categories[category] ?? 0 }));
+  const totals = categories
+    .map((category) => ({ category, durationNs: trace.categories[category] ?? 0 }))
+    .filter(({ durationNs }) => durationNs > 0);
   return (
     <Panel title={t("criticalPath")} aside={<b>{nanoseconds(trace.elapsedNs)}</b>}>
       <div class="padded stack">
