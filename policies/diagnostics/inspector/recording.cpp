@@ -86,9 +86,10 @@ std::string recording_text(const api::json::object& recording, std::string_view 
     ++shown;
   }
   if (actor.empty()) out += recorded_requests_text(api::list_at(recording, {"slowRequests"}));
-  if (shown < all.size())
+  if (!actor.empty() && shown == 0) out += fmt::format("This recording has no actor \"{}\".\n", actor);
+  if (actor.empty() && shown < all.size())
     out += fmt::format("\nActors shown: {} of {}. Select one with --actor, or all with -o yaml.\n", shown, all.size());
-  if (const auto omitted = api::int_at(recording, {"omittedActors"}); omitted > 0)
+  if (const auto omitted = api::int_at(recording, {"omittedActors"}); omitted > 0 && (actor.empty() || shown == 0))
     out += fmt::format("Less recently active actors that did not fit into the recording: {}.\n", omitted);
   return kubectl::printable(out);
 }

@@ -18,6 +18,8 @@ TEST(flight_recording, the_text_has_the_stack_and_no_control_characters) {
   EXPECT_THAT(recording_text(saved, ""), testing::HasSubstr("  at wait^[\n"));
   EXPECT_THAT(recording_text(saved, "dns"), testing::HasSubstr("tick"));
   EXPECT_THAT(recording_text(saved, "dns"), testing::Not(testing::HasSubstr("proxy")));
+  EXPECT_THAT(recording_text(saved, "dns"), testing::Not(testing::HasSubstr("--actor")));
+  EXPECT_THAT(recording_text(saved, "typo"), testing::HasSubstr("has no actor \"typo\""));
 }
 
 } // namespace
