@@ -14,6 +14,7 @@ from api_client import tls_of
 from cluster_test import beside
 from extensions import Document, Request, Server, configuration, reviewed, webhook
 from harness import Kubectl, Skipped, config_map, expect, expect_equal, expect_in, run_command, wait_for
+from long_tests import long_only
 
 RUNS = "clusters"
 TRACE, CALLER = "0123456789abcdef" * 2, "00000000000000a7"
@@ -29,7 +30,8 @@ def protocol_library(k: Kubectl) -> str:
     home, package = pathlib.Path(k.cluster.troupe).resolve().parent / "tests/e2e/otlp", "@opentelemetry/otlp-transformer"
     library = home / "node_modules" / package / "build/src/generated/root.js"
     if not library.exists():
-        done = run_command(["npm", "install", "--prefix", str(home), "--no-audit", "--ignore-scripts", f"{package}@0.57.2"])
+        options = "--no-audit", "--ignore-scripts", "--fetch-retries=0", "--fetch-timeout=20000"
+        done = run_command(["npm", "install", "--prefix", str(home), *options, f"{package}@0.57.2"])
         if done.returncode:
             raise Skipped(f"npm reaches no packages: {done.stderr.strip()[-200:]}")
     return str(library)
@@ -117,19 +119,21 @@ def test_a_trace_continues_in_a_webhook_and_is_exported_below_its_caller(k: Kube
     expect_in(f"00-{TRACE}-{call['parentSpanId']}-01", [request.headers["traceparent"] for request in hook.seen])
 
 
+@long_only("otlp.a_trace_continues_in_a_webhook_and_is_exported_below_its_caller")
 def test_failed_exports_are_health_problems(k: Kubectl) -> None:
     with k.folder() as folder, Collector() as collector:
         collector.status = 503
         flags = f"--tracing-endpoint=http://127.0.0.1:{collector.server_port}", "--tracing-sampling-rate=0"
         other, second = beside(k, folder, "unexported", *flags, runtime="hollow")
 
-        def has_problem(reason: str) -> bool:
-            return f'troupe_health_problems{{reason="{reason}"}} 1' in second.run("get", "--raw", "/metrics")
+        def has_problem(reason: str, metric: str = "problems") -> bool:
+            return f'troupe_health_{metric}{{reason="{reason}"}} 1' in second.run("get", "--raw", "/metrics")
 
         try:
             create_with_traceparent(other.kubeconfig)
             wait_for("the failing export", lambda: has_problem("TraceExportFailed"))
             collector.status = 400
-            wait_for("the dropped trace", lambda: has_problem("TracesDropped") and not has_problem("TraceExportFailed"))
+            wait_for("the dropped trace", lambda: has_problem("TracesDropped", "incidents_total"))
+            wait_for("the end of the retries", lambda: not has_problem("TraceExportFailed"))
         finally:
             other.stop()
