@@ -20,12 +20,17 @@ constexpr std::int64_t span_ns(std::chrono::nanoseconds time) { return time.coun
 /// An evicted cause counts as lost if it is younger than this, because its change may still be on its way.
 constexpr auto cause_transit_ns = span_ns(std::chrono::seconds(5));
 constexpr auto cause_retention_ns = span_ns(std::chrono::minutes(2));
-constexpr std::size_t span_index_bytes = 96, cause_index_bytes = 64, max_removed_traces = 1'024;
+constexpr std::size_t span_index_bytes = 144, cause_index_bytes = 64, max_removed_traces = 1'024;
 
 } // namespace
 
 /// A trace can evict those of lower rank. Peers are not trusted, so their traces cannot evict a local request's.
 enum class trace_rank : std::uint8_t { ended_sample, sample, ended_request, remote_request, local_request };
+
+struct span_ancestry {
+  std::uint64_t id = 0, parent = 0;
+  bool is_outside = false;
+};
 
 struct buffered_trace {
   trace_rank rank = trace_rank::sample;
@@ -33,6 +38,12 @@ struct buffered_trace {
   std::size_t bytes = 0;
   std::uint64_t dropped = 0;
   std::vector<std::uint64_t> positions{};
+  std::vector<span_ancestry> ancestry{}; ///< Sorted by ID. It includes running spans.
+
+  span_ancestry* find_ancestry(std::uint64_t id) {
+    const auto found = std::ranges::lower_bound(ancestry, id, {}, &span_ancestry::id);
+    return found != ancestry.end() && found->id == id ? &*found : nullptr;
+  }
 
   [[nodiscard]] bool is_sampled() const { return rank == trace_rank::sample; }
   [[nodiscard]] trace_rank rank_at(std::int64_t now) const {
@@ -207,9 +218,29 @@ void span_buffer::end(trace_id trace) {
 std::uint64_t span_buffer::open(const context& cause) {
   const auto now = now_ns();
   const std::lock_guard lock(tables_->mutex);
-  if (!tables_->admit(cause, now)) return 0;
+  auto* trace = tables_->admit(cause, now);
+  if (!trace) return 0;
   is_empty_ = false;
-  return ++tables_->last_id;
+  const auto id = ++tables_->last_id;
+  // `span_index_bytes` includes two entries for each stored span, so a full trace stops growing.
+  constexpr std::size_t spare_entries = 64;
+  if (trace->ancestry.size() < (2 * trace->positions.size()) + spare_entries)
+    trace->ancestry.push_back({id, cause.span});
+  return id;
+}
+
+bool span_buffer::is_on_other_branch(std::uint64_t id, const context& saved) const {
+  const std::lock_guard lock(tables_->mutex);
+  const auto found = tables_->traces.find(saved.trace);
+  if (found == tables_->traces.end() || !found->second.find_ancestry(saved.span)) return false;
+  while (id != saved.span) {
+    const auto* step = found->second.find_ancestry(id);
+    if (!step || step->is_outside) return false;
+    if (id < saved.span || step->parent == 0) return true;
+    if (step->parent >= id) return false; // A local parent always has a lower ID.
+    id = step->parent;
+  }
+  return false;
 }
 
 void span_buffer::add(span finished) {
@@ -223,6 +254,8 @@ void span_buffer::add(span finished) {
     if (trace) ++trace->dropped;
     return;
   }
+  if (auto* step = trace->find_ancestry(finished.id))
+    step->is_outside = finished.wait == category::outside || finished.work == category::outside;
   trace->bytes += bytes;
   tables_->totals.bytes += bytes;
   trace->positions.push_back(++tables_->last_position);

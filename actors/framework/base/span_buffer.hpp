@@ -70,6 +70,9 @@ public:
   /// Returns the ID for a new span, or 0 if the trace is not recorded. Admits a trace from another host.
   [[nodiscard]] std::uint64_t open(const context& cause);
   void add(span finished);
+  /// Whether the span `id` is known not to descend from `saved`. Returns false if its chain leaves this host, or has
+  /// an outside call: a shared image pull explains a wait better than the waiting branch does.
+  [[nodiscard]] bool is_on_other_branch(std::uint64_t id, const context& saved) const;
   /// Releases expired data and updates the memory account, at most once a second.
   void expire(std::int64_t now);
 

@@ -71,6 +71,15 @@ category wait_before_handler() {
   return message->sender.id == 0 ? category::outside : category::queue;
 }
 
+/// Branches of one trace can share a batch. Continuing in the wrong one would hide the steps that led to `saved`.
+bool running_span_continues(const context& saved) {
+  if (!traced_thread.running) return !saved;
+  const auto& data = traced_thread.running->data;
+  if (data.trace != saved.trace) return false;
+  return data.wait == category::outside || data.work == category::outside ||
+         !traced_thread.buffer->is_on_other_branch(data.id, saved);
+}
+
 } // namespace
 
 thread_state& state_of_thread() noexcept { return traced_thread; }
@@ -90,9 +99,7 @@ context current() noexcept {
   return result;
 }
 
-context latest(const context& saved) noexcept {
-  return is_active() && traced_thread.running->data.trace == saved.trace ? current() : saved;
-}
+context latest(const context& saved) noexcept { return running_span_continues(saved) ? current() : saved; }
 
 void resume(const context& cause, const char* name, category wait) {
   finish_running_span();
@@ -134,7 +141,7 @@ scope::scope(caf::actor_system& system, const context& cause, const char* name, 
 }
 
 scope::scope(rejoin_tag, const context& saved, const char* name) : scope() {
-  if (saved.trace != (outer_ ? outer_->data.trace : trace_id{})) resume(saved, name, wait_before_handler());
+  if (!running_span_continues(saved)) resume(saved, name, wait_before_handler());
 }
 
 scope::~scope() {

@@ -102,7 +102,9 @@ tracing::scope pod_context::continue_trace() {
     const bool ready = api::is_condition_true(view().status().conditions(), "Ready");
     if (api::is_terminal(*pod) || (ready && !belongs_to_job())) trace = {};
   }
-  return tracing::scope(tracing::rejoin, trace ? trace : tracing::current(), "sync pod");
+  // A pod runs its operations in parallel, so any branch of its trace can be the latest cause.
+  const auto running = tracing::current();
+  return tracing::scope(tracing::rejoin, trace && trace.trace != running.trace ? trace : running, "sync pod");
 }
 
 void pod_context::wake_in(api::duration delay) {

@@ -96,6 +96,24 @@ TEST_F(causal_tracing, each_response_of_a_batch_runs_in_the_trace_of_its_request
   EXPECT_THAT(seen_, testing::ElementsAre(1U, 0U, 2U));
 }
 
+TEST_F(causal_tracing, a_batch_returns_to_the_branch_that_waited) {
+  in_trace(1, [this] {
+    const auto root = tracing::current();
+    tracing::resume(root, "schedule pod");
+    const auto waiting = tracing::current();
+    tracing::resume(root, "batch");
+    EXPECT_EQ(tracing::latest(root).span, tracing::current().span);
+    EXPECT_EQ(tracing::latest(waiting).span, waiting.span);
+    {
+      const tracing::scope response(tracing::rejoin, waiting, "respond");
+    }
+    EXPECT_EQ(last_span().parent, waiting.span);
+    tracing::resume(root, "shared pull", tracing::category::outside);
+    tracing::resume(tracing::current(), "pulled");
+    EXPECT_EQ(tracing::latest(waiting).span, tracing::current().span);
+  });
+}
+
 TEST_F(causal_tracing, a_timeout_stays_in_the_trace) {
   in_trace(1, [this] { send_question(); });
   advance(5s);
