@@ -4,7 +4,7 @@ import json
 from typing import Any
 
 from fleet import Fleet
-from harness import expect_in, wait_for
+from harness import expect, expect_in, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -37,3 +37,6 @@ def test_top_shows_a_slow_actor_and_flows_cross_a_link(c: Any) -> None:
         # Reading the actor's state sends it a single message.
         expect_in("Last messages:", fleet.of(server, "inspect", "actor", "scheduler"))
         wait_for("the delay of that message", shows_slow_scheduler)
+        # Scripts rely on this order. By delay, the scheduler would be first although it is idle again.
+        busy = [row["busy"] for row in report("top", "--rounds", "1", "--interval", "0.5")]
+        expect(len(busy) > 1 and busy == sorted(busy, reverse=True), f"JSON rows are not sorted by busy: {busy}")

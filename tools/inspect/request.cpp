@@ -43,7 +43,7 @@ void print_waterfall(const api::json::object& waterfall, const inspect_settings&
 int show_recent_requests(const inspect_settings& s) {
   const auto response = tracing_response(unwrap(open_inspector(s))->get("/troupe/v1/inspect/requests"), s);
   if (s.where.format == "table")
-    fmt::print("{}", policies::inspection::recent_requests_text(response, s.all));
+    fmt::print("{}", policies::inspection::recent_requests_text(response, s.all, terminal_columns()));
   else
     print_document(response, s.where.format);
   return 0;

@@ -197,7 +197,7 @@ void pod_state::on_runtime_event(const runtime::container_event& event) {
   // The runtime knows no cause for a container that exits by itself.
   if (context_.trace && !tracing::is_active()) {
     tracing::resume(context_.trace, "container event", tracing::category::outside);
-    tracing::set_detail("container " + event.status.config.name);
+    tracing::set_detail(event.status.config.name);
   }
   if (event.what != runtime::container_event::kind::broken) return containers_.on_event(event);
   if (event.status.sandbox != context_.record.sandbox_id) return;

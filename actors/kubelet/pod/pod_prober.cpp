@@ -89,7 +89,7 @@ void pod_prober::schedule(const probe_job& job) {
 void pod_prober::trace_check(probe_job& job) {
   if (!job.cause) return;
   tracing::resume(job.cause, "probe", job.previous ? tracing::category::outside : tracing::category::timer);
-  tracing::set_detail(fmt::format("{} probe of {}", node::probe_name(job.kind), job.container));
+  tracing::set_detail(fmt::format("{} ({})", job.container, node::probe_name(job.kind)));
 }
 
 task<> pod_prober::run_probe(std::string run_id, probe_kind kind) {

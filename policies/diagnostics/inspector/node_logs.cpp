@@ -42,7 +42,6 @@ std::string log_gap_notice(const api::json::value& node, bool following) {
   if (const auto missed = api::int_at(node, {"missed"}); missed > 0)
     out += fmt::format("{} {}", missed,
                        following ? "lines were evicted before they were read; " : "older lines are not in memory; ");
-  if (out.empty() && !following && api::bool_at(node, {"fromStart"})) out = "showing lines since Troupe started; ";
   if (!out.empty()) out += fmt::format("the full log is in {}", api::string_at(node, {"destination"}));
   return out;
 }

@@ -106,16 +106,47 @@ std::string waterfall_notes(const api::json::array& notes, std::string_view pref
 /// Rows by their age in milliseconds.
 using rows_by_age = std::multimap<std::int64_t, std::vector<std::string>>;
 
-std::string newest_rows_text(cells table, const rows_by_age& rows, bool all) {
+/// Keeps both ends, where a request has its verb and the name of its object.
+std::string without_middle(std::string_view cell, std::size_t limit) {
+  if (text::count_characters(cell) <= limit) return std::string(cell);
+  const auto head = text::first_bytes(cell, limit / 3);
+  const auto tail_start = text::first_bytes(cell, cell.size() - (limit - head.size() - 1)).size();
+  return fmt::format("{}…{}", head, cell.substr(tail_start));
+}
+
+/// Drops minor columns, then shortens the longest cells. A trace ID stays whole, because users copy it.
+std::string fitted_requests_text(cells table, std::size_t columns) {
+  constexpr std::size_t min_cell_width = 8;
+  const auto fits = [&] {
+    const auto shown = rendered(table);
+    return columns == 0 || std::ranges::all_of(text::split(shown, '\n'), [&](std::string_view line) {
+             return text::count_characters(line) <= columns;
+           });
+  };
+  if (fits()) return rendered(table);
+  for (const std::string_view title : {"TRACE", "USER"})
+    if (table[0].back() == title && !fits())
+      for (auto& row : table)
+        row.pop_back();
+  const auto whole = table;
+  for (auto limit = columns; limit >= min_cell_width && !fits(); --limit)
+    for (std::size_t row = 1; row < table.size(); ++row)
+      for (std::size_t i = 0; i < table[row].size(); ++i)
+        if (table[0][i] != "TRACE") table[row][i] = without_middle(whole[row][i], limit);
+  return rendered(table) + "Shortened to fit the terminal; use --all for full rows.\n";
+}
+
+std::string newest_rows_text(cells table, const rows_by_age& rows, bool all, std::size_t columns) {
   constexpr std::size_t max_rows = 15;
   constexpr std::int64_t max_age_ms = 1'000'000'000'000;
   for (const auto& [age, row] : rows) {
     if (!all && table.size() > max_rows)
-      return rendered(table) + fmt::format("{} older ones are hidden; use --all.\n", rows.size() - max_rows);
+      return fitted_requests_text(table, columns) +
+             fmt::format("{} older ones are hidden; use --all.\n", rows.size() - max_rows);
     auto& added = table.emplace_back(row);
     added.insert(added.begin(), trace_duration(std::clamp<std::int64_t>(age, 0, max_age_ms) * 1'000'000));
   }
-  return rendered(table);
+  return fitted_requests_text(table, all ? 0 : columns);
 }
 
 } // namespace
@@ -134,7 +165,7 @@ std::string waterfall_text(const api::json::object& waterfall, std::size_t colum
   return fmt::format("{}\n{}{}{}", out, critical_path_summary(waterfall, elapsed), notes.empty() ? "" : "\n", notes);
 }
 
-std::string recent_requests_text(const api::json::object& response, bool all) {
+std::string recent_requests_text(const api::json::object& response, bool all, std::size_t columns) {
   rows_by_age traces, slow;
   api::json::array warnings;
   for (const auto& node : api::list_at(response, {"nodes"})) {
@@ -157,8 +188,9 @@ std::string recent_requests_text(const api::json::object& response, bool all) {
   const cells trace_head{{"AGE", "NODE", "TRACE", "REQUEST"}};
   const cells slow_head{{"AGE", "NODE", "TIME", "SLOWEST PART", "REQUEST", "CODE", "USER", "TRACE"}};
   auto out = traces.empty() ? "No recent traces. To start one, run: troupe inspect request -- COMMAND\n"
-                            : "Recent traces:\n" + newest_rows_text(trace_head, traces, all);
-  out += slow.empty() ? "\nNo recent slow requests.\n" : "\nSlow requests:\n" + newest_rows_text(slow_head, slow, all);
+                            : "Recent traces:\n" + newest_rows_text(trace_head, traces, all, columns);
+  out += slow.empty() ? "\nNo recent slow requests.\n"
+                      : "\nSlow requests:\n" + newest_rows_text(slow_head, slow, all, columns);
   return out + waterfall_notes(warnings, "Warning");
 }
 

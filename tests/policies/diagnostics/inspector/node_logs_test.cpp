@@ -74,5 +74,13 @@ TEST(node_logs, rejects_invalid_parameters) {
   }
 }
 
+TEST(node_logs, only_a_node_with_missing_lines_has_a_notice) {
+  const auto response = api::parse_or_empty(R"({"nodes": [{"node": 1, "name": "a", "fromStart": true},
+    {"node": 2, "name": "b", "missed": 3}]})");
+  const auto notices = node_log_reader().accept(response).notices;
+  ASSERT_EQ(notices.size(), 1U);
+  EXPECT_TRUE(notices[0].starts_with("node b: 3 older lines"));
+}
+
 } // namespace
 } // namespace troupe::policies::inspection

@@ -1,5 +1,7 @@
 #include "policies/diagnostics/inspector/waterfall.hpp"
 #include "policies/diagnostics/inspector/waterfall_text.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include "tests/policies/diagnostics/inspector/trace_fixture.hpp"
 
 namespace troupe::policies::inspection {
@@ -21,9 +23,20 @@ TEST(trace_text, lists_the_newest_requests_of_all_nodes_first) {
   const auto response = api::parse_or_empty(R"({"nodes": [
     {"name": "a", "slowRequests": [{"ageMs": 9000, "path": "earlier"}]},
     {"name": "b", "slowRequests": [{"ageMs": 10, "path": "later"}]}, {"name": "c", "error": "old"}]})");
-  const auto shown = recent_requests_text(response, false);
+  const auto shown = recent_requests_text(response, false, 0);
   EXPECT_LT(shown.find("later"), shown.find("earlier"));
   EXPECT_THAT(shown, testing::HasSubstr("Warning: node c: old"));
+}
+
+TEST(trace_text, slow_requests_fit_the_terminal) {
+  const auto response = api::parse_or_empty(R"({"nodes": [{"name": "host1", "slowRequests": [{"verb": "update",
+    "path": "/apis/apps/v1/namespaces/default/deployments/web", "slowest": "webhook policy.example.com",
+    "user": "system:kube-controller-manager", "traceId": "4bf92f3577b34da6a3ce929d0e0e4736"}]}]})");
+  const auto shown = recent_requests_text(response, false, 80);
+  for (const auto& line : text::split(shown, '\n'))
+    EXPECT_LE(text::count_characters(line), 80U) << line;
+  EXPECT_THAT(shown, testing::HasSubstr("deployments/web"));
+  EXPECT_THAT(recent_requests_text(response, true, 80), testing::HasSubstr("4bf92f3577b34da6a3ce929d0e0e4736"));
 }
 
 } // namespace

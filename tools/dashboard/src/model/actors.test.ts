@@ -24,13 +24,16 @@ test("only recent delays make an actor slow", () => {
   expect(slowestFirst(all).map(({ id }) => id)).toEqual([3, 2, 1]);
 });
 
-test.each<[Partial<Rated>, "slow" | undefined]>([
+test.each<[Partial<Rated>, "slow" | "spike" | undefined]>([
   [{ recent: { queueP99Ns: 5e8 } }, undefined],
-  [{ recent: { queueP99Ns: 1e9 } }, "slow"],
+  [{ recent: { queueP99Ns: 1e9 } }, "spike"],
+  [{ recent: { handlerP99Ns: 5e8, busyNs: 6e8, count: 100 } }, "spike"],
+  [{ recent: { handlerP99Ns: 5e8, busyNs: 6e8, count: 3 } }, "slow"],
   [{ recent: { queueP50Ns: 5e7 } }, "slow"],
   [{ ownThread: true, runningNs: 5e8 }, undefined],
   [{ ownThread: true, runningNs: 1e9 }, "slow"],
-  [{ ownThread: true, name: "log_writer", recent: { handlerP99Ns: 5e7 } }, "slow"],
+  [{ ownThread: true, name: "log_writer", recent: { handlerP99Ns: 5e7 } }, "spike"],
+  [{ ownThread: true, name: "log_writer", recent: { handlerP50Ns: 5e7, handlerP99Ns: 5e7 } }, "slow"],
 ])("bursts and blocking work are slow only after a second: %j", (fields, condition) => {
   expect(conditionOf([actor(1, fields)])).toBe(condition);
 });

@@ -1,6 +1,7 @@
 /** Percentiles of the last 15 to 30 seconds. */
 export interface Timing {
   count?: number;
+  busyNs?: number;
   queueP50Ns?: number;
   queueP99Ns?: number;
   handlerP50Ns?: number;
@@ -71,9 +72,17 @@ export function isSlow(actor: Actor): boolean {
   return Math.max(recent?.handlerP99Ns ?? 0, recent?.queueP50Ns ?? 0, waitingNs, runningNs) >= slowNs;
 }
 
-export function conditionOf(actors: readonly Actor[]): "paused" | "slow" | undefined {
+/** Must match `has_only_spikes`. With few messages, one late message determines the 99th percentile. */
+function hasOnlySpikes({ recent = {}, waitingNs = 0, runningNs = 0 }: Actor): boolean {
+  const { count = 0, busyNs = 0, handlerP50Ns = 0, queueP50Ns = 0 } = recent;
+  return Math.max(handlerP50Ns, queueP50Ns, busyNs / Math.max(count, 1), waitingNs, runningNs) < slowNs;
+}
+
+export function conditionOf(actors: readonly Actor[]): "paused" | "slow" | "spike" | undefined {
   if (actors.some((actor) => actor.paused)) return "paused";
-  return actors.some(isSlow) ? "slow" : undefined;
+  const delayed = actors.filter(isSlow);
+  if (!delayed.length) return undefined;
+  return delayed.every(hasOnlySpikes) ? "spike" : "slow";
 }
 
 export function slowestFirst(actors: readonly Rated[]): Rated[] {

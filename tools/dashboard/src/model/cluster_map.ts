@@ -20,7 +20,7 @@ export interface Flows {
 }
 
 /** The most urgent condition comes first. */
-const conditions = ["unreachable", "paused", "slow", "noFlows", undefined] as const;
+const conditions = ["unreachable", "paused", "slow", "spike", "noFlows", undefined] as const;
 
 export interface Vertex {
   name: string;

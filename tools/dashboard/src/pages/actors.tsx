@@ -40,7 +40,7 @@ function Row({ row, open, toggle }: { row: ActorRow; open: boolean; toggle: () =
           </button>
         )}{" "}
         <small>{actor ? actor.node : `×${members.length}`}</small>{" "}
-        {condition && <Badge text={t(condition)} tone="busy" />}
+        {condition && <Badge text={t(condition)} tone={condition === "spike" ? "" : "busy"} />}
       </td>
       <td>{sum("rate") >= 0.05 && figure(sum("rate"))}</td>
       <td>

@@ -21,7 +21,7 @@ import { link, refine, route } from "../route";
 import { bytes, figure, t } from "../text";
 
 const noFlows: Flows = { flows: [], links: [], nodes: [] };
-const tones = { unreachable: "bad", paused: "bad", slow: "busy", noFlows: "unmeasured" };
+const tones = { unreachable: "bad", paused: "bad", slow: "busy", spike: "", noFlows: "unmeasured" };
 
 const titleOf = (name: string): string => (name === otherHosts ? t("otherHosts") : name);
 const touches = (edge: Edge, name: string): boolean => edge.from === name || edge.to === name;

@@ -256,6 +256,7 @@ export const en = {
   noFlows: "No flow data",
   unreachable: "Unreachable",
   slow: "Slow",
+  spike: "Spike",
   missingNodes: "Data is missing from {0} of {1} hosts",
   oldServer: "This API server runs an older release that does not support this view.",
   oldNode: "This node runs an older release that does not support this view.",

@@ -255,6 +255,7 @@ export const zh: Record<Key, string> = {
   noFlows: "无消息流数据",
   unreachable: "无法访问",
   slow: "缓慢",
+  spike: "偶发延迟",
   missingNodes: "{1} 台主机中有 {0} 台缺少数据",
   oldServer: "此 API 服务器版本较旧，不支持此视图。",
   oldNode: "此节点版本较旧，不支持此视图。",

@@ -170,7 +170,7 @@ export function ActorPage({ node, id }: { node: string; id: string }) {
   return (
     <div class="page">
       <Head title={actor ? actorName(actor) : t("actor")} above={above}>
-        {condition && <Badge text={t(condition)} tone="busy" />}
+        {condition && <Badge text={t(condition)} tone={condition === "spike" ? "" : "busy"} />}
         {actor && <Action action={actor.paused ? "resume" : "pause"} node={node} id={id} done={answer.again} />}
         {actor && <Action action="restart" node={node} id={id} done={() => go(list)} />}
       </Head>
