@@ -22,9 +22,9 @@ enum class fitness_notice : std::uint8_t {
   responsive,      ///< From a control-plane node: this control-plane node has responded to its recent pings.
 };
 inline constexpr fitness_notice fitness_notices[] = {
-    fitness_notice::reporting,  fitness_notice::stopping,        fitness_notice::impaired, fitness_notice::no_quorum,
-    fitness_notice::restarting, fitness_notice::impaired_worker, fitness_notice::linked,   fitness_notice::partitioned,
-    fitness_notice::responsive};
+    fitness_notice::reporting, fitness_notice::stopping,    fitness_notice::impaired,
+    fitness_notice::no_quorum, fitness_notice::restarting,  fitness_notice::impaired_worker,
+    fitness_notice::linked,    fitness_notice::partitioned, fitness_notice::responsive};
 inline constexpr std::string_view notice_role_prefix = "fitness/";
 
 [[nodiscard]] std::string notice_role(std::uint64_t node, fitness_notice notice);

@@ -77,6 +77,7 @@ def unowned_calls():
     allowed = {
         ("net/process/background.cpp", "::kill(-pid_,"): "is below net/owned, and signals the group of its unreaped child",
         ("net/process/process.cpp", "kill(what.kills_group"): "is below net/owned, and signals its unreaped child or its group",
+        ("net/process/thread_stack.cpp", "::tgkill(::getpid(),"): "signals a thread of its own process",
         ("storage/engine/directory.cpp", "fs::permissions(path,"): "cannot include net/; the directory is a verified store",
         ("storage/engine/directory.cpp", "fs::remove_all(entry"): "cannot include net/; the store is locked and incomplete",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(path,"): "cannot include net/; the database is volatile",

@@ -71,7 +71,12 @@ CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
                 "  troupe inspect top --rounds 1 --rows 5 -o json");
   add_sampling(c, s);
   std::vector<std::string> keys(std::begin(policies::inspection::sort_keys), std::end(policies::inspection::sort_keys));
-  add_with_default(*c, "--sort", s->sort, "Value to sort by; delay is queue plus handler time", CLI::IsMember(keys));
+  c->add_option("--sort", s->sort, "Value to sort by (default: delay, which is queue plus handler time; with -o, busy)")
+      ->check(CLI::IsMember(keys));
+  // Scripts rely on the released order.
+  c->final_callback([c, s] {
+    if (c->count("--sort") == 0 && s->where.format != "table") s->sort = "busy";
+  });
   add_with_default(*c, "--by", s->group_by, "Show a row for each actor, or for each of its message types",
                    CLI::IsMember({"actor", "type"}));
   c->add_option("--rows", s->rows, "Maximum number of rows, or 0 for all");

@@ -36,7 +36,7 @@ public:
   scope(const context& cause, const char* name, category wait = category::queue);
   /// For a thread that is not running an actor.
   scope(caf::actor_system& system, const context& cause, const char* name, category wait = category::queue);
-  /// Returns to the trace of `saved` after a wait. If the running code is in that trace, its span continues.
+  /// Returns to the trace of `saved` after a wait. If the running span descends from `saved`, it continues.
   scope(rejoin_tag, const context& saved, const char* name);
   /// Continues the running span, and only limits the effect of `resume`.
   scope() noexcept;
@@ -53,7 +53,7 @@ private:
 
 /// Like a `scope` that lasts until the enclosing scope or handler ends. Tasks use this.
 void resume(const context& cause, const char* name, category wait = category::queue);
-/// Returns `current()` if it is in the trace of `saved`, because it is then the later cause. Otherwise returns `saved`.
+/// Returns `current()` if it descends from `saved`, because it is then the later cause. Otherwise returns `saved`.
 [[nodiscard]] context latest(const context& saved) noexcept;
 
 // These change the running span, and do nothing in untraced code.

@@ -233,8 +233,8 @@ inline constexpr problem_kind peer_message_invalid{"PeerMessageInvalid", "Run th
 inline constexpr problem_kind raft_message_invalid{peer_message_invalid.reason,
                                                    "Run 'troupe store check', and check that member's version."};
 /// The node cannot save the list of members.
-inline constexpr problem_kind roster_not_saved{
-    "RosterNotSaved", "Free space or inodes on the disk of the data directory, or repair it."};
+inline constexpr problem_kind roster_not_saved{"RosterNotSaved",
+                                               "Free space or inodes on the disk of the data directory, or repair it."};
 /// The node cannot listen for discovery queries.
 inline constexpr problem_kind discovery_unavailable{"DiscoveryUnavailable",
                                                     "Free UDP port 6442, or join nodes with a token."};
