@@ -1,4 +1,5 @@
 """`troupe inspect request`: one trace from kubectl to a ready pod on another host."""
+
 import json
 import os
 import tempfile
@@ -15,14 +16,30 @@ NEEDS = ("node", "token", "inspect")
 
 def web_manifest(node: str) -> str:
     labels = {"app": "web"}
-    template = {"metadata": {"labels": labels},
-                "spec": {"nodeSelector": {"kubernetes.io/hostname": node},
-                         "containers": [{"name": "web", "image": "i:1"}]}}
-    return json.dumps({"apiVersion": "v1", "kind": "List", "items": [
-        {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
-         "spec": {"selector": labels, "ports": [{"port": 80}]}},
-        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
-         "spec": {"selector": {"matchLabels": labels}, "minReadySeconds": 3, "template": template}}]})
+    template = {
+        "metadata": {"labels": labels},
+        "spec": {"nodeSelector": {"kubernetes.io/hostname": node}, "containers": [{"name": "web", "image": "i:1"}]},
+    }
+    return json.dumps(
+        {
+            "apiVersion": "v1",
+            "kind": "List",
+            "items": [
+                {
+                    "apiVersion": "v1",
+                    "kind": "Service",
+                    "metadata": {"name": "web"},
+                    "spec": {"selector": labels, "ports": [{"port": 80}]},
+                },
+                {
+                    "apiVersion": "apps/v1",
+                    "kind": "Deployment",
+                    "metadata": {"name": "web"},
+                    "spec": {"selector": {"matchLabels": labels}, "minReadySeconds": 3, "template": template},
+                },
+            ],
+        }
+    )
 
 
 def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
@@ -35,13 +52,22 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
             fleet.ready(host)
 
         def request(*args: str, stdin: str = "", status: int = 0) -> CompletedProcess[str]:
-            done = server.call(c.troupe, "inspect", "request", "--data-dir", server.data, *args, stdin=stdin,
-                               env={**os.environ, "HOME": home, "TMPDIR": home})
+            done = server.call(
+                c.troupe,
+                "inspect",
+                "request",
+                "--data-dir",
+                server.data,
+                *args,
+                stdin=stdin,
+                env={**os.environ, "HOME": home, "TMPDIR": home},
+            )
             expect(done.returncode == status, f"status {done.returncode}: {done.stdout}{done.stderr}")
             return done
 
-        applied = request("-o", "json", "--all", "--timeout=60s", "--", c.kubectl, "apply", "-f", "-",
-                          stdin=web_manifest(worker.name))
+        applied = request(
+            "-o", "json", "--all", "--timeout=60s", "--", c.kubectl, "apply", "-f", "-", stdin=web_manifest(worker.name)
+        )
         expect_in("deployment.apps/web created", applied.stderr)
         trace = json.loads(applied.stdout)
         shown = request(trace["traceId"]).stdout

@@ -16,7 +16,9 @@ def test_a_paused_scheduler_is_diagnosed_and_recorded(c: Any) -> None:
         fleet, host = Fleet(c, hosts), hosts[0]
         fleet.up(host)
         fleet.ready(host)
-        wait_for("the pause", lambda: host.call(c.troupe, "inspect", "pause", "scheduler", "--data-dir", host.data).returncode == 0)
+        wait_for(
+            "the pause", lambda: host.call(c.troupe, "inspect", "pause", "scheduler", "--data-dir", host.data).returncode == 0
+        )
         fleet.kubectl(host).run("create", "deployment", "web", "--image=web")
         cause = "Cause: actor/scheduler: ActorPaused"
         wait_for("the diagnosis", lambda: cause in fleet.of(host, "inspect", "why", "deploy/web"))

@@ -15,7 +15,9 @@ constexpr const char* invalid_trace_id = "?trace= must be a trace ID of 32 hexad
 
 json::array describe_blocked_actors(std::vector<policies::inspection::actor_sample> samples) {
   constexpr std::uint64_t blocked_ns = 500'000'000;
-  std::erase_if(samples, [](const auto& each) { return !each.paused && each.waiting_ns < blocked_ns; });
+  std::erase_if(samples, [](const policies::inspection::actor_sample& each) {
+    return !each.paused && each.waiting_ns < blocked_ns;
+  });
   std::ranges::sort(samples, std::greater(), [](const auto& each) { return std::pair(each.paused, each.waiting_ns); });
   json::array out;
   for (const auto& each : samples) {
