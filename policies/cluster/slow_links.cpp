@@ -25,17 +25,22 @@ bool slow_links::record(const node_identity& peer, bool is_slow, std::uint64_t b
 }
 
 bool slow_links::impairs_host(std::uint64_t bytes_in_round) const {
+  // The links to the servers prove that the delay lasts, so a worker that connects later needs only one slow probe.
+  const auto confirms_delay = [](const auto& each) {
+    return each.second.is_slow || (!each.second.peer.control_plane && each.second.fast_rounds == 0);
+  };
   return bytes_in_round < light_traffic_bytes &&
          std::ranges::count_if(
              links_, [](const auto& each) { return each.second.peer.control_plane; }) > 1 &&
-         std::ranges::all_of(links_, [](const auto& each) { return each.second.is_slow; });
+         std::ranges::all_of(links_, confirms_delay);
 }
 
 std::map<std::string, std::string> slow_links::end_round(const node_identity& self) {
   std::erase_if(links_, [](const auto& each) { return each.second.rounds_since_probe >= remembered_link_rounds; });
   // A growing delay closes links, which does not move the fault to the last peer.
-  const bool is_own_fault = links_.size() > (was_own_fault_ ? 0U : 1U) &&
+  const bool are_all_slow = links_.size() > (was_own_fault_ ? 0U : 1U) &&
                             std::ranges::all_of(links_, [](const auto& each) { return each.second.is_slow; });
+  const bool is_own_fault = are_all_slow || impairs_host(0);
   was_own_fault_ = is_own_fault;
   const bool has_fast_link = std::ranges::any_of(links_, [](const auto& each) {
     return each.second.rounds_since_probe == 0 && each.second.fast_rounds == proven_fast_rounds;

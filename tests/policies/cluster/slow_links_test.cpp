@@ -47,6 +47,15 @@ TEST_F(slow_links_test, only_slow_links_with_little_traffic_impair_the_host) {
   EXPECT_FALSE(tracker.impairs_host(1 << 20));
 }
 
+TEST_F(slow_links_test, a_new_worker_clears_the_impairment_only_if_its_link_is_fast) {
+  rounds(4, "ss");
+  tracker.record({4, "w", false}, true);
+  EXPECT_EQ(rounds(1, "ss"), "nodes/own");
+  EXPECT_TRUE(tracker.impairs_host(0));
+  tracker.record({4, "w", false}, false);
+  EXPECT_FALSE(tracker.impairs_host(0));
+}
+
 TEST_F(slow_links_test, a_slow_host_keeps_the_blame_while_its_links_close) {
   rounds(4, "ss");
   EXPECT_EQ(rounds(6, "s"), "nodes/own");
