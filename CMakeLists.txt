@@ -26,7 +26,7 @@ include(Generated)
 troupe_library(text SOURCES policies/text LINKS troupe_abseil isal OpenSSL::Crypto ZLIB::ZLIB)
 
 set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserver/routing
-  policies/scheduler)
+  policies/framework/tracing policies/scheduler)
 set(cold_api policies/api/cel policies/api/cli policies/api/devices policies/api/documents policies/api/storage
   policies/scheduler/devices)
 troupe_library(hot_policies SOURCES ${hot_policies} EXCEPT ${cold_api} SEPARATE policies/api/schema/embedded_tables.cpp

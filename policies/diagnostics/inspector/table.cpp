@@ -184,7 +184,7 @@ std::string slow_actors_text(std::vector<actor_row> rows) {
   constexpr std::size_t slowest_listed = 3;
   if (std::ranges::none_of(rows, [](const actor_row& r) { return r.window_ns > 0; })) return {};
   std::erase_if(rows, [](const actor_row& r) { return !r.is_slow(); });
-  if (rows.empty()) return "No actor is unusually slow.\n";
+  if (rows.empty()) return "No actor is unusually slow. For slow webhooks, run 'troupe inspect request'.\n";
   sort_rows(rows, sort_key::delay);
   std::vector<actor_row> spikes;
   std::ranges::copy_if(rows, std::back_inserter(spikes), has_only_spikes);
