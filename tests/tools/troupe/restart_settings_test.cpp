@@ -44,7 +44,8 @@ std::string sample_value(const actors::settings::setting& row) {
       {"runtime", "hollow"},
       {"runtime-handlers", "sysbox=/usr/bin/sysbox-runc"},
       {"service-cidr", "10.43.0.0/16"},
-      {"tls-san", "api.example.test"}};
+      {"tls-san", "api.example.test"},
+      {"tracing-endpoint", "http://192.0.2.7:4318"}};
   for (const auto key : {row.name, row.value_name})
     if (samples.contains(key)) return samples.at(key);
   if (std::holds_alternative<bool*>(row.target)) return "true";

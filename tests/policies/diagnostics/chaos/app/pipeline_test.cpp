@@ -1,19 +1,23 @@
 #include "policies/diagnostics/chaos/app/pipeline.hpp"
-#include "policies/text/strings.hpp"
-#include <cstdlib>
+#include <algorithm>
 #include <gtest/gtest.h>
 #include <random>
+#include <spawn.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 namespace troupe::policies::chaos::app {
 namespace {
 
 int script_status(const std::string& script) {
-  std::string line = "exec >/dev/null 2>&1;";
-  for (const auto& word : shell_command(script))
-    line.append(" '").append(troupe::text::replace_all(word, "'", R"('\'')")).append("'");
-  const int status = std::system(line.c_str());
-  return WEXITSTATUS(status);
+  auto words = shell_command(script);
+  words.insert(words.begin(), {"/bin/sh", "-c", "exec \"$@\" >/dev/null 2>&1", "sh"});
+  std::vector<char*> arguments(words.size() + 1);
+  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+  pid_t child = 0;
+  int status = 0;
+  if (::posix_spawn(&child, arguments.front(), nullptr, nullptr, arguments.data(), environ) != 0) return -1;
+  return ::waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
 TEST(app_pipeline, neither_a_filter_nor_a_broken_pipe_hides_a_failure) {
