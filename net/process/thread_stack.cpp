@@ -129,7 +129,7 @@ std::vector<std::string> frame_functions(const std::vector<const char*>& address
   });
   auto result = lookup.get_future();
   std::thread(std::move(lookup)).detach();
-  if (result.wait_for(std::chrono::seconds(2)) != std::future_status::ready) return {};
+  if (result.wait_for(std::chrono::seconds(15)) != std::future_status::ready) return {};
   return result.get();
 }
 

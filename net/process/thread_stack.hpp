@@ -11,7 +11,7 @@ namespace troupe::net::process {
 [[nodiscard]] bool is_runnable(pid_t thread);
 
 /// Returns the frames, innermost first, as "FUNCTION (FILE+0xOFFSET)". The frames of a stripped file have no function.
-/// It interrupts the thread with SIGURG, and blocks for at most three seconds. If the signal could make the thread's
+/// It interrupts the thread with SIGURG, and blocks for at most 17 seconds. If the signal could make the thread's
 /// system call fail, it returns an error that names the call instead. Actors must poll in a loop or with `poll_for`.
 [[nodiscard]] error_or<std::vector<std::string>> stack_of(pid_t thread);
 

@@ -2,7 +2,7 @@
 
 python3 tests/bench/inspect/overhead.py BASELINE build/release/troupe [--runs 3] [--rounds 10] [--idle 45]
 
-Each run starts a new node of each binary. The nodes take turns in each round, and a ratio is the median of all rounds.
+Each run starts a new node of each binary. Both get their load at once, because the speed of a virtual machine varies.
 """
 
 import argparse
@@ -13,6 +13,7 @@ import statistics
 import subprocess
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 
 class Node:
@@ -52,12 +53,15 @@ def main() -> None:
             time.sleep(options.idle)
             for field in ("Rss", "Anonymous"):
                 samples.setdefault(f"{field} (MiB)", []).append([node.memory_mib(field) for node in nodes])
-            for turn in range(options.rounds):
-                order = 1 if turn % 2 else -1
-                samples.setdefault("CPU per create (us)", []).append([node.create_us() for node in nodes[::order]][::order])
+            pool = stack.enter_context(ThreadPoolExecutor(len(nodes)))
+            for _ in range(options.rounds):
+                samples.setdefault("CPU per create (us)", []).append(list(pool.map(Node.create_us, nodes)))
     for name, pairs in samples.items():
         before, after = (statistics.median(column) for column in zip(*pairs, strict=True))
-        print(f"{name}: {before:.2f} and {after:.2f}, ratio {statistics.median(b / a for a, b in pairs):.3f}")
+        ratios = sorted(b / a for a, b in pairs)
+        print(
+            f"{name}: {before:.2f} and {after:.2f}, ratio {statistics.median(ratios):.3f} ({ratios[0]:.3f} to {ratios[-1]:.3f})"
+        )
 
 
 if __name__ == "__main__":
