@@ -159,8 +159,9 @@ std::string waterfall_text(const api::json::object& waterfall, std::size_t colum
   if (!notes.empty()) notes += "To find the cause, run: troupe inspect why -A\n";
   notes += waterfall_notes(api::list_at(waterfall, {"warnings"}), "Warning");
   if (rows.empty()) return notes;
-  auto out = fmt::format("Trace {}: {}\n\n{}\n* critical path  ░ other work  ◆ milestone  (+N) shorter steps in the same row\n", id,
-                         trace_label(api::string_at(waterfall, {"title"})), waterfall_table(rows, elapsed, columns));
+  auto out = fmt::format(
+      "Trace {}: {}\n\n{}\n* critical path  ░ other work  ◆ milestone  (+N) shorter steps in the same row\n", id,
+      trace_label(api::string_at(waterfall, {"title"})), waterfall_table(rows, elapsed, columns));
   if (spans > std::ssize(rows)) out += fmt::format("All {} spans: troupe inspect request {} --all\n", spans, id);
   return fmt::format("{}\n{}{}{}", out, critical_path_summary(waterfall, elapsed), notes.empty() ? "" : "\n", notes);
 }
