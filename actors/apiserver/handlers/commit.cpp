@@ -1,8 +1,10 @@
 #include "actors/apiserver/handlers/commit.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/tracing.hpp"
 #include "actors/store/interface/error.hpp"
 #include "policies/api/document_text.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
@@ -12,6 +14,7 @@
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/queueing/backoff.hpp"
+#include "policies/framework/tracing/workload_wait.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
@@ -92,6 +95,35 @@ bool held(const mvcc::txn_response& done, std::size_t condition, std::int64_t ex
   return (!found || found->kvs.empty() ? 0 : found->kvs.front()->mod_revision) == expected;
 }
 
+/// These milestones do not depend on a scheduler or kubelet, so a trace waits for a pod even if those are slow.
+void trace_pod_write(const operation& op, const write_intent& intent) {
+  if (!tracing::is_active() || op.type->storage != api::group_resource{"", "pods"}) return;
+  const auto pod = intent.key.text();
+  if (!intent.body) return tracing::milestone("pod deleted", pod);
+  if (!intent.before) return tracing::milestone("pod created", pod);
+  const corev1::pod written(*intent.body);
+  if (op.sub && op.sub->name == "binding")
+    tracing::milestone("pod scheduled", pod + " on " + std::string(written.spec().node_name()));
+  else if (!intent.before->deleting() && written.metadata().deletion_timestamp())
+    tracing::milestone("pod terminating", pod + " on " + std::string(written.spec().node_name()));
+}
+
+/// Lets a trace wait for a workload while its controller is slow or in a backoff.
+void trace_workload_write(const operation& op, const write_intent& intent, std::int64_t revision) {
+  if (!tracing::is_active()) return;
+  const auto type = op.type->storage.text();
+  if (!tracing::is_workload_type(type)) return;
+  const bool is_update = intent.before && intent.body;
+  if (is_update && !op.sub && intent.before->generation() == api::int_at(*intent.body, {"metadata", "generation"}))
+    return;
+  const auto subject = type + "/" + intent.key.text();
+  const auto reason = intent.body ? tracing::workload_wait(type, *intent.body) : std::string_view();
+  const tracing::scope written(tracing::current(), tracing::workload_written, tracing::category::handler);
+  tracing::set_detail(subject + "@" + std::to_string(revision) + " " + std::string(reason));
+  if (is_update && reason.empty() && tracing::workload_wait(type, intent.before->body()) == tracing::min_ready_wait)
+    tracing::milestone("minReadySeconds ended", subject);
+}
+
 /// Records the write in the object's timeline. `remote` is the store member if it is on another node.
 void note_commit(environment& env, const operation& op, const write_intent& intent, std::int64_t revision,
                  const caf::actor_control_block* remote) {
@@ -106,6 +138,14 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
   const auto who = remote ? std::string(remote_store_prefix) + to_string(remote->node()) : "store";
   env.steps().note(key, env.now(), binds ? stage::bound : stage::committed, revision, who,
                    binds ? api::string_at(*intent.body, {"spec", "nodeName"}) : std::string_view());
+}
+
+void begin_store_phase(const operation& op, const write_intent& intent) {
+  if (op.record) op.record->set_name(intent.key.name);
+  op.enter(request_phase::store);
+  if (!tracing::is_active()) return;
+  tracing::resume(tracing::current(), "store write", tracing::category::handler);
+  if (op.record) tracing::set_detail(op.record->summary());
 }
 
 policies::pipeline::proposed_write proposal_of(const operation& op, const write_intent& intent) {
@@ -172,6 +212,7 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
     if (!storable) throw status_error{api::bad_request("the object cannot be stored: " + storable.error().message())};
   }
   const auto term = query(*op->what, policies::election::term_option);
+  begin_store_phase(*op, intent);
   std::int64_t revision = 0;
   for (;;) {
     const auto unavailable = choose_target(c);
@@ -224,6 +265,7 @@ task<> committer::convert_to_storage_version(const operation& op, write_intent& 
   const policies::schema::descriptor_ptr stored(types, types->find_stored(op.type->storage));
   if (!stored) throw status_error{api::unknown_resource()};
   std::vector<object_handle> objects(1, api::object::make(*intent.body));
+  op.enter(request_phase::conversion);
   auto converted = co_await reader_.convert(stored, std::move(objects));
   const auto object = value_or_throw(std::move(converted)).front();
   intent.body = {object.pointer(), &object->body()};
@@ -292,6 +334,8 @@ void committer::on_success(const commitment& c, std::int64_t revision) {
   const auto* member = env_.self()->current_sender().get();
   const bool remote = member && member->node() != env_.self()->node();
   note_commit(*env_.config().env, *c.op, c.intent, revision, remote ? member : nullptr);
+  trace_pod_write(*c.op, c.intent);
+  trace_workload_write(*c.op, c.intent, revision);
   addresses_.on_commit(*c.op, c.intent, revision);
   for (auto& side : c.op->also)
     cache_side_write(side, revision);

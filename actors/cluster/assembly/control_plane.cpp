@@ -23,6 +23,7 @@ apiserver::server_parts server_parts_of(const cluster_config& config, const host
       server.entry,
       {server.front_proxy, runtime::runs_containers(config)}};
   if (server.make_registrar) out.extensions.push_back({.name = "registrar", .make = server.make_registrar});
+  if (server.make_exporter) out.extensions.push_back({.name = "trace_exporter", .make = server.make_exporter});
   const auto sign = [maker = server.certificates](const std::string& request, api::duration lifetime) {
     return maker.sign(request, {"digitalSignature", "clientAuth"}, lifetime);
   };

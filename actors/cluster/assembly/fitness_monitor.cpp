@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/fitness_monitor.hpp"
+#include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/link/messages.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -41,8 +42,9 @@ struct worker_pinger_state {
   explicit worker_pinger_state(self_pointer s) : self(s) {}
 
   task<bool> ping() {
-    const bool response = co_await self->request(target, peer_ping_timeout, status_atom::value).as<bool>();
-    co_return response;
+    const auto response = co_await link::ping_presence(self->core(), target, peer_ping_timeout);
+    if (!response) throw request_error(response.error());
+    co_return *response;
   }
 
   self_pointer self;
@@ -87,7 +89,7 @@ struct fitness_monitor_state {
   void forget_peer(std::uint64_t id);
   void notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider);
   void probe_peers();
-  void ping(std::uint64_t id, const caf::actor& target);
+  task<> ping(std::uint64_t id, caf::actor target);
   void schedule_update();
   void update();
   void update_partition();
@@ -113,9 +115,10 @@ struct fitness_monitor_state {
   bool has_probes = false;
   bool is_update_due = false;
   actor_timer probe_timer{self->core(), "probe_peers", [this] { probe_peers(); }};
-  bool is_partitioned = false;
+  /// The control-plane nodes that only other nodes reach. `suspected_cuts` adds those that wait for the timer.
+  std::set<std::uint64_t> cuts, suspected_cuts;
   actor_timer partition_timer{self->core(), "confirm_partition", [this] {
-                                is_partitioned = true;
+                                cuts = suspected_cuts;
                                 update();
                               }};
   actor_timer restart_timer{self->core(), "check_restarts", [this] { update(); }};
@@ -193,24 +196,21 @@ void fitness_monitor_state::probe_peers() {
     quorum.confirm();
   for (auto& [id, peer] : peers) {
     const bool is_probed = peer.presence && (peer.control_plane ? has_several_servers : peer.is_candidate);
-    peer.unanswered_pings = is_probed ? peer.unanswered_pings + 1 : 0;
+    peer.start_round(is_probed);
     if (!is_probed) continue;
     if (!peer.control_plane && !peer.pinger)
       peer.pinger = any_actor(self->spawn(worker_pinger, self->core().subscriber(), peer.presence)).handle();
-    ping(id, peer.control_plane ? peer.presence : peer.pinger);
+    start_task(ping(id, peer.control_plane ? peer.presence : peer.pinger));
   }
   update();
 }
 
-void fitness_monitor_state::ping(std::uint64_t id, const caf::actor& target) {
-  self->request(target, peer_ping_timeout, status_atom::value)
-      .then(
-          [this, id](bool) {
-            if (const auto found = peers.find(id); found != peers.end()) found->second.unanswered_pings = 0;
-          },
-          [id](caf::error& error) {
-            spdlog::debug("fitness_monitor: ping_failed node={} error=\"{}\"", id, text_of(error));
-          });
+task<> fitness_monitor_state::ping(std::uint64_t id, caf::actor target) {
+  const auto response = co_await link::ping_presence(self->core(), target, peer_ping_timeout);
+  if (!response)
+    spdlog::debug("fitness_monitor: ping_failed node={} error=\"{}\"", id, text_of(response.error()));
+  else if (const auto found = peers.find(id); found != peers.end())
+    found->second.unanswered_pings = 0;
 }
 
 /// A link that opens or closes changes several roles at once.
@@ -229,12 +229,16 @@ void fitness_monitor_state::update() {
       wanted.insert(store::disk_critical_notice(own.id));
   }
   update_partition();
-  if (is_partitioned) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
+  for (const auto id : cuts)
+    wanted.insert(store::cut_notice(own.id, id));
+  if (!cuts.empty()) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
   if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
   const auto now = self->clock().now();
   for (const auto& [id, peer] : peers) {
-    if (own.control_plane && peer.control_plane && peer.presence)
+    if (own.control_plane && peer.control_plane && peer.presence) {
       wanted.insert(notice_role(id, fitness_notice::linked));
+      if (peer.is_responsive()) wanted.insert(notice_role(id, fitness_notice::responsive));
+    }
     const bool is_looping = peer.restarts.is_looping(now);
     if (is_looping) {
       wanted.insert(notice_role(id, fitness_notice::restarting));
@@ -259,37 +263,45 @@ void fitness_monitor_state::update() {
 
 /// A node that starts or fails does not change all of its links at once, so the finding must last for a while.
 void fitness_monitor_state::update_partition() {
-  const auto is_cut = [](const auto& each) {
-    return !each.second.presence && each.second.notices.contains(fitness_notice::linked);
-  };
-  if (!own.control_plane || std::ranges::none_of(peers, is_cut)) {
-    is_partitioned = false;
-    partition_timer.cancel();
-  } else if (!is_partitioned) {
-    partition_timer.start(std::chrono::seconds(3));
+  std::set<std::uint64_t> missing;
+  for (const auto& [id, peer] : peers) {
+    const bool is_cut =
+        peer.presence ? peer.has_stalled_link() && !quorum.lost() : peer.notices.contains(fitness_notice::linked);
+    if (own.control_plane && is_cut) missing.insert(id);
   }
+  const auto has_healed = [&missing](std::uint64_t id) { return !missing.contains(id); };
+  std::erase_if(cuts, has_healed);
+  std::erase_if(suspected_cuts, has_healed);
+  if (suspected_cuts != cuts || missing == cuts) return;
+  suspected_cuts = missing;
+  partition_timer.restart(std::chrono::seconds(3));
 }
 
 void fitness_monitor_state::update_ranks() {
-  host_ranking ranking;
-  if (is_partitioned) ranking.partitioned.insert(own.id);
-  std::set<std::uint64_t> impaired;
-  auto best_server = host_rank::unavailable;
+  std::vector<policies::cluster::ranked_peer> others;
+  others.reserve(peers.size());
   for (const auto& [id, peer] : peers) {
-    if (peer.rank() != host_rank::fit) ranking.unfit[id] = peer.rank();
-    if (peer.notices.contains(fitness_notice::partitioned)) ranking.partitioned.insert(id);
-    if (peer.presence && peer.is_impaired()) impaired.insert(id);
-    if (peer.presence && peer.serves_api) best_server = std::min(best_server, peer.rank());
+    const policies::cluster::peer_fitness& known = peer;
+    others.push_back({.id = id, .fitness = known, .is_linked = bool(peer.presence), .serves_api = peer.serves_api});
   }
-  rank_providers(ranking.unfit);
-  if (own.control_plane ? quorum.lost() : best_server == host_rank::unavailable)
-    ranking.unfit[own.id] = host_rank::unavailable;
-  else if (fitness->is_impaired())
-    ranking.unfit[own.id] = host_rank::impaired;
-  ranking.has_fit_server = best_server == host_rank::fit;
-  // Another server reads the store in time, so this host's member is behind, although it may know its leader.
-  lagging->set(member && quorum.lost() && ranking.has_fit_server && !is_partitioned);
-  fitness->set_impaired_peers(std::move(impaired));
+  const policies::cluster::own_fitness local{.id = own.id,
+                                             .control_plane = own.control_plane,
+                                             .has_member = bool(member),
+                                             .has_lost_quorum = quorum.lost(),
+                                             .is_impaired = fitness->is_impaired(),
+                                             .is_partitioned = !cuts.empty()};
+  const auto summary = policies::cluster::summarize_fitness(local, others);
+  rank_providers(summary.unfit_peers);
+  host_ranking ranking{summary.unfit_peers, summary.has_fit_server, summary.partitioned};
+  if (summary.own_rank != host_rank::fit) ranking.unfit[own.id] = summary.own_rank;
+  lagging->set(summary.is_lagging);
+  // A member clears its own report at each message of a leader, however late that message is.
+  if (member && quorum.lost() && !summary.is_lagging)
+    problems.raise(health::quorum_lost, "store/0", "consistent reads from the store keep failing on this node",
+                   store::quorum_probe::interval);
+  else
+    problems.clear_all(health::quorum_lost);
+  fitness->set_impaired_peers(summary.impaired_peers);
   fitness->set_ranking(std::move(ranking));
 }
 

@@ -1,9 +1,12 @@
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/diagnostics/inspector/asked.hpp"
+#include "actors/diagnostics/inspector/node_queries.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
+#include "actors/diagnostics/inspector/requests.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/apiserver/interface/query.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
+#include "policies/diagnostics/inspector/flows.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -36,7 +39,7 @@ json::object trace_by(const net::http::query_parameters& query) {
 /// What a path stands for.
 tl::expected<asked, api::status> asked_by(const inspector_config& config, std::string_view path,
                                           const net::http::query_parameters& query) {
-  if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}}};
+  if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}, {"types", set(query, "types")}}};
   if (path == "store") return asked{{{"what", "store"}}};
   if (path == "memory") return asked{{{"what", "memory"}}};
   if (path == "problems") return asked{{{"what", "problems"}}};
@@ -49,6 +52,11 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
     return asked{.question = {{"what", "snapshot"}, {"shard", number(net::http::first(query, "shard")).value_or(0)}},
                  .changes = true,
                  .work_timeout = config.snapshot_timeout};
+  if (find_node_query(path)) {
+    json::object parameters;
+    for (const auto& [name, value] : query) parameters.emplace(name, value);
+    return asked{node_question(path, std::move(parameters))};
+  }
   constexpr std::string_view one = "actors/";
   if (!path.starts_with(one)) return tl::unexpected(api::unknown_resource());
   auto text = path.substr(one.size());
@@ -151,6 +159,8 @@ void record_changes(inspector_state& state, const asked& query, const json::arra
 void send_results(const apiserver::http_exchange& x, const asked& query, const std::string& node, json::array all) {
   if (!node.empty() && all.empty())
     return refuse(x, api::bad_request("there is no node \"" + node + "\" in the cluster"));
+  if (api::string_at(query.question, {"what"}) == "flows")
+    return respond(x, 200, policies::inspection::join_flows(all, api::string_at(query.question, {"by"})));
   if (!query.of_a_node) return respond(x, 200, {{"nodes", std::move(all)}});
   const auto error = api::string_at(all[0], {"error"});
   if (error.empty()) return respond(x, 200, all[0].get_object());
@@ -171,6 +181,8 @@ void route(inspector_state& state, const apiserver::http_exchange_ptr& x, const 
   bool way = path == "/troupe/v1/inspect/follow";
   if (way || path == "/troupe/v1/inspect/why")
     return r.method == "GET" ? start_task(serve_object(state, x, who, way)) : refuse(*x, apiserver::wrong_method());
+  if (path == "/troupe/v1/inspect/waterfall")
+    return r.method == "GET" ? start_task(serve_waterfall(state, x, node)) : refuse(*x, apiserver::wrong_method());
   auto q = path.starts_with(upgrade_prefix)
              ? parse_upgrade_request(state.config(), path.substr(upgrade_prefix.size()), query, r.body)
            : path.starts_with(chaos_prefix) ? chaos_asked_by(state.peers(), path.substr(chaos_prefix.size()), query)

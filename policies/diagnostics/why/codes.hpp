@@ -23,6 +23,7 @@ inline constexpr const char* container_still_running = "ContainerStillRunning";
 inline constexpr const char* containers_not_initialized = "ContainersNotInitialized";
 inline constexpr const char* containers_not_ready = "ContainersNotReady";
 inline constexpr const char* content_remaining = "ContentRemaining";
+inline constexpr const char* cpu_throttled = "CPUThrottled";
 inline constexpr const char* create_container_config_error = "CreateContainerConfigError";
 inline constexpr const char* custom_resolver = "CustomResolver";
 inline constexpr const char* deadline_exceeded = "DeadlineExceeded";
@@ -46,6 +47,7 @@ inline constexpr const char* failed_post_start_hook = "FailedPostStartHook";
 inline constexpr const char* failed_to_retrieve_image_pull_secret = "FailedToRetrieveImagePullSecret";
 inline constexpr const char* failed_to_retrieve_image_pull_token = "FailedToRetrieveImagePullToken";
 inline constexpr const char* file_access_denied = "FileAccessDenied";
+inline constexpr const char* file_not_in_image = "FileNotInImage";
 inline constexpr const char* file_not_in_volume = "FileNotInVolume";
 inline constexpr const char* finalizer = "Finalizer";
 inline constexpr const char* headless_port = "HeadlessPort";
@@ -168,6 +170,7 @@ inline constexpr const char* wrong_resource_name = "WrongResourceName";
 namespace troupe::policies::inspection::details {
 
 inline constexpr const char* backend = "Backend";
+inline constexpr const char* blocking = "Blocking";
 inline constexpr const char* certificate = "Certificate";
 inline constexpr const char* claim_in_use = "ClaimInUse";
 inline constexpr const char* cluster_wide = "ClusterWide";

@@ -1,4 +1,5 @@
 #include "storage/mvcc/keys.hpp"
+#include "storage/mvcc/txn_scan.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include "tests/storage/mvcc/fixture.hpp"
 #include <algorithm>
@@ -172,6 +173,39 @@ TEST_F(bounded_work_test, a_page_reads_no_large_values_of_other_tables_or_ranges
   request.keys = key_range::prefix("pod");
   EXPECT_TRUE(read_pages(request).empty());
   EXPECT_LT(largest_step.bytes, large_bytes);
+}
+
+TEST_F(bounded_work_test, the_ranges_of_a_transaction_share_one_limit) {
+  for (int i = 100; i < 400; ++i)
+    put("k" + std::to_string(i), value);
+  ASSERT_TRUE(kv->commit());
+  const auto fits = [&](const txn_request& txn) { return scans_less_than(*kv, txn, 50 * value_bytes).value(); };
+  const range_request ten{.keys = key_range::prefix("k10")}, whole{.keys = key_range::prefix("k")};
+  txn_request reads, comparison, outer;
+  reads.success.emplace_back(ten);
+  EXPECT_TRUE(fits(reads));
+  reads.failure.assign(5, operation(ten));
+  EXPECT_FALSE(fits(reads));
+  comparison.compares.emplace_back().keys = whole.keys;
+  outer.success.emplace_back(std::make_shared<const txn_request>(comparison));
+  EXPECT_LT(work_of([&] { EXPECT_FALSE(fits(outer)); }).bytes, 60 * value_bytes);
+}
+
+TEST_F(bounded_work_test, single_keys_and_previous_values_count_toward_the_limit) {
+  for (int i = 0; i < 10; ++i)
+    put("k" + std::to_string(i), value);
+  ASSERT_TRUE(kv->commit());
+  const auto fits = [&](std::size_t count, const operation& op) {
+    txn_request txn;
+    txn.success.assign(count, op);
+    return scans_less_than(*kv, txn, 5 * value_bytes).value();
+  };
+  EXPECT_TRUE(fits(4, range_request{.keys = {"k1", {}}}));
+  EXPECT_FALSE(fits(6, range_request{.keys = {"k1", {}}}));
+  EXPECT_TRUE(fits(6, range_request{.keys = {"k1", {}}, .keys_only = true}));
+  EXPECT_FALSE(fits(6, put_request{.key = "k1", .value = make_bytes("v"), .prev_kv = true}));
+  EXPECT_TRUE(fits(1, delete_range_request{.keys = key_range::prefix("k")}));
+  EXPECT_FALSE(fits(1, delete_range_request{.keys = key_range::prefix("k"), .prev_kv = true}));
 }
 
 TEST_F(bounded_work_test, bounded_pages_equal_one_scan) {

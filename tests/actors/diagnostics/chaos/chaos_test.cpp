@@ -194,11 +194,17 @@ TEST_F(chaos_test, a_slow_actor_does_one_message_at_a_time) {
   begin({{"fault", "slowActor"}, {"actor", "counter"}, {"forMs", 1'000}, {"byMs", 200}});
   for (int n = 0; n < 20; ++n) actors::notify(slow_one, tick_atom::value);
   run();
-  EXPECT_EQ(seen(), 1);
+  EXPECT_EQ(seen(), 0) << "the first message is delayed too";
   pass(500ms);
-  EXPECT_EQ(seen(), 3);
+  EXPECT_EQ(seen(), 2);
   pass(1s);
   EXPECT_EQ(seen(), 20) << "it has caught up";
+}
+
+TEST_F(chaos_test, reports_that_no_actor_has_the_name_to_slow) {
+  const auto result = begin({{"fault", "slowActor"}, {"actor", "typo"}, {"forMs", 1'000}, {"byMs", 200}});
+  EXPECT_TRUE(api::string_at(result, {"done"}).starts_with("slowActor typo by 200ms for 1s (no effect"));
+  pass(2s);
 }
 
 TEST_F(chaos_test, what_is_wrong_is_said) {

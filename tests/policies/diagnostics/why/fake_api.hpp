@@ -12,8 +12,10 @@ class fake_api {
 public:
   std::set<std::string> forbidden; ///< Resources
   api::json::object listeners;     ///< By pod name
+  api::json::object throttling;    ///< By pod name
   std::set<node_query::topic> forbidden_topics;
   std::string problems;       ///< The health problems of the node "n", as JSON
+  std::string silent_node;    ///< A node that sends no health report
   api::json::object failures; ///< By pod name
   std::string log;            ///< Of all containers
   std::size_t reads = 0;
@@ -90,10 +92,13 @@ private:
   node_response answer(const node_query& query) {
     if (forbidden_topics.contains(query.about)) return tl::make_unexpected(read_error{403, "forbidden"});
     if (query.about == node_query::topic::listeners) return listeners;
+    if (query.about == node_query::topic::throttling) return throttling;
     if (query.about == node_query::topic::failures) return api::json::object{{"pods", failures}};
     if (query.about == node_query::topic::log)
       return api::json::object{{"text", log.empty() ? "log of " + query.container : log}};
-    return api::json::parse(fmt::format(R"({{"nodes": [{{"name": "n", "problems": [{}]}}]}})", problems)).as_object();
+    const auto silent = silent_node.empty() ? std::string() : fmt::format(R"(, {{"name": "{}"}})", silent_node);
+    return api::json::parse(fmt::format(R"({{"nodes": [{{"name": "n", "problems": [{}]}}{}]}})", problems, silent))
+        .as_object();
   }
 
   read_answer answer(const reading& r) {
