@@ -10,11 +10,13 @@ namespace troupe::actors::kubelet {
 namespace {
 
 // The same process freezes and thaws, so a stalled node cannot freeze a pod after the timeout.
+// The `timeout` of BusyBox has no --foreground, but always behaves that way.
 constexpr std::string_view freeze_script = R"(trap '' HUP INT TERM PIPE
 seconds=$1 frozen=$2 thawed=$3; shift 3
+option=--foreground; timeout $option 60 true 2>/dev/null || option=
 for file; do echo "$frozen" > "$file"; done
 echo started
-timeout --foreground -s KILL "$seconds" cat
+timeout $option -s KILL "$seconds" cat
 for file; do echo "$thawed" > "$file"; done)";
 
 bool is_v1_freezer(const std::string& file) { return file.ends_with("/freezer.state"); }
