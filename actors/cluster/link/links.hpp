@@ -57,14 +57,14 @@ struct links_state {
   void nodes_changed(const shared<node_list>& fresh);
   void peer_reported(const shared<node_list>& reported);
   void subscribe(const caf::actor& subscriber);
-  void api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player);
-  void peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player);
+  void api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& provider);
+  void peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& provider);
   void opened(const net::link::channel_ptr& c, std::uint64_t dialed);
   void dial_failed(const std::string& why, std::uint64_t node);
   void met(std::uint64_t link, const caf::actor& gateway);
   void closed(std::uint64_t link);
   void down(const caf::actor_addr& source);
-  void own_role(const std::string& role, const caf::strong_actor_ptr& player);
+  void own_role(const std::string& role, const caf::strong_actor_ptr& provider);
   void dial(std::uint64_t node);
   void hint_received(const std::string& datagram);
   [[nodiscard]] std::vector<link_view> views() const;
@@ -115,7 +115,7 @@ struct links_state {
   task<> pace_nodes();
   [[nodiscard]] bool is_for(const peer_link& l, std::string_view role) const;
   void offer_all(peer_link& l);
-  void offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player);
+  void offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& provider);
   void drop(std::uint64_t link, std::string_view why);
   void drop_removed();
   void save_roster();

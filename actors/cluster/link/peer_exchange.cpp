@@ -129,8 +129,8 @@ void links_state::apply_record(peer_link& l) {
   if (l.components == components && l.knows_placement == record->placed.has_value()) return;
   l.components = components;
   l.knows_placement = record->placed.has_value();
-  for (const auto& [role, player] : own)
-    if (is_for(l, role) && !policies::cluster::may_reach(config.self, l.peer, role)) offer(l, role, player);
+  for (const auto& [role, provider] : own)
+    if (is_for(l, role) && !policies::cluster::may_reach(config.self, l.peer, role)) offer(l, role, provider);
   admit_offers(l);
   // A node that is about to restart as an API server keeps what it has until then.
   if (!config.make_node_api || components.has(policies::cluster::component::apiserver)) return;
@@ -149,38 +149,38 @@ bool links_state::is_for(const peer_link& l, std::string_view role) const {
 }
 
 void links_state::offer_all(peer_link& l) {
-  for (const auto& [role, player] : own)
-    if (is_for(l, role)) offer(l, role, player);
+  for (const auto& [role, provider] : own)
+    if (is_for(l, role)) offer(l, role, provider);
 }
 
-void links_state::offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player) {
-  if (player) l.ids->allow(player->id());
-  caf::send_as(l.gateway, l.other, offer_atom::value, role, player);
+void links_state::offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& provider) {
+  if (provider) l.ids->allow(provider->id());
+  caf::send_as(l.gateway, l.other, offer_atom::value, role, provider);
 }
 
-void links_state::own_role(const std::string& role, const caf::strong_actor_ptr& player) {
-  own[role] = player;
+void links_state::own_role(const std::string& role, const caf::strong_actor_ptr& provider) {
+  own[role] = provider;
   for (auto& [number, l] : links)
-    if (l.other && is_for(l, role)) offer(l, role, player);
-  if (!player) own.erase(role);
+    if (l.other && is_for(l, role)) offer(l, role, provider);
+  if (!provider) own.erase(role);
 }
 
-void links_state::api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
-  if (const auto found = links.find(link); found != links.end()) offer(found->second, role, player);
+void links_state::api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& provider) {
+  if (const auto found = links.find(link); found != links.end()) offer(found->second, role, provider);
 }
 
-void links_state::peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+void links_state::peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& provider) {
   const auto found = links.find(link);
   if (found == links.end()) return;
-  found->second.conditional[role] = player;
+  found->second.conditional[role] = provider;
   admit_offers(found->second);
 }
 
 void links_state::admit_offers(const peer_link& l) {
-  for (const auto& [role, player] : l.conditional) {
+  for (const auto& [role, provider] : l.conditional) {
     const auto needed = policies::cluster::component_providing(role);
     const bool is_assigned = needed && l.components && l.components->has(*needed);
-    self->send(directory, offer_atom::value, role, is_assigned ? player : caf::strong_actor_ptr{}, l.peer.id);
+    self->send(directory, offer_atom::value, role, is_assigned ? provider : caf::strong_actor_ptr{}, l.peer.id);
   }
 }
 

@@ -66,8 +66,8 @@ const char* message_label(const caf::type_erased_tuple& content) {
   std::uint64_t hash = 0;
   for (std::size_t i = 0; i < size; ++i) {
     const auto [number, type] = content.type(i);
-    if (size == 1 && number == 0 && type && *type == typeid(scheduled_call))
-      return content.get_as<scheduled_call>(0).name;
+    // Comparing the objects would compare their names. The type has one object, because no shared library uses it.
+    if (size == 1 && type == &typeid(scheduled_call)) return content.get_as<scheduled_call>(0).name;
     if (number == caf::type_nr<caf::atom_value>::value)
       hash ^= static_cast<std::uint64_t>(content.get_as<caf::atom_value>(i));
     else

@@ -24,6 +24,8 @@ public:
   }
   const caf::type_erased_tuple& content() const override {
     if (inner_) return std::as_const(*inner_).content();
+    // A message would forward each call to its data.
+    if (const auto& data = body_.cvals()) return *data;
     return body_;
   }
   caf::message move_content_to_message() override {

@@ -50,10 +50,8 @@ nursery& supervised() {
 }
 
 std::string supervised_name(std::uint64_t actor, const char* kind) {
-  auto& all = supervised();
-  const std::lock_guard guard(all.mutex);
-  const auto found = all.children.find(actor);
-  return found == all.children.end() ? std::string(kind) : found->second.label;
+  auto label = supervised_label(actor);
+  return label.empty() ? kind : label;
 }
 
 } // namespace

@@ -20,9 +20,12 @@ void recent_activity::advance(std::int64_t now_ns) {
 void recent_activity::type_counts::increment(std::size_t position) {
   constexpr std::uint32_t saturated = (1U << 24) - 1;
   const auto wanted = static_cast<std::uint8_t>(position);
-  for (auto& each : buckets) {
-    if (each.step != wanted) continue;
-    if (static_cast<std::uint32_t>(each.count) < saturated) ++each.count;
+  for (auto each = buckets.begin(); each != buckets.end(); ++each) {
+    if (each->step != wanted) continue;
+    if (static_cast<std::uint32_t>(each->count) < saturated) ++each->count;
+    // Frequent steps move to the front, which shortens the search.
+    if (each != buckets.begin() && each->count > std::prev(each)->count) std::iter_swap(each, std::prev(each));
+
     return;
   }
   if (buckets.empty()) buckets.reserve(6); // Short-lived actors should allocate only once.
