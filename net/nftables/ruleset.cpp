@@ -41,22 +41,22 @@ constexpr std::string_view guard_of_protocol = R"(
 
 constexpr std::string_view lookup_of_protocol = R"(
     {ip} daddr . {proto} dport vmap @svc_{proto}
-    fib daddr type local {proto} dport vmap @np_{proto})";
+    meta l4proto {proto} fib daddr type local {proto} dport vmap @np_{proto})";
 
 constexpr std::string_view learn_of_protocol = R"(
     meta l4proto {proto} ct original {ip} daddr . ct original proto-dst vmap @st_{proto}
     meta l4proto {proto} ct original proto-dst vmap @nst_{proto})";
 
 constexpr std::string_view refusals_of_protocol = R"(
-    ct state new {ip} daddr . {proto} dport vmap @no_{proto}
-    ct state new fib daddr type local {proto} dport vmap @nonp_{proto})";
+    {ip} daddr . {proto} dport vmap @no_{proto}
+    meta l4proto {proto} fib daddr type local {proto} dport vmap @nonp_{proto})";
 
 /// Services go before hostPort rules, which match every local address and so also that of the cluster DNS. TCP clients
 /// are refused by a reset: of an ICMP error that comes while the kernel still is in `connect` it takes no notice, and
 /// tries again a second later. The address of the cluster's DNS is inside the Service CIDR and is local to the node.
+/// Filter chains see every packet, so they test its state first. NAT chains see only the first packet of a connection.
 constexpr std::string_view table_layout = R"(table {ip} {table} {{{maps}
   set hairpin {{ type {addr} . {addr}; }}
-  set inside {{ type {addr}; flags interval; elements = {{ {pods} }}; }}
   set vips {{ type {addr}; flags interval; elements = {{ {services} }}; }}
   chain refuse {{ meta l4proto tcp reject with tcp reset; reject; }}{inside}
   chain inside {{
@@ -64,12 +64,12 @@ constexpr std::string_view table_layout = R"(table {ip} {table} {{{maps}
     meta l4proto udp goto inside_udp
   }}
   chain services {{{skip}{guards}
-    {ip} saddr != @inside {ip} daddr @vips meta mark set meta mark or 0x4000
-    {ip} saddr @inside jump inside
-    fib saddr type local jump inside{lookups}
+    {ip} saddr != {pods} {ip} daddr @vips meta mark set meta mark or 0x4000
+    {ip} saddr {pods} jump inside
+    {ip} saddr != {pods} fib saddr type local jump inside{lookups}
   }}
   chain refusals {{{skip}{refusals}
-    ct state new {ip} daddr @vips fib daddr type != local goto refuse
+    {ip} daddr @vips fib daddr type != local goto refuse
   }}
   chain learn {{{learn}
   }}
@@ -79,19 +79,19 @@ constexpr std::string_view table_layout = R"(table {ip} {table} {{{maps}
     meta mark and 0x4000 == 0x4000 meta mark set meta mark xor 0x4000 masquerade fully-random
     {ip} saddr . {ip} daddr @hairpin masquerade
   }}
-  chain learn_in {{ type filter hook input priority -10; ct state new ct status dnat jump learn; }}
-  chain learn_post {{ type filter hook postrouting priority srcnat - 10; ct state new ct status dnat jump learn; }}
+  chain learn_in {{ type nat hook input priority -10; ct status dnat jump learn; }}
+  chain learn_post {{ type nat hook postrouting priority srcnat - 10; ct status dnat jump learn; }}
   chain rej_in {{ type filter hook input priority filter;{loopback}
-    jump refusals
+    ct state new jump refusals
   }}
-  chain rej_forward {{ type filter hook forward priority filter; jump refusals; }}
-  chain rej_out {{ type filter hook output priority filter; jump refusals; }}
+  chain rej_forward {{ type filter hook forward priority filter; ct state new jump refusals; }}
+  chain rej_out {{ type filter hook output priority filter; ct state new jump refusals; }}
 }}
 )";
 
 /// Node ports on 127.0.0.1 need route_localnet, which by itself would let neighbours send to loopback addresses.
 constexpr std::string_view guard_ipv4_loopback = R"(
-    iifname != "lo" ip saddr != 127.0.0.0/8 ip daddr 127.0.0.0/8 ct state { new, invalid } drop)";
+    ip daddr 127.0.0.0/8 ip saddr != 127.0.0.0/8 iifname != "lo" ct state { new, invalid } drop)";
 /// IPv6 has no such setting, so a translated connection to ::1 would hang.
 constexpr std::string_view skip_ipv6_loopback = "\n    ip6 daddr ::1 return";
 

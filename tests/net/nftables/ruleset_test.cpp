@@ -15,6 +15,18 @@ TEST(ruleset_test, services_precede_host_ports) {
     EXPECT_NE(table.find(hook), std::string::npos) << hook;
 }
 
+TEST(ruleset_test, established_connections_skip_all_lookups) {
+  const auto table = fresh_table({"t", "10.96.0.0/16", "10.244.0.0/16"});
+  int filter_chains = 0;
+  for (auto at = table.find("type filter"); at != std::string::npos; at = table.find("type filter", at + 1)) {
+    const auto before_jump = table.substr(at, table.find("jump", at) - at);
+    EXPECT_TRUE(before_jump.ends_with("ct state new ")) << before_jump;
+    EXPECT_EQ(before_jump.find('@'), std::string::npos) << before_jump;
+    ++filter_chains;
+  }
+  EXPECT_EQ(filter_chains, 3);
+}
+
 TEST(ruleset_test, a_flushed_table_has_its_chains_and_no_rules) {
   const std::string listing = "table ip a {\n\tchain pre {\n\t\ttype nat hook prerouting priority dstnat; policy "
                               "accept;\n\t}\n}\ntable ip b {\n\tchain pre {\n\t\tjump services # handle 3\n\t}\n}\n";
@@ -73,8 +85,7 @@ TEST(ruleset_test, a_fresh_table_replaces_what_has_its_name) {
   auto text = fresh_table({"troupe_x", "10.96.0.0/16", "10.244.0.0/16"});
   EXPECT_EQ(text.rfind("add table ip troupe_x\ndelete table ip troupe_x\ntable ip troupe_x {", 0), 0u) << text;
   EXPECT_NE(text.find("set vips { type ipv4_addr; flags interval; elements = { 10.96.0.0/16 }; }"), std::string::npos);
-  EXPECT_NE(text.find("set inside { type ipv4_addr; flags interval; elements = { 10.244.0.0/16 }; }"),
-            std::string::npos);
+  EXPECT_NE(text.find("ip saddr 10.244.0.0/16 jump inside"), std::string::npos);
 }
 
 } // namespace
