@@ -397,14 +397,17 @@ route_lookup lookup_for(const routing_table& table) {
       canaries += canary_lines(name, *options, *options->canary);
   if (!canaries.empty()) canaries += "  http-request set-var(txn.to) var(txn.variant)\n";
   auto look_up = [&](std::string_view key) {
-    constexpr std::string_view line = "  http-request set-var(txn.to,ifnotset) {}{},.),map_beg(routes.map)\n";
+    // Unlike `ifnotset`, a condition also skips the lookup.
+    constexpr std::string_view line =
+        "  http-request set-var(txn.to) {}{},.),map_beg(routes.map) unless {{ var(txn.to) -m found }}\n";
     return fmt::format(line, key, ",txn.path") +
            (decoded.empty() ? "" : fmt::format(line, key, ":,txn.decoded").append(undecodable_rule));
   };
   if (!decoded.empty()) exact += fmt::format(decoding_rules, policies::http_routes::path_bytes_max + 1);
   exact += look_up("var(txn.host),concat(:");
-  return {exact + "  http-request set-var(txn.wildcard) 'var(txn.host),regsub(^[^.]+,*)'\n" + wildcard +
-              look_up("var(txn.wildcard),concat(:") + any + look_up("str(:),concat(") + canaries,
+  wildcard.insert(0, "  http-request set-var(txn.wildcard) 'var(txn.host),regsub(^[^.]+,*)'"
+                     " unless { var(txn.to) -m found }\n");
+  return {exact + wildcard + look_up("var(txn.wildcard),concat(:") + any + look_up("str(:),concat(") + canaries,
           exact + canaries, route_map(plain, false) + route_map(decoded, true)};
 }
 
