@@ -18,9 +18,10 @@ void append_label(std::string& out, std::span<const std::uint8_t> label) {
   }
 }
 
-/// The first label's bytes; `rest` is then what follows its dot. Nothing for an empty label or a bad escape.
-std::optional<std::vector<std::uint8_t>> take_label(std::string_view& rest) {
-  std::vector<std::uint8_t> out;
+/// Moves the first label of `rest` to `out`, after its length. Fails for an empty or long label, or a bad escape.
+bool write_label(std::vector<std::uint8_t>& out, std::string_view& rest) {
+  out.push_back(0);
+  const auto begin = out.size();
   std::size_t i = 0;
   for (; i < rest.size() && rest[i] != '.'; ++i) {
     if (rest[i] != '\\') {
@@ -28,18 +29,20 @@ std::optional<std::vector<std::uint8_t>> take_label(std::string_view& rest) {
       continue;
     }
     int code = 0;
-    if (i + 3 >= rest.size()) return std::nullopt;
+    if (i + 3 >= rest.size()) return false;
     for (int d = 0; d < 3; ++d) {
       auto c = rest[++i];
-      if (c < '0' || c > '9') return std::nullopt;
+      if (c < '0' || c > '9') return false;
       code = code * 10 + (c - '0');
     }
-    if (code > 255) return std::nullopt;
+    if (code > 255) return false;
     out.push_back(static_cast<std::uint8_t>(code));
   }
-  if (out.empty() || out.size() > label_max) return std::nullopt;
+  const auto length = out.size() - begin;
+  if (length == 0 || length > label_max) return false;
+  out[begin - 1] = static_cast<std::uint8_t>(length);
   rest.remove_prefix(i < rest.size() ? i + 1 : i);
-  return out;
+  return true;
 }
 
 using bytes = std::vector<std::uint8_t>;
@@ -198,7 +201,7 @@ std::optional<std::string> read_name(std::span<const std::uint8_t> bytes, std::s
 }
 
 bool write_name(std::vector<std::uint8_t>& out, std::string_view name, name_offsets* offsets) {
-  std::size_t total = 1;
+  const auto begin = out.size();
   while (!name.empty()) {
     if (offsets) {
       auto key = text::lower(name);
@@ -209,10 +212,10 @@ bool write_name(std::vector<std::uint8_t>& out, std::string_view name, name_offs
       }
       if (out.size() < 0x4000) offsets->emplace(std::move(key), static_cast<std::uint16_t>(out.size()));
     }
-    auto label = take_label(name);
-    if (!label || (total += label->size() + 1) > name_max) return false;
-    out.push_back(static_cast<std::uint8_t>(label->size()));
-    out.insert(out.end(), label->begin(), label->end());
+    if (!write_label(out, name) || out.size() - begin >= name_max) {
+      out.resize(begin);
+      return false;
+    }
   }
   out.push_back(0);
   return true;
@@ -247,6 +250,7 @@ std::optional<message> decode(std::span<const std::uint8_t> in) {
 
 std::vector<std::uint8_t> encode(const message& m, std::size_t limit) {
   bytes out;
+  out.reserve(512);
   name_offsets offsets;
   put16(out, m.id);
   put16(out, (m.response ? 0x8000u : 0u) | (m.opcode & 15u) << 11 | (m.authoritative ? 0x0400u : 0u) |
