@@ -1,6 +1,7 @@
 #include "actors/dns/dns.hpp"
 #include "actors/dns/standby.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
@@ -162,7 +163,7 @@ void dns_state::open() {
     spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, result.error());
     unavailable.set("ListenFailed", fmt::format("the cluster DNS cannot use {}: {}", config.address, result.error()));
   }
-  if (!result || server.restore_address) listen_timer.start(config.retry);
+  if (!result || server.restore_address) listen_timer.start(tick_delay(self->clock(), config.retry));
 }
 
 /// Queries go to a server only when it or its standby has records. Until then, the previous report stays.

@@ -1,11 +1,13 @@
 #pragma once
 #include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/ticks.hpp"
+#include <caf/scheduled_actor.hpp>
 
 namespace troupe::actors::kubelet {
 
 /// Repeats a callback until its actor exits. The actor keeps a copy, so this object may be a temporary.
 struct periodic_call {
-  void start() const { start_after(interval); }
+  void start() const { start_after(tick_delay(owner.self().clock(), interval)); }
   void start_after(caf::timespan delay) const { owner.after(name, delay, *this); }
   void start_now() const { owner.defer(name, *this); }
   void operator()() const {

@@ -1,5 +1,6 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "policies/api/object.hpp"
 #include "policies/apiserver/interface/unreadable.hpp"
 #include <algorithm>
@@ -178,7 +179,7 @@ void watch_cache_state::forget_old() {
   data.recent() = {};
   report_memory();
   follow_limits();
-  self->after("trim_history", config.history_age / parts, [this] { forget_old(); });
+  self->after("trim_history", tick_delay(self->clock(), config.history_age / parts), [this] { forget_old(); });
 }
 
 caf::result<std::int64_t> watch_cache_state::watch(const watch_query& query, const caf::actor& subscriber) {

@@ -1,5 +1,6 @@
 #include "actors/cluster/capacity/disk_monitor.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/framework/mutations.hpp"
@@ -53,7 +54,7 @@ void disk_monitor_state::on_probed(const error_or<disk_space>& space) {
   const bool is_unknown = config.has_store && space->total == 0;
   const health::reporter problems(*self);
   problems.set(health::capacity_unknown, "disk", is_unknown ? "cannot read the free space of the data directory" : "");
-  timer.restart(verdict.responded(*space));
+  timer.restart(tick_delay(self->clock(), verdict.responded(*space)));
   report();
 }
 

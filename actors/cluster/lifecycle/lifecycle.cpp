@@ -9,6 +9,7 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include <spdlog/spdlog.h>
 
@@ -42,7 +43,7 @@ struct lifecycle_state {
 
   /// Damaged files and a wrong clock send no message, so the steps also run on a timer.
   void run_periodically() {
-    self->after("periodic_pass", pass_interval, [this] { run_periodically(); });
+    self->after("periodic_pass", tick_delay(self->clock(), pass_interval), [this] { run_periodically(); });
     start_task(run_pass());
   }
   task<> run_pass();

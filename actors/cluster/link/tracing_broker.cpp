@@ -74,12 +74,19 @@ public:
 
   caf::invoke_message_result consume(caf::mailbox_element& mail) override {
     const caf::type_erased_tuple& content = mail.content();
+    // CAF's heartbeat timer is suspended while there is no connection.
+    if (ctx.empty() && is_heartbeat_timer(mail)) {
+      suspended_timer_ = mail.move_content_to_message();
+      return caf::invoke_message_result::consumed;
+    }
     if (content.size() == 1 && content.match_element<caf::io::new_data_msg>(0))
       return receive_frame(mail, content.get_as<caf::io::new_data_msg>(0));
     if (const auto* stamp = stamp_of(mail); stamp && content.size() == content_field + 1)
       outgoing_ = trailer_for(*stamp, content);
     const auto result = basp_broker::consume(mail);
     outgoing_.reset();
+    if (!ctx.empty() && !suspended_timer_.empty())
+      basp_broker::enqueue(ctrl(), caf::make_message_id(), std::exchange(suspended_timer_, {}), nullptr);
     return result;
   }
 
@@ -103,6 +110,12 @@ public:
 private:
   /// A proxy sends (forward_atom, sender, stages, receiver, message ID, content).
   static constexpr std::size_t receiver_field = 3, content_field = 5;
+
+  bool is_heartbeat_timer(caf::mailbox_element& mail) const {
+    const caf::type_erased_tuple& content = mail.content();
+    return mail.sender.get() == ctrl() && !content.empty() && content.match_element<caf::atom_value>(0) &&
+           content.get_as<caf::atom_value>(0) == caf::atom("tick");
+  }
 
   std::string trailer_for(const message_stamp& stamp, const caf::type_erased_tuple& forwarded) {
     const auto& receiver = forwarded.get_as<caf::strong_actor_ptr>(receiver_field);
@@ -147,6 +160,7 @@ private:
   std::map<caf::node_id, tracing_peer> peers_;
   std::optional<std::string> outgoing_; ///< Set while CAF sends an actor's message. Empty for an older peer.
   std::size_t frame_start_ = 0;
+  caf::message suspended_timer_;
 };
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/events/host_reporter.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/framework/helm_types.hpp"
@@ -282,7 +283,8 @@ void start_applier(stateful<manifest_waiter_state, manifest_waiter_actor::base>*
                    const directory::directory_actor& directory, const applier_config& config) {
   self->state.started = config.source->exists();
   if (!self->state.started)
-    return self->after("find_directory", std::chrono::seconds(5), [=] { start_applier(self, env, directory, config); });
+    return self->after("find_directory", tick_delay(self->clock(), std::chrono::seconds(5)),
+                       [=] { start_applier(self, env, directory, config); });
   const weak_handle<manifest_waiter_actor> waiter(self);
   self->link_to(spawn_blocking(*self, *env, manifest_applier, env, directory, config, waiter));
 }

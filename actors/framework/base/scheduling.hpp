@@ -12,6 +12,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -157,6 +158,39 @@ private:
   }
 };
 
+/// The scheduler's clock. CAF's clock wakes its thread whenever a timer is set or canceled. This one wakes it only for
+/// a new earliest timer, and lets long timers share a wakeup. `coordinator::clock` requires this base class.
+class coalescing_clock final : public caf::detail::thread_safe_actor_clock {
+public:
+  void start();
+  void stop();
+  [[nodiscard]] bool is_coalescing();
+
+  void set_ordinary_timeout(time_point due, caf::abstract_actor* self, caf::atom_value type, std::uint64_t id) override;
+  void set_multi_timeout(time_point due, caf::abstract_actor* self, caf::atom_value type, std::uint64_t id) override;
+  void set_request_timeout(time_point due, caf::abstract_actor* self, caf::message_id id) override;
+  void schedule_message(time_point due, caf::strong_actor_ptr to, caf::mailbox_element_ptr mail) override;
+  void schedule_message(time_point due, caf::group to, caf::strong_actor_ptr from, caf::message body) override;
+  void cancel_ordinary_timeout(caf::abstract_actor* self, caf::atom_value type) override;
+  void cancel_request_timeout(caf::abstract_actor* self, caf::message_id id) override;
+  void cancel_timeouts(caf::abstract_actor* self) override;
+  void cancel_all() override;
+
+private:
+  /// A process with more timers is never idle, and firing them together would delay its requests.
+  static constexpr std::size_t coalesced_max = 4'096;
+
+  template <class Insert> void add(time_point due, Insert insert);
+  /// Returns null after `stop`.
+  unique_delayed_event_ptr await_due();
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  time_point sleeps_until_ = time_point::min(); ///< The minimum while the thread is awake
+  bool is_stopped_ = false;
+  std::thread thread_;
+};
+
 /// Gives its workers one round at a time. The setting for that would also slow down CAF's network brokers.
 class handover_scheduler final : public caf::scheduler::coordinator<handover> {
 public:
@@ -178,6 +212,20 @@ public:
     }
     return out;
   }
+
+private:
+  void start() override {
+    timers_.start();
+    coordinator::start();
+    coordinator::clock().cancel_dispatch_loop(); // This ends the thread of the unused clock.
+  }
+  void stop() override {
+    coordinator::stop();
+    timers_.stop();
+  }
+  coalescing_clock& clock() noexcept override { return timers_; }
+
+  coalescing_clock timers_;
 };
 
 inline void use_handover_scheduler(caf::actor_system_config& config, std::size_t threads) {

@@ -108,6 +108,7 @@ void worker_pool::pump() {
         lanes_.erase(lane);
       continue;
     }
+    if (!workers_[index]) workers_[index] = spawn_();
     actors::notify(workers_[index], run_atom::value, index, lane, work{std::move(w)});
   }
   if (!has_ready_lane() || !schedule_check_ || std::exchange(is_check_scheduled_, true)) return;
@@ -130,6 +131,11 @@ void worker_pool::done(std::uint32_t worker, const std::string& lane, const cont
   else
     lanes_.erase(lane);
   pump();
+  if (!spawn_ || !lanes_.empty()) return;
+  // After a burst, only the most recently used workers keep their threads.
+  constexpr std::size_t kept = 2;
+  for (std::size_t i = 0; i + kept < idle_.size(); ++i)
+    if (const auto surplus = std::exchange(workers_[idle_[i]], nullptr)) actors::notify(surplus, stop_atom::value);
 }
 
 std::size_t worker_pool::waiting() const {
@@ -148,7 +154,8 @@ api::json::object worker_pool::describe() const {
 }
 
 void worker_pool::stop() {
-  for (auto& w : workers_) actors::notify(w, stop_atom::value);
+  for (auto& w : workers_)
+    if (w) actors::notify(w, stop_atom::value);
 }
 
 } // namespace troupe::actors::runtime

@@ -1,5 +1,6 @@
 #include "actors/kubelet/agent/log_rotator.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/base/tracing.hpp"
 
 namespace troupe::actors::kubelet {
@@ -13,7 +14,7 @@ void log_rotator::add(const runtime::container_status& container) {
 task<> log_rotator::run() {
   running_ = true;
   while (!logs_.empty()) {
-    co_await wait_for(context_.self->core(), context_.config().log_interval);
+    co_await wait_for(context_.self->core(), tick_delay(context_.self->clock(), context_.config().log_interval));
     if (logs_.empty()) break;
     const auto order = share(log_order{context_.config().log_bytes_max, {logs_.begin(), logs_.end()}});
     try {

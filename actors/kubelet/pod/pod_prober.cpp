@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/pod_prober.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
@@ -34,6 +35,12 @@ network_check network_of(const node::check& what, const std::string& pod_ip, api
     out.path = grpc->service;
   }
   return out;
+}
+
+/// Many of these can run at once without slowing each other down.
+bool is_cheap_check(const node::check& action) {
+  const auto* http = std::get_if<node::http_check>(&action);
+  return http ? http->scheme != "https" && !http->is_h2c : std::holds_alternative<node::tcp_check>(action);
 }
 
 } // namespace
@@ -80,7 +87,10 @@ void pod_prober::schedule(const probe_job& job) {
   const auto& run = context_.record.of(job.container).current;
   const auto due =
       job.early_retry.value_or(node::next_probe(job.spec, run ? run->started : context_.now(), job.previous));
-  const auto delay = std::max<api::duration>(due - context_.now(), api::duration(0));
+  caf::timespan delay = std::max<api::duration>(due - context_.now(), api::duration(0));
+  // Passing probes share a wakeup. The checks that count toward a threshold stay a whole period apart.
+  if (job.fold.last == true && job.fold.run >= job.spec.success_threshold && is_cheap_check(job.spec.what))
+    delay = std::min(delay, tick_delay(context_.self->clock(), job.spec.period));
   const tracing::scope untraced({}, "probe");
   context_.self->after("probe", delay, [this, id = job.run_id, kind = job.kind] { start_task(run_probe(id, kind)); });
 }

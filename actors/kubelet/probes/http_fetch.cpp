@@ -10,6 +10,7 @@
 #include "policies/text/strings.hpp"
 #include "policies/text/varint.hpp"
 #include <algorithm>
+#include <arpa/inet.h>
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -17,6 +18,8 @@
 #include <cstring>
 #include <fmt/format.h>
 #include <set>
+#include <sys/socket.h>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 
@@ -26,8 +29,6 @@ using steady = std::chrono::steady_clock;
 using connection = check_connection;
 constexpr std::size_t answer_max = 64UL * 1024, shown_max = 10UL * 1024;
 constexpr int redirects_max = 10;
-
-std::string errno_text(int code) { return code == ETIMEDOUT ? "i/o timeout" : text::lower(std::strerror(code)); }
 
 struct answer {
   int code = 0;
@@ -74,18 +75,26 @@ header_list request_headers(const network_check& c, const std::string& referer) 
 
 constexpr const char* timed_out = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
 
-error_or<answer> get_http1(connection& wire, const std::string& path, const header_list& headers) {
+std::string http1_request(const std::string& path, const header_list& headers) {
   auto request = fmt::format("GET {} HTTP/1.1\r\n", path);
   for (const auto& [name, value] : headers)
-    request += fmt::format("{}: {}\r\n", name, value);
-  if (!wire.write(request + "Connection: close\r\n\r\n")) return tl::make_unexpected(timed_out);
+    request.append(name).append(": ").append(value).append("\r\n");
+  return request + "Connection: close\r\n\r\n";
+}
+
+error_or<answer> http1_response(std::string_view text, bool is_closed) {
+  if (auto response = parse(text); response.code != 0) return response;
+  return tl::make_unexpected(!text.empty() ? "malformed HTTP response" : is_closed ? "EOF" : timed_out);
+}
+
+error_or<answer> get_http1(connection& wire, const std::string& path, const header_list& headers) {
+  if (!wire.write(http1_request(path, headers))) return tl::make_unexpected(timed_out);
   std::string text;
   char block[4096];
   int n = 0;
   while (text.size() < answer_max && (n = wire.read(block, sizeof block)) > 0)
     text.append(block, static_cast<std::size_t>(n));
-  if (auto response = parse(text); response.code != 0) return response;
-  return tl::make_unexpected(!text.empty() ? "malformed HTTP response" : n == 0 ? "EOF" : timed_out);
+  return http1_response(text, n == 0);
 }
 
 error_or<answer> get_h2c(connection& wire, const std::string& path, const header_list& headers,
@@ -106,28 +115,45 @@ error_or<answer> get_h2c(connection& wire, const std::string& path, const header
   return answer{code, response->fields["location"], std::string(text::first_bytes(response->body, shown_max))};
 }
 
-check_result fetch(network_check c, steady::time_point deadline) {
+std::string dial_error(const network_check& c, int problem) {
+  const auto where = text::join_host_port(c.host, c.port);
+  if (problem != ETIMEDOUT) return fmt::format("dial tcp {}: connect: {}", where, text::lower(std::strerror(problem)));
+  return c.what == network_check::kind::tcp ? fmt::format("dial tcp {}: i/o timeout", where) : timed_out;
+}
+
+check_result tcp_result(const network_check& c, int problem) {
+  return {problem == 0, problem == 0 ? "" : dial_error(c, problem)};
+}
+
+std::string first_path(const network_check& c) { return c.path.empty() ? "/" : c.path; }
+
+/// Returns nothing for a redirect.
+std::optional<check_result> http_result(const network_check& c, const std::string& url, const error_or<answer>& a) {
+  if (!a) return check_result{false, fmt::format("Get \"{}\": {}", url, a.error().message())};
+  if (a->code < 200 || a->code >= 400)
+    return check_result{c.is_hook, fmt::format("HTTP probe failed with statuscode: {}", a->code)};
+  if (a->code < 300) return check_result{true, a->body};
+  return std::nullopt;
+}
+
+check_result fetch(network_check c, steady::time_point deadline, std::string_view redirect) {
   bool tls = c.what == network_check::kind::https;
-  auto path = c.path.empty() ? std::string("/") : c.path;
+  auto path = first_path(c);
   std::string url, referer;
-  for (int hop = 0; hop <= redirects_max; ++hop) {
-    url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
-    auto fail = [&](std::string_view why) {
-      return check_result{false, fmt::format("Get \"{}{}\": {}", url, path, why)};
-    };
+  const auto get = [&]() -> error_or<answer> {
+    if (!redirect.empty()) return parse(std::exchange(redirect, {}));
     connection wire(deadline);
-    if (int problem = wire.open(c.host, c.port); problem != 0)
-      return fail(problem == ETIMEDOUT ? timed_out
-                                       : fmt::format("dial tcp {}: connect: {}", text::join_host_port(c.host, c.port),
-                                                     errno_text(problem)));
-    if (tls && !wire.start_tls(c.host)) return fail("tls: handshake failure");
+    if (const int problem = wire.open(c.host, c.port); problem != 0) return failure(dial_error(c, problem));
+    if (tls && !wire.start_tls(c.host)) return failure("tls: handshake failure");
     const auto headers = request_headers(c, referer);
     const bool is_h2c = c.what == network_check::kind::h2c && !tls;
-    const auto response = is_h2c ? get_h2c(wire, path, headers, deadline) : get_http1(wire, path, headers);
-    if (!response) return fail(response.error().message());
+    return is_h2c ? get_h2c(wire, path, headers, deadline) : get_http1(wire, path, headers);
+  };
+  for (int hop = 0; hop <= redirects_max; ++hop) {
+    url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
+    const auto response = get();
+    if (auto result = http_result(c, url + path, response)) return std::move(*result);
     const auto& a = *response;
-    if (a.code < 200 || a.code >= 400) return {c.is_hook, fmt::format("HTTP probe failed with statuscode: {}", a.code)};
-    if (a.code < 300) return {true, a.body};
     auto next = policies::node::local_redirect({tls ? "https" : "http", c.host, path, c.port, {}}, a.location);
     // Redirects elsewhere count as success: the container did answer.
     if (!next) return {true, "Probe terminated redirects, Response body: " + a.body, true};
@@ -213,17 +239,88 @@ check_result ask_health(const network_check& check, std::chrono::steady_clock::t
 
 } // namespace
 
-check_result carry_out(const network_check& check) {
+check_result carry_out(const network_check& check, std::string_view redirect) {
   auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
   if (check.what == network_check::kind::grpc || check.what == network_check::kind::grpc_tls)
     return ask_health(check, deadline);
-  if (check.what != network_check::kind::tcp) return fetch(check, deadline);
+  if (check.what != network_check::kind::tcp) return fetch(check, deadline, redirect);
   connection wire(deadline);
-  int problem = wire.open(check.host, check.port);
-  if (problem == 0) return {true, ""};
-  auto where = text::join_host_port(check.host, check.port);
-  if (problem == ETIMEDOUT) return {false, fmt::format("dial tcp {}: i/o timeout", where)};
-  return {false, fmt::format("dial tcp {}: connect: {}", where, errno_text(problem))};
+  return tcp_result(check, wire.open(check.host, check.port));
+}
+
+std::optional<plain_check> plain_check::start(const shared<network_check>& check) {
+  if (check->what != network_check::kind::tcp && check->what != network_check::kind::http) return std::nullopt;
+  sockaddr_in v4{};
+  sockaddr_in6 v6{};
+  v4.sin_family = AF_INET;
+  v6.sin6_family = AF_INET6;
+  v4.sin_port = v6.sin6_port = htons(check->port);
+  const bool is_v4 = ::inet_pton(AF_INET, check->host.c_str(), &v4.sin_addr) == 1;
+  if (!is_v4 && ::inet_pton(AF_INET6, check->host.c_str(), &v6.sin6_addr) != 1) return std::nullopt;
+  plain_check out(check);
+  out.deadline_ = steady::now() + std::chrono::microseconds(check->timeout_us);
+  if (check->what == network_check::kind::http)
+    out.unsent_ = http1_request(first_path(*check), request_headers(*check, ""));
+  out.socket_ = net::process::fd(::socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  const auto* address = is_v4 ? reinterpret_cast<sockaddr*>(&v4) : reinterpret_cast<sockaddr*>(&v6);
+  if (!out.socket_ ||
+      (::connect(out.socket_.number(), address, is_v4 ? sizeof v4 : sizeof v6) != 0 && errno != EINPROGRESS)) {
+    out.connect_error_ = errno;
+    out.is_done_ = true;
+    return out;
+  }
+  // A short response then causes one wakeup when the server closes, instead of one for each of its writes.
+  const int low_water = 4096;
+  ::setsockopt(out.socket_.number(), SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
+  out.send(); // A connection to a local pod is usually established by now.
+  return out;
+}
+
+pollfd plain_check::awaited() const {
+  return {socket_.number(), static_cast<short>(is_sending() ? POLLOUT : POLLIN), 0};
+}
+
+/// Sending also reports the outcome of the connection attempt, even with no bytes.
+void plain_check::send() {
+  const auto sent = ::send(socket_.number(), unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
+  if (sent < 0 && errno == EAGAIN) return;
+  // A server that resets the connection has accepted it.
+  if (connect_error_ != 0) connect_error_ = sent >= 0 || errno == ECONNRESET || errno == EPIPE ? 0 : errno;
+  if (sent > 0) unsent_.erase(0, static_cast<std::size_t>(sent));
+  is_done_ = sent < 0 || check_->what == network_check::kind::tcp;
+}
+
+void plain_check::receive() {
+  char block[4096];
+  ssize_t n = 0;
+  while (received_.size() < answer_max && (n = ::recv(socket_.number(), block, sizeof block, 0)) > 0)
+    received_.append(block, static_cast<std::size_t>(n));
+  is_closed_ = n == 0;
+  is_done_ = n >= 0 || errno != EAGAIN;
+}
+
+void plain_check::advance(bool is_ready) {
+  const bool is_late = steady::now() >= deadline_;
+  if (is_done_ || (!is_ready && !is_late)) return;
+  if (is_sending())
+    send();
+  else
+    receive();
+  is_done_ = is_done_ || is_late;
+}
+
+std::optional<check_result> plain_check::result() const {
+  const auto& c = *check_;
+  if (c.what == network_check::kind::tcp) return tcp_result(c, connect_error_);
+  const auto url = "http://" + text::join_host_port(c.host, c.port) + first_path(c);
+  if (connect_error_ != 0) return http_result(c, url, failure(dial_error(c, connect_error_)));
+  return http_result(c, url, http1_response(received_, is_closed_));
+}
+
+network_check plain_check::remainder() const {
+  auto out = *check_;
+  out.timeout_us = std::chrono::ceil<std::chrono::microseconds>(deadline_ - steady::now()).count();
+  return out;
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,9 +1,43 @@
 #pragma once
 #include "actors/kubelet/probes/prober.hpp"
+#include "net/process/fd.hpp"
+#include <cerrno>
+#include <chrono>
+#include <optional>
+#include <poll.h>
 
 namespace troupe::actors::kubelet {
 
-/// Carries out a network check with blocking sockets within its timeout. The texts follow Kubernetes' probes.
-[[nodiscard]] check_result carry_out(const network_check& check);
+/// Blocks until the check has finished. `redirect` is the first response, if a `plain_check` has already received it.
+[[nodiscard]] check_result carry_out(const network_check& check, std::string_view redirect = {});
+
+/// A TCP or HTTP/1 check of an IP address. It never blocks, so one thread can run many.
+class plain_check {
+public:
+  /// Returns nothing if the check needs `carry_out`.
+  [[nodiscard]] static std::optional<plain_check> start(const shared<network_check>& check);
+
+  [[nodiscard]] pollfd awaited() const;
+  /// Call this when the awaited event has occurred, and periodically to detect the timeout.
+  void advance(bool is_ready);
+  [[nodiscard]] bool is_done() const { return is_done_; }
+  /// Returns nothing for a redirect. `carry_out(remainder(), received())` follows it in the remaining time.
+  [[nodiscard]] std::optional<check_result> result() const;
+  [[nodiscard]] network_check remainder() const;
+  [[nodiscard]] const std::string& received() const { return received_; }
+
+private:
+  explicit plain_check(shared<network_check> check) : check_(std::move(check)) {}
+  [[nodiscard]] bool is_sending() const { return connect_error_ != 0 || !unsent_.empty(); }
+  void send();
+  void receive();
+
+  shared<network_check> check_;
+  std::chrono::steady_clock::time_point deadline_;
+  net::process::fd socket_;
+  std::string unsent_, received_;
+  int connect_error_ = ETIMEDOUT; ///< 0 once it is connected
+  bool is_closed_ = false, is_done_ = false;
+};
 
 } // namespace troupe::actors::kubelet

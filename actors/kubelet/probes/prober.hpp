@@ -30,7 +30,7 @@ struct check_result {
 /// Carries out network checks. Always answered.
 using prober_actor = caf::typed_actor<caf::replies_to<http_atom, shared<network_check>>::with<check_result>>;
 
-/// Uses real sockets, with a thread for each concurrent check, so that a slow pod does not delay the probes of others.
+/// Uses real sockets, and a slow pod does not delay the probes of others: a check that can block gets its own thread.
 /// Follows Kubernetes: 200 to 399 is success, up to 10 redirects to the same host are followed, and certificates are
 /// not verified.
 [[nodiscard]] prober_actor spawn_socket_prober(caf::actor_system& system, environment_ptr env,

@@ -7,8 +7,9 @@ namespace troupe::actors::network {
 
 kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self) {
   tell_state(self, [] { return api::json::object{}; });
-  return {[self](write_atom, const kernel_job& job) -> caf::result<kernel_report> {
-    auto done = reconcile(*job.cluster, self->state.filters);
+  const auto cache = std::make_shared<machine_cache>();
+  return {[self, cache](write_atom, const kernel_job& job) -> caf::result<kernel_report> {
+    auto done = reconcile(*job.cluster, self->state.filters, cache.get());
     if (!done) return make_error(errc::unavailable, done.error().message());
     return std::move(*done);
   }};

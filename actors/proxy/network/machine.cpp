@@ -1,6 +1,7 @@
 #include "actors/proxy/network/machine.hpp"
 #include "net/netlink/address.hpp"
 #include "net/netlink/forwarding.hpp"
+#include "net/netlink/monitor.hpp"
 #include "net/netlink/route.hpp"
 #include "net/nftables/firewall.hpp"
 #include <algorithm>
@@ -133,8 +134,21 @@ error_or<> carry_out(const policy::step& step, const std::string& instance) {
     step);
 }
 
-error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::nftables::firewall_memory& filters) {
-  auto state = read_machine(cluster.instance);
+error_or<machine_state> machine_cache::read(const std::string& instance) {
+  constexpr int reuses_max = 11; // The kernel does not announce every change.
+  if (!changes_) changes_ = netlink::subscribe_to_changes().value_or(net::process::fd());
+  const bool has_changed = !changes_ || netlink::take_changes(changes_.number());
+  // The subscription does not cover the neighbors of a tunnel.
+  if (!has_changed && last_ && !last_->present.device && reuses_++ < reuses_max) return *last_;
+  reuses_ = 0;
+  auto state = read_machine(instance);
+  last_ = state ? std::optional(*state) : std::nullopt;
+  return state;
+}
+
+error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::nftables::firewall_memory& filters,
+                                  machine_cache* cache) {
+  auto state = cache ? cache->read(cluster.instance) : read_machine(cluster.instance);
   if (!state) return tl::unexpected(state.error());
   auto plan = policy::plan_layout(cluster, state->machine);
   kernel_report out;

@@ -1,8 +1,10 @@
 #pragma once
 #include "actors/proxy/network/messages.hpp"
 #include "net/nftables/firewall.hpp"
+#include "net/process/fd.hpp"
 #include "policies/proxy/network/layout.hpp"
 #include "policies/text/error.hpp"
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,13 +18,25 @@ struct machine_state {
 
 [[nodiscard]] error_or<machine_state> read_machine(const std::string& instance);
 
+/// Skips `read_machine` while the kernel announces no change. Listing the interfaces costs time for each pod.
+class machine_cache {
+public:
+  [[nodiscard]] error_or<machine_state> read(const std::string& instance);
+
+private:
+  net::process::fd changes_;
+  std::optional<machine_state> last_;
+  int reuses_ = 0;
+};
+
 /// Does one step; `instance` as above.
 [[nodiscard]] error_or<> carry_out(const policies::network::step& step, const std::string& instance);
 
 /// Reads, plans, and carries out what differs. Also switches forwarding on, and has
 /// packets of pods pass the packet filters.
 [[nodiscard]] error_or<kernel_report> reconcile(const policies::network::cluster_view& cluster,
-                                                net::nftables::firewall_memory& filters);
+                                                net::nftables::firewall_memory& filters,
+                                                machine_cache* cache = nullptr);
 
 /// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not
 /// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit,

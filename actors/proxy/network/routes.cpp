@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/health/reporter.hpp"
@@ -86,7 +87,7 @@ task<> routes_state::write() {
     if (!again) known = report->errors.empty();
   }
   known ? loop.end_job() : loop.end_job_with_backoff();
-  loop.reschedule(!known ? loop.retry_delay() : soon ? config.repair : config.reconcile);
+  loop.reschedule(!known ? loop.retry_delay() : soon ? config.repair : tick_delay(self->clock(), config.reconcile));
 }
 
 /// Also our own changes come back this way: a look at what was just written finds nothing, and that is the end of it.

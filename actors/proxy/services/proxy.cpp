@@ -1,6 +1,7 @@
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/recorder.hpp"
@@ -329,7 +330,7 @@ void proxy_state::write(bool replace) {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void proxy_state::check() {
-  check_timer.start(config.check);
+  check_timer.start(tick_delay(self->clock(), config.check));
   if (std::exchange(config.awaits_dns, false)) settle();
   update_fallback_address();
   const auto opened = health.open_missing();

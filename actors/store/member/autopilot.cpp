@@ -1,6 +1,7 @@
 #include "actors/store/member/autopilot.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/group.hpp"
@@ -64,7 +65,13 @@ task<bool> has_unread_record(autopilot_state& s, const store_status& status) {
 
 } // namespace
 
-void autopilot_state::again() { self->after("check_members", config.interval, [this] { start_task(look()); }); }
+void autopilot_state::again() {
+  self->after("check_members", tick_delay(self->clock(), config.interval), [this] { start_task(look()); });
+}
+
+void autopilot_state::end_idle() {
+  if (idle_timer.is_pending()) idle_timer.restart({});
+}
 
 task<> autopilot_state::look() {
   if (!store || !shard_0 || !nodes || (config.shard != 0 && !map)) co_return again();
@@ -106,6 +113,8 @@ task<> autopilot_state::look() {
       if (!recorded) co_return again();
     }
     if (wanted.empty()) health::reporter(*self).clear_all(health::membership_change_failing);
+    const bool is_alone = nodes->size() == 1 && status.members.size() == 1 && config.shard == 0;
+    if (wanted.empty() && is_alone) co_return idle_timer.start(tick_delay(self->clock(), 10 * config.interval));
     if (wanted.empty()) co_return again();
     co_await carry_out(status.term, wanted);
   } catch (const request_error& error) {
@@ -276,7 +285,10 @@ placement_listener_actor::behavior_type autopilot(autopilot_state::self_pointer 
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
+      [=](nodes_atom, const shared<node_list>& nodes) {
+        self->state.nodes_changed(nodes);
+        self->state.end_idle();
+      },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map = map; },
   };
 }

@@ -105,6 +105,7 @@ struct autopilot_state {
   task<std::vector<std::uint64_t>> durable_members(const store_status& s);
   void report_redundancy(const store_status& s) const;
   void again();
+  void end_idle();
   [[nodiscard]] client client_of(const store_actor& member) const { return {self->core(), member, config.timeout}; }
   [[nodiscard]] std::set<std::uint64_t> leaving();
   void nodes_changed(const shared<node_list>& now);
@@ -128,6 +129,8 @@ struct autopilot_state {
   std::map<std::uint64_t, caf::actor_clock::time_point> heard; ///< when each member was last alive
   /// By node: the removal that was seen, and when first.
   std::map<std::uint64_t, std::pair<std::int64_t, caf::actor_clock::time_point>> removals;
+  /// The only node of a cluster has nothing to decide until the node records change. It only updates its metrics.
+  actor_timer idle_timer{self->core(), "check_members", [this] { start_task(look()); }};
 };
 
 /// `autopilot(self, directory, settings)`: beside every member; that of the leader keeps the group in shape. Takes the

@@ -1,6 +1,7 @@
 #include "actors/store/repair/replica_manager.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/sync_board.hpp"
 #include "actors/store/interface/transport.hpp"
@@ -209,7 +210,7 @@ void replica_manager_state::member_stopped(const caf::down_msg& down) {
 task<caf::timespan> replica_manager_state::monitor() {
   co_await check_files();
   if (!damage.empty()) co_return at_once;
-  if (*complete && settings.host.peers.empty()) co_return check_interval;
+  if (*complete && settings.host.peers.empty()) co_return tick_delay(self->clock(), check_interval);
   const auto member = group->find(node());
   const auto own = co_await group->client_of(node()).status().or_error();
   if (!own) co_return repair_interval; // Its supervisor reports a member that keeps failing.

@@ -138,6 +138,43 @@ TEST(http_fetch, a_tcp_probe_closes_without_a_reset) {
   ::close(connection);
 }
 
+TEST(http_fetch, the_prober_starts_a_thread_only_for_a_redirect) {
+  caf::actor_system_config config;
+  caf::actor_system system(config);
+  const auto prober = spawn_socket_prober(system, environment::production());
+  const caf::scoped_actor self(system);
+  const auto expect_blocking_result = [&](const network_check& check) {
+    const auto expected = carry_out(check);
+    const auto compare = [&](const check_result& result) {
+      EXPECT_EQ(result.success, expected.success);
+      EXPECT_EQ(result.output, expected.output);
+    };
+    self->request(prober, std::chrono::seconds(90), http_atom::value, share(network_check(check)))
+        .receive(compare, [](caf::error&) { ADD_FAILURE(); });
+  };
+  const auto threads = system.detached_actors();
+  const std::string ok = "HTTP/1.1 200 OK\r\n\r\n";
+  const std::string responses[] = {ok, ok + std::string(100'000, 'x'), "HTTP/1.1 503 No\r\n\r\n", "hello", ""};
+  for (const auto& response : responses) {
+    const listener server(response, 2);
+    expect_blocking_result(get(server.port));
+  }
+  for (const auto kind : {network_check::kind::http, network_check::kind::tcp}) {
+    const listener silent("", 0);
+    auto check = get(silent.port);
+    check.what = kind;
+    if (kind == network_check::kind::http) check.timeout_us = 50'000;
+    expect_blocking_result(check);
+    ::shutdown(silent.fd, SHUT_RDWR);
+    check.timeout_us = 60'000'000;
+    expect_blocking_result(check);
+  }
+  EXPECT_EQ(system.detached_actors(), threads);
+  const listener redirecting("HTTP/1.1 302 Found\r\nLocation: /again\r\n\r\n", 22);
+  expect_blocking_result(get(redirecting.port));
+  self->send_exit(prober, caf::exit_reason::user_shutdown);
+}
+
 TEST(http_fetch, hanging_checks_do_not_delay_others) {
   caf::actor_system_config config;
   caf::actor_system system(config);

@@ -41,6 +41,22 @@ TEST(scheduling, two_who_keep_waking_each_other_do_not_keep_the_only_worker) {
   for (auto& each : {one, other, third}) caf::anon_send_exit(each, caf::exit_reason::kill);
 }
 
+TEST(scheduling, timers_fire_in_order_and_a_pending_one_does_not_delay_the_shutdown) {
+  settings cfg(1);
+  std::vector<int> fired;
+  {
+    caf::actor_system sys{cfg};
+    sys.spawn([&fired](stateful<player_state>* self) {
+      self->after("never", 1h, [&fired] { fired.push_back(0); });
+      for (const int number : {1, 2, 3})
+        self->after("note", number * 1ms, [&fired, number] { fired.push_back(number); });
+      self->after("quit", 5ms, [self] { self->quit(); });
+      return caf::behavior{[](int) {}};
+    });
+  }
+  EXPECT_EQ(fired, (std::vector{1, 2, 3}));
+}
+
 /// Wakes another, and gets more mail before its handler ends.
 caf::behavior waker(stateful<player_state>* self, std::shared_future<void> more, std::shared_future<void> other_ran) {
   return {[=](caf::actor other, caf::actor end) {
