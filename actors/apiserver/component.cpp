@@ -26,7 +26,8 @@ std::optional<supervisor::child_spec> cache_child(const environment_ptr& env,
       api::parse_group_resource(std::string_view(role).substr((cache ? cache_prefix : informer_prefix).size()));
   if (!env->types()->find_stored(type)) return std::nullopt;
   if (!cache)
-    return child_of(role, informer::informer, informer::informer_config{.type = type, .cache_budget = env->memory()},
+    return child_of(role, informer::informer,
+                    informer::informer_config{.type = type, .sends_batches = true, .cache_budget = env->memory()},
                     directory);
   config.type = type;
   config.sharded = true;

@@ -79,6 +79,9 @@ struct operation {
   request_record_ptr record{}; ///< Null for a part of another request
   /// Another request can start the operation, so it keeps its own trace.
   tracing::context cause = tracing::current();
+  bool tried_cached_object = false; ///< Later attempts read the latest version.
+  /// Set while the attempt relies on a version that may be outdated. `finish` then passes the result to it.
+  std::function<void(reply)> confirm_result{};
 };
 using operation_ptr = std::shared_ptr<operation>;
 

@@ -140,6 +140,7 @@ void resource_registry::dispatch(const operation_ptr& op) {
   op->also.clear();
   op->notes = {};
   op->owners_noted = false;
+  op->confirm_result = nullptr;
   if (op->type->gvk.kind == "ComponentStatus" && !op->type->custom) return run_task(op, computed_.component_status(op));
   if (!op->type->stored() && !op->sub) {
     if (op->type->verbs.has(policies::schema::verb::get)) return run_task(op, computed_.read_metrics(op));

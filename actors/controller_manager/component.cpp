@@ -149,6 +149,13 @@ binding with_grace_period(binding deletion) {
   return deletion;
 }
 
+/// For controllers that follow busy types. Those that delete or release something because another object is missing,
+/// such as those for quotas, namespaces and claim protection, must see each change as early as possible.
+binding with_batches(binding tolerant) {
+  tolerant.accepts_batches = true;
+  return tolerant;
+}
+
 } // namespace
 
 void declare_settings(settings::table& table) {
@@ -193,37 +200,21 @@ child_list make_children(const process_config& host, const environment_ptr& env,
       supervisor::child_of("controller/garbage-collector", garbage_collector, env, directory, controller_config{}));
   if (host.minimal_controllers) return out;
 
-  for (auto make : {deployment,
-                    replica_set,
-                    replication_controller,
-                    endpoints,
-                    endpoint_slices,
-                    mirrored_endpoints,
-                    service_account,
-                    pod_gc,
-                    resource_quota,
-                    role_aggregation,
-                    stateful_set,
-                    daemon_set,
-                    job,
-                    cron_job,
-                    ephemeral_volumes,
-                    volume_attachments,
-                    node_ttl,
-                    unused_tokens,
-                    bootstrap_tokens,
-                    resource_claims})
+  for (auto make : {deployment, replica_set, replication_controller, endpoints, endpoint_slices, stateful_set,
+                    daemon_set, job, ephemeral_volumes, claim_usage})
+    add([make] { return with_batches(make()); });
+  for (auto make : {mirrored_endpoints, service_account, pod_gc, resource_quota, role_aggregation, cron_job,
+                    volume_attachments, node_ttl, unused_tokens, bootstrap_tokens, resource_claims})
     add(make);
   add(device_taint_eviction);
-  add(claim_usage);
   add(helm_charts);
-  add([env] { return disruption(env); });
+  add([env] { return with_batches(disruption(env)); });
   add([env] { return policy_status(env); });
-  add([config = host.options.get<node_control>()] { return node_lifecycle(config); });
+  add([config = host.options.get<node_control>()] { return with_batches(node_lifecycle(config)); });
   add([config = host.options.get<node_control>()] { return taint_eviction(config.lifecycle); });
-  add([authority_pem] { return root_certificate(authority_pem.get()); });
+  add([authority_pem] { return with_batches(root_certificate(authority_pem.get())); });
   out.back().restart_on = authority_pem.changes();
-  add([authority_pem] { return cluster_info(authority_pem.get()); });
+  add([authority_pem] { return with_batches(cluster_info(authority_pem.get())); });
   out.back().restart_on = authority_pem.changes();
   add([authority_pem] { return bundle_publisher(authority_pem.get()); });
   out.back().restart_on = authority_pem.changes();

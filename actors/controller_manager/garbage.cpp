@@ -4,6 +4,7 @@
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/framework/tunable.hpp"
@@ -285,6 +286,7 @@ garbage_collector_actor::behavior_type garbage_collector(garbage_state::self_poi
   auto& s = self->state;
   s.env = std::move(env);
   s.config = config;
+  informer::accept_batches(*self);
   const dependencies needs(self, directory);
   needs.bind(roles::api_server, s.api, [&s] { s.pump(); });
   s.directory = directory;

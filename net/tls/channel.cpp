@@ -26,6 +26,12 @@ std::vector<std::string> uids_of(const X509_NAME* subject) {
   return out;
 }
 
+/// `SSL_get_error` needs an empty queue. Clearing it visits all of its slots, even if none is used.
+void clear_earlier_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  errno = 0;
+}
+
 } // namespace
 
 channel::channel(int descriptor) noexcept : descriptor_(descriptor) {}
@@ -72,8 +78,7 @@ progress channel::translate(int result) {
 
 progress channel::handshake() {
   if (ssl_ == nullptr) return progress::done;
-  ERR_clear_error();
-  errno = 0;
+  clear_earlier_errors();
   const auto result = SSL_do_handshake(ssl_);
   return result == 1 ? progress::done : translate(result);
 }
@@ -87,8 +92,7 @@ outcome channel::read(std::span<char> into) {
     error_ = std::strerror(errno);
     return {progress::failed};
   }
-  ERR_clear_error();
-  errno = 0;
+  clear_earlier_errors();
   std::size_t n = 0;
   const auto result = SSL_read_ex(ssl_, into.data(), into.size(), &n);
   if (result == 1) return {progress::done, n};
@@ -103,8 +107,7 @@ outcome channel::write(std::string_view bytes) {
     error_ = std::strerror(errno);
     return {progress::failed};
   }
-  ERR_clear_error();
-  errno = 0;
+  clear_earlier_errors();
   std::size_t n = 0;
   const auto result = SSL_write_ex(ssl_, bytes.data(), bytes.size(), &n);
   if (result == 1) return {progress::done, n};

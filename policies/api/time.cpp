@@ -50,8 +50,17 @@ bool offset(std::string_view text, std::size_t& at, std::chrono::minutes& out) {
 } // namespace
 
 std::string format_time(time_point t) {
-  auto c = split(t);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}Z", c.year, c.month, c.day, c.hour, c.minute, c.second);
+  const auto c = split(t);
+  // Every write calls this, and parsing a format string costs more than the digits do.
+  auto out = c.year >= 1000 ? std::to_string(c.year) : fmt::format("{:04}", c.year);
+  auto at = out.size();
+  out += "-00-00T00:00:00Z";
+  for (const int part : {c.month, c.day, c.hour, c.minute, c.second}) {
+    out[at + 1] = static_cast<char>('0' + part / 10);
+    out[at + 2] = static_cast<char>('0' + part % 10);
+    at += 3;
+  }
+  return out;
 }
 
 std::string format_micro_time(time_point t) {

@@ -64,6 +64,11 @@ void gzip_writer::compress(std::string& out, std::string_view slice) {
 
 std::string gzip_writer::write(std::string_view part, bool last) {
   std::string out;
+  // Base64 has no quotes or spaces. A response that is mostly base64, such as a large Secret, starts with a sample.
+  if (!started_ && part.size() > 2 * sample_bytes) {
+    const auto middle = part.substr(part.size() / 2, sample_bytes);
+    compresses_well_ = middle.find('"') != middle.npos || middle.find(' ') != middle.npos;
+  }
   if (!compresses_well_) out.reserve(part.size() + 1024);
   if (!started_) out.append("\x1f\x8b\x08\0\0\0\0\0\x04\xff", 10);
   started_ = true;

@@ -331,6 +331,7 @@ std::optional<mvcc::compare> committer::same_definition(const operation& op, con
 /// Reads the sender of the store's response, so no `co_await` may come between that response and this call.
 void committer::on_success(const commitment& c, std::int64_t revision) {
   invariant(revision > c.intent.expected_revision, "a commit increases the revision of its object");
+  c.op->confirm_result = nullptr; // The store has compared the revision.
   const auto* member = env_.self()->current_sender().get();
   const bool remote = member && member->node() != env_.self()->node();
   note_commit(*env_.config().env, *c.op, c.intent, revision, remote ? member : nullptr);

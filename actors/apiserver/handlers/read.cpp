@@ -153,6 +153,29 @@ task<api::result<object_handle>> object_reader::fetch(operation& op, std::int64_
   co_return converted->front();
 }
 
+task<api::result<object_handle>> object_reader::fetch_for_update(const operation_ptr& op) {
+  // A dry run never commits. A Service cannot restart at any time, because it leaves its queue during a webhook.
+  const bool uses_cache =
+      !std::exchange(op->tried_cached_object, true) && !op->dry_run && op->order_key != op->type->storage.text();
+  const std::int64_t at_least = uses_cache ? 0 : -1;
+  auto found = co_await fetch(*op, at_least);
+  if (!uses_cache || !found) co_return found;
+  const std::int64_t revision = *found ? (*found)->revision() : 0;
+  op->confirm_result = [this, revision, weak = std::weak_ptr(op)](reply result) {
+    const operation_ptr finished(weak);
+    run_task(finished, finish_if_latest(finished, revision, std::move(result)));
+  };
+  co_return found;
+}
+
+task<> object_reader::finish_if_latest(operation_ptr op, std::int64_t revision, reply result) {
+  const api::object_key key{op->ns(), op->what->name};
+  op->enter(request_phase::cache);
+  const auto latest = co_await caches_.latest(op->type->storage, key);
+  if ((latest ? latest->revision() : 0) == revision) co_return op->finish(std::move(result));
+  op->queue->start(op);
+}
+
 task<api::result<std::vector<object_handle>>> object_reader::convert(policies::schema::descriptor_ptr to,
                                                                      std::vector<object_handle> objects) {
   const auto source = source_of(to, 0);

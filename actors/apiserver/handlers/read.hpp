@@ -24,6 +24,9 @@ public:
 
   /// Reads the operation's object. The result is null if it does not exist.
   task<api::result<object_handle>> fetch(operation& op, std::int64_t at_least = -1);
+  /// The same for an update. Its first attempt takes the cached version without a request to the store, because the
+  /// transaction compares the revision. A result without a commit is sent only if that version is still the latest.
+  task<api::result<object_handle>> fetch_for_update(const operation_ptr& op);
   /// Converts stored objects, or custom objects of any version, to the version of `to`. Null stays null.
   task<api::result<std::vector<object_handle>>> convert(policies::schema::descriptor_ptr to,
                                                         std::vector<object_handle> objects);
@@ -31,6 +34,8 @@ public:
   task<api::result<void>> convert_missing(policies::managed_fields::conversion_cache& conversions);
 
 private:
+  /// Finishes the operation if `revision` is the latest of its object, and restarts it otherwise.
+  task<> finish_if_latest(operation_ptr op, std::int64_t revision, reply result);
   /// Adds the matching objects to the page, up to the limit. Returns whether another one matches.
   task<api::result<bool>> select(const operation& op, const policies::pipeline::list_filter& filter,
                                  std::span<const object_handle> objects, reply& page);

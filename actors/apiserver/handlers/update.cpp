@@ -81,7 +81,7 @@ task<> update_handler::update(operation_ptr op) {
   if (!body) co_return op->fail(body.error());
   const auto version = api::string_at(*body, {"metadata", "resourceVersion"});
   op->versioned = !version.empty() && version != "0";
-  const auto found = co_await reader_.fetch(*op);
+  const auto found = co_await reader_.fetch_for_update(op);
   if (!found) co_return op->fail(found.error());
   const auto& current = *found;
   if (current) co_return replace(op, current, std::move(*body));
@@ -96,7 +96,7 @@ task<> update_handler::patch(operation_ptr op) {
   const bool applies = policies::pipeline::is_server_side_apply(op->what->content_type);
   if (!applies)
     if (auto ok = policies::pipeline::check_patch_type(op->what->content_type); !ok) co_return op->fail(ok.error());
-  const auto found = co_await reader_.fetch(*op);
+  const auto found = co_await reader_.fetch_for_update(op);
   if (!found) co_return op->fail(found.error());
   const auto& current = *found;
   if (applies) co_return start_task(server_side_apply(op, current));

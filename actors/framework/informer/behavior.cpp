@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/watch/interface.hpp"
@@ -41,6 +42,8 @@ void index_by_node(tables_by_node& tables, const change& c) {
 }
 
 constexpr caf::timespan refill_interval = std::chrono::seconds(10);
+
+bool accepts_batches(const outbox& to) { return to.subscriber()->getf(accepts_batches_flag); }
 
 std::size_t held_bytes(const object_handle& object) { return object ? object->memory_bytes() : 0; }
 
@@ -335,6 +338,7 @@ void informer_state::answer_readers() {
   if (!synced) return;
   std::erase_if(readers, [this](reader& r) {
     if (r.at_least > revision) return false;
+    send_batch();
     flush(true); // The response promises that all updates have been sent.
     r.answer.deliver(revision);
     return true;
@@ -352,8 +356,9 @@ void informer_state::publish(std::vector<change> changes) {
   trace_changes(*all, "publish");
   const tracing::scope untraced({}, "publish");
   const auto bytes = retained_bytes(*all);
+  const bool is_batched = add_to_batch(*all, bytes);
   for (auto& s : subscribers)
-    s.send(all, bytes, objects);
+    if (!is_batched || !accepts_batches(s)) s.send(all, bytes, objects);
   std::map<std::string_view, update> per_node;
   if (!by_node.empty())
     for (auto& c : all->changes) {
@@ -375,6 +380,44 @@ void informer_state::publish(std::vector<change> changes) {
       if (s.withholds()) lagging_nodes.insert(node_name);
     }
   }
+  if (!flush_scheduled && withholds()) start_task(flush_when_read());
+}
+
+// Many controllers follow pods, and waking one costs more than most changes do.
+bool informer_state::add_to_batch(const update& next, std::size_t bytes) {
+  constexpr caf::timespan interval = std::chrono::milliseconds(10);
+  constexpr std::size_t bytes_max = 1 << 20;
+  constexpr int updates_per_second = 20, updates_in_burst = 32;
+  // Controllers handle the removals of an update first, so a removal must not join earlier changes.
+  if (std::ranges::any_of(next.changes, [](const change& each) { return !each.after; })) send_batch();
+  if (!pending_batch) {
+    if (!config.sends_batches || std::ranges::none_of(subscribers, accepts_batches)) return false;
+    if (!immediate_updates)
+      immediate_updates.emplace(updates_per_second, tunable("informer.update_burst", updates_in_burst));
+    if (immediate_updates->try_take(self->clock().now())) return false;
+    pending_batch = next;
+    batch_timer.start(interval);
+  } else {
+    pending_batch->changes.insert(pending_batch->changes.end(), next.changes.begin(), next.changes.end());
+    pending_batch->revision = next.revision;
+    pending_batch->all = next.all;
+  }
+  pending_batch_bytes += bytes;
+  if (pending_batch_bytes >= bytes_max) send_batch();
+  return true;
+}
+
+void informer_state::send_batch() {
+  if (!pending_batch) return;
+  const tracing::scope untraced({}, "send_batch");
+  const auto collected = share(std::move(*pending_batch));
+  pending_batch.reset();
+  pending_batch_bytes = 0;
+  // The delay has saved nothing. The writer may be a controller that waits for each of its changes.
+  if (collected->changes.size() == 1) immediate_updates.reset();
+  const auto bytes = retained_bytes(*collected);
+  for (auto& s : subscribers)
+    if (accepts_batches(s)) s.send(collected, bytes, collected->all.value());
   if (!flush_scheduled && withholds()) start_task(flush_when_read());
 }
 
@@ -407,6 +450,7 @@ task<> informer_state::flush_when_read() {
 }
 
 void informer_state::subscribe(const caf::actor& subscriber, const std::string& node) {
+  send_batch(); // The first update has these changes already.
   auto& outboxes = node.empty() ? subscribers : by_node[node];
   // A controller subscribes again when a deleted type comes back before its informer has stopped.
   if (const auto known = std::ranges::find(outboxes, subscriber, &outbox::subscriber); known != outboxes.end()) {

@@ -8,6 +8,7 @@
 #include "actors/framework/informer/outbox.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/framework/queueing/token_bucket.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
 #include <optional>
@@ -31,6 +32,7 @@ struct informer_config {
   bool accepts_partial = true; ///< From the cache. One on another host always sends complete objects.
   /// Makes large objects from another host partial. No subscriber may need their bodies, because it cannot load them.
   bool drops_bodies = false;
+  bool sends_batches = false; ///< See `accept_batches`.
   /// Limits the objects from another host. While memory is short, large ConfigMaps and Secrets become partial.
   std::shared_ptr<memory_budget> budget = nullptr;
   /// The budget of a cache on this host. A type that it suspends stays suspended until the informer has listed it.
@@ -61,6 +63,9 @@ struct informer_state {
   [[nodiscard]] api::object_table pods_on(const std::string& node);
   void down(const caf::actor_addr& who);
   void publish(std::vector<change> changes);
+  /// Adds the update to `pending_batch` if the type is busy. Returns whether it did.
+  bool add_to_batch(const update& next, std::size_t bytes);
+  void send_batch();
   /// Sends withheld updates to each subscriber once it has caught up.
   task<> flush_when_read();
   void flush(bool even_if_busy);
@@ -112,6 +117,10 @@ struct informer_state {
   std::optional<tables_by_node> pods_by_node;
   std::vector<reader> readers;
   actors::health::reporter health;
+  std::optional<update> pending_batch; ///< For the subscribers that accept batches
+  std::size_t pending_batch_bytes = 0;
+  std::optional<policies::queueing::token_bucket> immediate_updates; ///< The type is busy while this has no tokens.
+  actor_timer batch_timer{self->core(), "send_batch", [this] { send_batch(); }};
 };
 
 /// `informer(self, config, directory)`. Offers itself to the directory at once; subscribers get their first update when

@@ -73,6 +73,42 @@ TEST_F(conflict_test, a_write_with_a_version_gets_a_conflict) {
   EXPECT_EQ(race(merge_patch(admin(), deployments, key, body)).code, 409);
 }
 
+TEST_F(conflict_test, an_update_needs_a_consistent_read_only_if_the_cache_lags) {
+  const auto first = call(get(admin(), deployments, key)).object;
+  auto cached = first, latest = first;
+  int consistent_reads = 0;
+  const auto cache = own(sys.spawn([&](caf::event_based_actor*) -> caf::behavior {
+    return {[&](read_atom, const std::string&, const std::string&, std::int64_t at_least) {
+              if (at_least < 0) ++consistent_reads;
+              return at_least < 0 ? latest : cached;
+            },
+            [](list_atom, const shared<watch_cache::list_query>&) { return make_error(errc::unavailable, "test"); },
+            [](cancel_atom, std::uint64_t, const caf::actor&) {}};
+  }));
+  notify(dir, offer_atom::value, std::string("watch_cache/deployments.apps"),
+         caf::actor_cast<caf::strong_actor_ptr>(cache));
+  run();
+  const auto expect_write = [&](const api::json::object& patch) {
+    const auto response = call(merge_patch(admin(), deployments, key, patch));
+    ASSERT_EQ(response.code, 200) << response.message();
+    EXPECT_GT(response.object->revision(), latest->revision());
+    latest = response.object;
+  };
+  expect_write(web(2));
+  EXPECT_EQ(consistent_reads, 0);
+
+  expect_write(web(1)); // This would not change the cached version.
+  expect_write(web(3)); // The first transaction fails.
+  auto versioned = web(4);
+  api::set_at(versioned, {"metadata", "resourceVersion"}, api::json::string(std::to_string(latest->revision())));
+  expect_write(versioned); // This conflicts with the cached version.
+  cached = object_handle();
+  expect_write(web(5));
+  cached = first;
+  latest = object_handle();
+  EXPECT_EQ(call(update(admin(), deployments, first->body())).code, 404);
+}
+
 TEST_F(conflict_test, retries_back_off_and_end_at_the_timeout) {
   auto patch = *merge_patch(admin(), deployments, key, web(2));
   patch.query["timeout"] = "500ms";

@@ -44,6 +44,12 @@ TEST(gzip, stores_poorly_compressible_data_and_then_compresses_again) {
   EXPECT_LT(gzip(noise + std::string(20 << 20, 'x')).size(), 2 * noise.size());
 }
 
+TEST(gzip, compresses_only_a_sample_of_a_large_secret) {
+  std::mt19937 random(5);
+  const auto secret = R"({"data":{"release":")" + random_letters(random, 260'000) + "\"}}";
+  EXPECT_GT(gzip(secret).size(), secret.size() * 9 / 10);
+}
+
 TEST(gzip, bombs_and_damage_are_refused) {
   const auto bomb = gzip(std::string(10 << 20, 'x'));
   EXPECT_LT(bomb.size(), 100'000U);

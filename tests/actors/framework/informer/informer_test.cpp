@@ -1,6 +1,7 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "tests/support/actor_fixture.hpp"
 
@@ -21,6 +22,7 @@ struct informer_test : actor_fixture {
     own(sys.spawn(watch_cache::watch_cache, c, dir));
     informer_config config;
     config.type = pods;
+    config.sends_batches = true;
     m = own(sys.spawn(informer, config, dir));
     run();
   }
@@ -54,6 +56,36 @@ TEST_F(informer_test, a_subscriber_gets_everything_first_and_then_what_changes) 
   EXPECT_FALSE(updates.back()->replace);
   EXPECT_EQ(table.size(), 1u);
   EXPECT_TRUE(table.find({"a", "y"}));
+}
+
+TEST_F(informer_test, a_busy_type_is_batched_until_a_timer_or_a_read) {
+  accept_batches(*self.ptr());
+  start();
+  subscribe();
+  for (int i = 0; i < 100; ++i)
+    put(pods, "a", std::to_string(i));
+  receive_all();
+  EXPECT_EQ(table.size(), 32U);
+  updates.clear();
+  pass(10ms);
+  receive_all();
+  ASSERT_EQ(updates.size(), 1U);
+  EXPECT_EQ(updates[0]->changes.size(), 68U);
+
+  const auto revision = put(pods, "a", "last");
+  notify(caf::actor_cast<caf::actor>(m), read_atom::value, revision);
+  receive_all();
+  EXPECT_EQ(table.size(), 101U);
+  EXPECT_EQ(updates.back()->revision, revision);
+}
+
+TEST_F(informer_test, other_subscribers_get_every_change_at_once) {
+  start();
+  subscribe();
+  for (int i = 0; i < 40; ++i)
+    put(pods, "a", std::to_string(i));
+  receive_all();
+  EXPECT_EQ(table.size(), 40U);
 }
 
 TEST_F(informer_test, a_node_sees_its_own_pods_come_and_go) {
