@@ -1,6 +1,7 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/framework/base/time_zones.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
@@ -30,6 +31,13 @@ std::optional<api::object_key> owner_of(const object_handle& object, std::string
   const auto owner = object ? controllers::controller_of(*object) : metav1::owner_reference();
   if (owner.kind() != kind) return std::nullopt;
   return api::object_key{std::string(object->ns()), std::string(owner.name())};
+}
+
+/// Whether a Deployment was updated without being scaled.
+bool keeps_replica_count(const informer::change& c) {
+  if (!c.before || !c.after || c.before->is_partial() || c.after->is_partial()) return false;
+  return c.before->uid() == c.after->uid() &&
+         appsv1::deployment(*c.before).spec().replicas() == appsv1::deployment(*c.after).spec().replicas();
 }
 
 /// Nodes tell that they are alive all the time. Only what decides about pods matters here.
@@ -142,6 +150,7 @@ binding disruption(environment_ptr env) {
               std::ranges::for_each(tally->pod_changed(c.before.pointer(), c.after.pointer(), budgets), add);
             } else if (!c.before || ends_generation(c) || c.before->is_partial()) {
               // Only the replica count of a workload matters, and a change of it raises the generation.
+              if (type == deployments && keeps_replica_count(c)) return;
               for (auto& budget : view.of(controllers::budgets_type).in_namespace((c.after ? c.after : c.before)->ns()))
                 add(budget->key());
             }

@@ -24,32 +24,51 @@ constexpr auto escape_letters = [] {
   return letters;
 }();
 
-/// Copies bytes up to the first one that needs an escape or is not ASCII, and returns their number. `to` must have
-/// room for all of `from`.
-std::size_t copy_plain_prefix(char* to, std::string_view from) {
+using byte_block [[gnu::vector_size(16)]] = signed char;
+
+/// Returns the position of the first byte that needs an escape or is not ASCII, or 16.
+[[gnu::always_inline]] inline std::size_t first_special(byte_block bytes) {
   static_assert(std::endian::native == std::endian::little);
-  using block [[gnu::vector_size(16)]] = signed char;
+  const auto [low, high] =
+      std::bit_cast<std::array<std::uint64_t, 2>>((bytes < ' ') | (bytes == '"') | (bytes == '\\'));
+  if ((low | high) == 0) return sizeof bytes;
+  return static_cast<std::size_t>(low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
+}
+
+/// Copies a text of one to two words as two overlapping words. Returns whether it has no special byte.
+template <class Word> [[gnu::always_inline]] inline bool copy_plain_words(char* to, std::string_view from) {
+  const auto last = from.size() - sizeof(Word);
+  Word head = 0, tail = 0;
+  std::memcpy(&head, from.data(), sizeof head);
+  std::memcpy(&tail, from.data() + last, sizeof tail);
+  std::memcpy(to, &head, sizeof head);
+  std::memcpy(to + last, &tail, sizeof tail);
+  const std::array<Word, sizeof(byte_block) / sizeof(Word)> words{head, tail}; // Unused bytes are 0, which is special.
+  return first_special(std::bit_cast<byte_block>(words)) == 2 * sizeof(Word);
+}
+
+/// Copies bytes up to the first special one, and returns their number. `to` must have room for all of `from`.
+[[gnu::always_inline]] inline std::size_t copy_plain_prefix(char* to, std::string_view from) {
   std::size_t at = 0;
-  if (from.size() < sizeof(block)) {
+  if (from.size() < sizeof(byte_block)) {
+    if (from.size() >= 8 ? copy_plain_words<std::uint64_t>(to, from)
+                         : from.size() >= 4 && copy_plain_words<std::uint32_t>(to, from))
+      return from.size();
     for (; at < from.size() && escape_letters[static_cast<unsigned char>(from[at])] == 0; ++at)
       to[at] = from[at];
     return at;
   }
   // The last block overlaps the one before it.
-  for (const auto last = from.size() - sizeof(block);; at = std::min(at + sizeof(block), last)) {
-    block bytes;
+  for (const auto last = from.size() - sizeof(byte_block);; at = std::min(at + sizeof(byte_block), last)) {
+    byte_block bytes;
     std::memcpy(&bytes, from.data() + at, sizeof bytes);
     std::memcpy(to + at, &bytes, sizeof bytes);
-    const auto [low, high] =
-        std::bit_cast<std::array<std::uint64_t, 2>>((bytes < ' ') | (bytes == '"') | (bytes == '\\'));
-    if ((low | high) != 0) return at + (low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
-    if (at == last) return from.size();
+    if (const auto plain = first_special(bytes); plain < sizeof bytes || at == last) return at + plain;
   }
 }
 
-/// Writes a JSON string. As in Go, each byte that is not valid UTF-8 becomes U+FFFD.
-void append_string(text::appender& out, std::string_view rest) {
-  out += '"';
+/// Writes the rest of a JSON string. As in Go, each byte that is not valid UTF-8 becomes U+FFFD.
+[[gnu::noinline]] void append_escaped_rest(text::appender& out, std::string_view rest) {
   for (;;) {
     char* const to = out.reserve(rest.size());
     const auto plain = copy_plain_prefix(to, rest);
@@ -69,6 +88,15 @@ void append_string(text::appender& out, std::string_view rest) {
     rest.remove_prefix(1);
   }
   out += '"';
+}
+
+void append_string(text::appender& out, std::string_view string) {
+  char* const to = out.reserve(string.size() + 2);
+  const auto plain = copy_plain_prefix(to + 1, string);
+  to[0] = to[plain + 1] = '"';
+  if (plain == string.size()) return out.commit(to + plain + 2);
+  out.commit(to + plain + 1);
+  append_escaped_rest(out, string.substr(plain));
 }
 
 void append_key(text::appender& out, std::string_view key) {

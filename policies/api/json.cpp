@@ -1,4 +1,5 @@
 #include "policies/api/json.hpp"
+#include "policies/text/byte_scan.hpp"
 #include <algorithm>
 #include <cmath>
 
@@ -7,10 +8,8 @@ namespace troupe::api {
 const json::value* member(const json::object& object, std::string_view name) noexcept {
   constexpr std::size_t scanned_max = 24;
   if (object.size() > scanned_max || name.empty()) return object.if_contains(name);
-  for (const auto& each : object) {
-    const std::string_view key = each.key();
-    if (key.size() == name.size() && key.front() == name.front() && key == name) return &each.value();
-  }
+  for (const auto& each : object)
+    if (text::equal_bytes(each.key(), name)) return &each.value();
   return nullptr;
 }
 
@@ -188,7 +187,12 @@ bool erase_at(json::object& root, path where) noexcept {
 
 bool identical(const json::value& a, const json::value& b) noexcept {
   if (a.kind() != b.kind()) return false;
-  const auto same_member = [](auto& x, auto& y) { return x.key() == y.key() && identical(x.value(), y.value()); };
+  if (a.is_string()) return text::equal_bytes(a.get_string(), b.get_string());
+  const auto same_member = [](auto& x, auto& y) {
+    return text::equal_bytes(x.key(), y.key()) && identical(x.value(), y.value());
+  };
+  // Cached and borrowed objects share their tables of members.
+  if (a.is_object() && a.get_object().begin() == b.get_object().begin()) return true;
   if (a.is_object()) return std::ranges::equal(a.get_object(), b.get_object(), same_member);
   if (a.is_array()) return std::ranges::equal(a.get_array(), b.get_array(), identical);
   return a == b && (!a.is_double() || std::signbit(a.get_double()) == std::signbit(b.get_double()));

@@ -1,5 +1,6 @@
 #include "policies/api/stored_json.hpp"
 #include "policies/api/resource.hpp"
+#include "policies/text/byte_scan.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
@@ -7,6 +8,7 @@
 #include <charconv>
 #include <cmath>
 #include <fmt/format.h>
+#include <memory>
 
 namespace troupe::api {
 
@@ -53,18 +55,112 @@ private:
   json::value_stack& values_;
 };
 
-json::value parse_exactly(std::string_view text, const json::storage_ptr& memory, bool allow_invalid_utf8 = false) {
+/// Accepts invalid UTF-8. Its large stack frame must stay out of the recursion of `stored_reader`.
+[[gnu::noinline]] json::value parse_exactly(std::string_view text) {
   alignas(json::value) std::array<unsigned char, 4096> buffer; // NOLINT(cppcoreguidelines-pro-type-member-init)
   json::value_stack values(json::storage_ptr(), buffer.data(), buffer.size());
-  values.reset(memory);
+  values.reset();
   json::parse_options options;
   options.max_depth = read_depth_max;
-  options.allow_invalid_utf8 = allow_invalid_utf8;
+  options.allow_invalid_utf8 = true;
   json::basic_parser<exact_builder> parser(options, &values);
   boost::system::error_code error;
   if (parser.write_some(false, text.data(), text.size(), error) != text.size() || error) return nullptr;
   return values.release();
 }
+
+/// Builds the same value as `parse_exactly` from valid UTF-8. Boost.JSON unescapes byte by byte, and managed fields
+/// and embedded files are full of escapes. Rare tokens are left to `parse_exactly`.
+class stored_reader {
+public:
+  stored_reader(std::string_view input, json::value_stack& values)
+      : at_(input.data()), end_(at_ + input.size()), values_(values) {}
+
+  bool read_document() { return read_value(0) && peek() == 0 && at_ == end_; }
+
+private:
+  /// Skips whitespace, and returns the next byte or 0.
+  char peek() {
+    for (; at_ != end_; ++at_)
+      if (*at_ > ' ' || (*at_ != ' ' && *at_ != '\n' && *at_ != '\t' && *at_ != '\r')) return *at_;
+    return 0;
+  }
+  bool take(char c) { return peek() == c && (++at_, true); }
+
+  bool read_value(std::size_t depth) {
+    std::string_view string;
+    if (take('"')) return read_quoted(string) && (values_.push_string(string), true);
+    const bool is_object = take('{');
+    if (!is_object && !take('[')) return read_literal();
+    if (depth == read_depth_max) return false;
+    std::size_t size = 0;
+    for (; !take(is_object ? '}' : ']'); ++size) {
+      if (size > 0 && !take(',')) return false;
+      if (is_object) {
+        if (!take('"') || !read_quoted(string) || !take(':')) return false;
+        values_.push_key(string);
+      }
+      if (!read_value(depth + 1)) return false;
+    }
+    is_object ? values_.push_object(size) : values_.push_array(size);
+    return true;
+  }
+
+  bool read_literal() {
+    const char* const first = at_;
+    at_ = std::find_if(at_, end_, [](char c) { return c == ',' || c == '}' || c == ']' || c <= ' '; });
+    const std::string_view token(first, at_);
+    if (token == "true" || token == "false") return values_.push_bool(*first == 't'), true;
+    if (token == "null") return values_.push_null(), true;
+    std::int64_t integer = 0;
+    const auto [last, problem] = std::from_chars(first, at_, integer);
+    if (problem == std::errc{} && last == at_ && (*first > '0' || token.size() == 1))
+      return values_.push_int64(integer), true;
+    const auto number = parse_exactly(token);
+    if (number.is_int64()) values_.push_int64(number.get_int64());
+    if (number.is_uint64()) values_.push_uint64(number.get_uint64());
+    if (number.is_double()) values_.push_double(number.get_double());
+    return number.is_number();
+  }
+
+  /// Starts after the opening quote. `out` is valid until the next call.
+  bool read_quoted(std::string_view& out) {
+    const char* const first = at_;
+    at_ += text::plain_json_prefix({at_, end_});
+    if (at_ == end_ || *at_ != '"') return read_escaped(first, out);
+    out = {first, at_++};
+    return true;
+  }
+
+  bool read_escaped(const char* first, std::string_view& out) {
+    // No later string is longer than the rest of the text, and unescaping never makes one longer.
+    if (!unescaped_) unescaped_ = std::make_unique_for_overwrite<char[]>(static_cast<std::size_t>(end_ - first));
+    const char *from = first, *const end = end_;
+    char* to = unescaped_.get();
+    bool has_rare_escape = false;
+    for (;; from += 2, ++to) {
+      const auto plain = text::copy_plain_json(to, {from, end});
+      from += plain;
+      to += plain;
+      if (end - from < 2 || *from != '\\') break;
+      *to = text::unescaped_json_bytes[static_cast<unsigned char>(from[1])];
+      has_rare_escape |= *to == 0;
+    }
+    if (from == end || *from != '"') return false;
+    at_ = from + 1;
+    if (has_rare_escape) {
+      const auto string = parse_exactly({first - 1, at_});
+      if (!string.is_string()) return false;
+      to = std::ranges::copy(string.get_string(), unescaped_.get()).out;
+    }
+    out = {unescaped_.get(), to};
+    return true;
+  }
+
+  const char *at_, *end_;
+  json::value_stack& values_;
+  std::unique_ptr<char[]> unescaped_;
+};
 
 /// Replaces the words that `json::serialize` writes for numbers that JSON does not have.
 std::string with_finite_numbers(std::string_view text) {
@@ -128,9 +224,11 @@ void replace_in_value(json::value& value) {
 } // namespace
 
 json::value parse_stored(std::string_view text, const json::storage_ptr& memory) {
-  auto parsed = parse_exactly(text, memory);
-  if (!parsed.is_null()) return parsed;
-  auto repaired = parse_exactly(with_finite_numbers(text), {}, true);
+  alignas(json::value) std::array<unsigned char, 4096> buffer; // NOLINT(cppcoreguidelines-pro-type-member-init)
+  json::value_stack values(json::storage_ptr(), buffer.data(), buffer.size());
+  values.reset(memory);
+  if (text::is_utf8(text) && stored_reader(text, values).read_document()) return values.release();
+  auto repaired = parse_exactly(with_finite_numbers(text));
   if (object_at(repaired, {"metadata"}) != nullptr) repair_metadata(ensure_object(repaired.get_object(), {"metadata"}));
   replace_in_value(repaired);
   json::value copy(repaired, memory);

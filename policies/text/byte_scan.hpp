@@ -29,4 +29,41 @@ template <class Predicate> [[nodiscard]] std::size_t bytes_before(std::string_vi
   return bytes_before(input, [](auto c) { return (c < 0x20) | (c == '"') | (c == '\\'); });
 }
 
+/// Returns `a == b`. Field names are so short that a call of `memcmp` costs more than the comparison.
+[[nodiscard, gnu::always_inline]] inline bool equal_bytes(std::string_view a, std::string_view b) noexcept {
+  const auto size = a.size();
+  if (size != b.size()) return false;
+  const char *const x = a.data(), *const y = b.data();
+  if (size < 4 || size > 16) return a == b;
+  if (size < 8) return std::memcmp(x, y, 4) == 0 && std::memcmp(x + size - 4, y + size - 4, 4) == 0;
+  return std::memcmp(x, y, 8) == 0 && std::memcmp(x + size - 8, y + size - 8, 8) == 0;
+}
+
+/// Copies the prefix that needs no escapes in a JSON string, and returns its length. It may write up to 16 more
+/// bytes, but never more than the size of `from` in total.
+[[nodiscard, gnu::always_inline]] inline std::size_t copy_plain_json(char* to, std::string_view from) noexcept {
+  using block [[gnu::vector_size(16)]] = unsigned char;
+  const auto stops = [](auto c) { return (c < 0x20) | (c == '"') | (c == '\\'); };
+  std::size_t at = 0;
+  for (; at + sizeof(block) <= from.size(); at += sizeof(block)) {
+    block bytes;
+    std::memcpy(&bytes, from.data() + at, sizeof bytes);
+    std::memcpy(to + at, &bytes, sizeof bytes);
+    const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2>>(stops(bytes));
+    if ((low | high) != 0) return at + (low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
+  }
+  for (; at < from.size() && !stops(static_cast<unsigned char>(from[at])); ++at)
+    to[at] = from[at];
+  return at;
+}
+
+/// For each letter after a backslash in JSON, the byte that it stands for. It is 0 for `u` and for invalid letters.
+inline constexpr auto unescaped_json_bytes = [] {
+  std::array<char, 256> bytes{};
+  constexpr std::string_view letters = "\"\\/bfnrt", meanings = "\"\\/\b\f\n\r\t";
+  for (std::size_t i = 0; i < letters.size(); ++i)
+    bytes[static_cast<unsigned char>(letters[i])] = meanings[i];
+  return bytes;
+}();
+
 } // namespace troupe::text

@@ -1,5 +1,6 @@
 #include "policies/api/schema/document_tree.hpp"
 #include "policies/api/schema/go_text.hpp"
+#include "policies/text/byte_scan.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
@@ -80,7 +81,7 @@ bool has_duplicate_key(const node& object) {
       continue;
     }
     for (const auto* later = member->next; later; later = later->next)
-      if (later->key == member->key) return true;
+      if (text::equal_bytes(later->key, member->key)) return true;
   }
   std::ranges::sort(keys);
   return std::ranges::adjacent_find(keys) != keys.end();
@@ -157,7 +158,7 @@ json::value to_json(const node& from) {
   case node::shape::number:
     return number_to_json(from.text);
   case node::shape::string:
-    return json::value(json::string(from.text));
+    return json::value(from.text);
   case node::shape::array: {
     json::array out;
     out.reserve(from.size);

@@ -85,7 +85,8 @@ bool equal_at(const type_info& type, const json::object& a, const json::object& 
     field = field_of(owner, name);
     owner = field ? field->value.type : nullptr;
   }
-  return equal_fields(field, api::find(a, where), api::find(b, where), mode);
+  const auto *x = api::find(a, where), *y = api::find(b, where);
+  return (x && y && api::identical(*x, *y)) || equal_fields(field, x, y, mode);
 }
 
 const type_info& stored_type(const descriptor& resource) {

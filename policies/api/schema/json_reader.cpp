@@ -174,7 +174,7 @@ private:
     // Every escape is at least as long as what it stands for.
     char* const begin = tree_.text(static_cast<std::size_t>(close - first));
     std::memcpy(begin, first, static_cast<std::size_t>(at_ - first));
-    return unescape(begin, begin + (at_ - first), out);
+    return unescape(begin, begin + (at_ - first), close, out);
   }
 
   const char* find_close() const {
@@ -187,19 +187,18 @@ private:
     return nullptr;
   }
 
-  bool unescape(char* begin, char* to, std::string_view& out) {
+  bool unescape(char* begin, char* to, const char* close, std::string_view& out) {
     while (*at_ != '"') {
       if (static_cast<unsigned char>(*at_) < 0x20) return bad("in string literal");
       if (*at_ != '\\') {
-        const auto plain = text::plain_json_prefix({at_, end_});
-        to = std::copy_n(at_, plain, to);
+        const auto plain = text::copy_plain_json(to, {at_, close});
+        to += plain;
         at_ += plain;
         continue;
       }
       ++at_;
-      constexpr std::string_view from = "\"\\/bfnrt", meaning = "\"\\/\b\f\n\r\t";
-      if (const auto* found = std::ranges::find(from, *at_); found != from.end()) {
-        *to++ = meaning[static_cast<std::size_t>(found - from.begin())];
+      if (const char byte = text::unescaped_json_bytes[static_cast<unsigned char>(*at_)]; byte != 0) {
+        *to++ = byte;
         ++at_;
       } else if (*at_ != 'u') {
         return bad("in string escape code");

@@ -1,4 +1,5 @@
 #include "policies/api/schema/type.hpp"
+#include "policies/text/byte_scan.hpp"
 #include <algorithm>
 
 namespace troupe::policies::schema {
@@ -12,7 +13,7 @@ const field_info* type_info::find(std::string_view field_name) const noexcept {
   for (std::size_t at = field_hash(field_name) & mask;; at = (at + 1) & mask) {
     if (index[at] == 0) return nullptr;
     const auto& candidate = fields[index[at] - 1u];
-    if (candidate.name == field_name) return &candidate;
+    if (text::equal_bytes(candidate.name, field_name)) return &candidate;
   }
 }
 

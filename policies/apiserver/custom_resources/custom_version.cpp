@@ -1,4 +1,5 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/api/borrowed_objects.hpp"
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/jsonpath.hpp"
 #include "policies/api/list_index.hpp"
@@ -243,7 +244,10 @@ api::field_errors custom_version::validate(const json::object& body, const json:
     return errors;
   }
   errors = old ? validation::validate_update(common, body, *old) : validation::validate_create(common, where, body);
-  const json::value now = body, before = old ? json::value(*old) : nullptr;
+  json::value now, before;
+  api::borrowed_objects borrowed;
+  borrowed.borrow(now, body);
+  if (old) borrowed.borrow(before, *old);
   const validation::field_path top;
   check_constraints(errors, top, now, old ? &before : nullptr, root());
   if (api::object_at(declared_, {"subresources", "scale"})) {

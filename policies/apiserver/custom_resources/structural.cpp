@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::policies::custom_resources {
 
@@ -24,21 +25,25 @@ template <class Number> std::optional<Number> number_in(const json::object& from
   return unfit ? std::nullopt : std::optional(number);
 }
 
-structural read_level(const json::object& from);
+/// A CRD repeats the pattern of a quantity or a duration for every such field, so equal patterns are compiled once.
+using compiled_patterns = std::map<std::string_view, error_or<cel::pattern>>;
 
-std::unique_ptr<structural> read_below(const json::object& from, std::string_view name) {
+structural read_level(const json::object& from, compiled_patterns& patterns);
+
+std::unique_ptr<structural> read_below(const json::object& from, std::string_view name, compiled_patterns& patterns) {
   auto* found = api::object_at(from, {name});
-  return found ? std::make_unique<structural>(read_level(*found)) : nullptr;
+  return found ? std::make_unique<structural>(read_level(*found, patterns)) : nullptr;
 }
 
-std::vector<structural> read_alternatives(const json::object& from, std::string_view name) {
+std::vector<structural> read_alternatives(const json::object& from, std::string_view name,
+                                          compiled_patterns& patterns) {
   std::vector<structural> out;
   for (auto& each : validation::objects_in(api::array_at(from, {name})))
-    out.push_back(read_level(each));
+    out.push_back(read_level(each, patterns));
   return out;
 }
 
-void read_constraints(const json::object& from, structural& out) {
+void read_constraints(const json::object& from, structural& out, compiled_patterns& patterns) {
   out.allowed = api::array_at(from, {"enum"});
   out.required = api::array_at(from, {"required"});
   out.range = {number_in<double>(from, "minimum"), number_in<double>(from, "maximum")};
@@ -47,14 +52,17 @@ void read_constraints(const json::object& from, structural& out) {
   out.property_count = {number_in<std::int64_t>(from, "minProperties"), number_in<std::int64_t>(from, "maxProperties")};
   out.multiple_of = number_in<double>(from, "multipleOf");
   out.format = api::string_at(from, {"format"});
-  if (auto text = api::string_at(from, {"pattern"}); !text.empty()) out.pattern = cel::pattern::compile(text);
-  out.all_of = read_alternatives(from, "allOf");
-  out.any_of = read_alternatives(from, "anyOf");
-  out.one_of = read_alternatives(from, "oneOf");
-  out.negated = read_below(from, "not");
+  if (auto text = api::string_at(from, {"pattern"}); !text.empty()) {
+    if (!patterns.contains(text)) patterns.emplace(text, cel::pattern::compile(text));
+    out.pattern = patterns.at(text);
+  }
+  out.all_of = read_alternatives(from, "allOf", patterns);
+  out.any_of = read_alternatives(from, "anyOf", patterns);
+  out.one_of = read_alternatives(from, "oneOf", patterns);
+  out.negated = read_below(from, "not", patterns);
 }
 
-structural read_level(const json::object& from) {
+structural read_level(const json::object& from, compiled_patterns& patterns) {
   structural out;
   out.source = &from;
   out.type = type_named(api::string_at(from, {"type"}));
@@ -68,16 +76,17 @@ structural read_level(const json::object& from) {
     out.properties.reserve(members->size());
     for (auto& member : *members)
       if (member.value().is_object())
-        out.properties.emplace_back(read_level(member.value().get_object())).name = member.key();
-    std::ranges::sort(out.properties, {}, &structural::name);
+        out.properties.emplace_back(read_level(member.value().get_object(), patterns)).name = member.key();
+    if (!std::ranges::is_sorted(out.properties, {}, &structural::name))
+      std::ranges::sort(out.properties, {}, &structural::name);
   }
-  out.additional = read_below(from, "additionalProperties");
-  out.items = read_below(from, "items");
+  out.additional = read_below(from, "additionalProperties", patterns);
+  out.items = read_below(from, "items", patterns);
   auto list = api::string_at(from, {"x-kubernetes-list-type"});
   out.list = list == "map" ? cel::list_type::map : list == "set" ? cel::list_type::set : cel::list_type::atomic;
   for (auto key : validation::strings_in(api::array_at(from, {"x-kubernetes-list-map-keys"})))
     out.keys.emplace_back(key);
-  read_constraints(from, out);
+  read_constraints(from, out, patterns);
   return out;
 }
 
@@ -141,7 +150,8 @@ std::string structural::identity_of(const json::value& item) const {
 }
 
 structural read_schema(const json::object& document) {
-  auto out = read_level(document);
+  compiled_patterns patterns;
+  auto out = read_level(document, patterns);
   out.is_resource = true;
   return out;
 }

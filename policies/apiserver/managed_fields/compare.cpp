@@ -1,6 +1,7 @@
 #include "policies/apiserver/managed_fields/compare.hpp"
 #include "policies/apiserver/managed_fields/path_element.hpp"
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 
 namespace troupe::policies::managed_fields {
 
@@ -21,6 +22,7 @@ void add(differences& to, std::string element, own_path self, differences below)
 void compare_member(std::string_view name, const json::value* before, const json::value* after, const shape& type,
                     differences& out) {
   if (before && after && (before->is_structured() ? api::identical(*before, *after) : *before == *after)) return;
+  if (!before && after && !after->is_structured()) return append(out.changed, member_element(name), true, {});
   differences below;
   auto self = compare_values_of(before, after, type.member(name), below);
   if (self.changed || self.removed || !below.empty()) add(out, member_element(name), self, std::move(below));
@@ -29,14 +31,19 @@ void compare_member(std::string_view name, const json::value* before, const json
 void compare_members(const json::object& before, const json::object& after, const shape& type, differences& out) {
   // Mostly both have the same members in the same order.
   auto hint = after.begin();
+  std::size_t in_both = 0;
   for (auto& member : before) {
     auto at = hint != after.end() && hint->key() == member.key() ? hint : after.find(member.key());
-    if (at != after.end()) hint = at + 1;
+    if (at != after.end()) {
+      hint = at + 1;
+      ++in_both;
+    }
     compare_member(member.key(), &member.value(), at != after.end() ? &at->value() : nullptr, type, out);
   }
   if (before.empty()) out.changed.nodes.reserve(after.size());
-  for (auto& member : after)
-    if (!before.contains(member.key())) compare_member(member.key(), nullptr, &member.value(), type, out);
+  if (in_both < after.size())
+    for (auto& member : after)
+      if (!api::member(before, member.key())) compare_member(member.key(), nullptr, &member.value(), type, out);
   put_in_order(out.changed);
   put_in_order(out.removed);
 }
@@ -44,7 +51,7 @@ void compare_members(const json::object& before, const json::object& after, cons
 /// The items of one list with the same element.
 struct twins {
   std::string element;
-  std::vector<const json::value*> before, after;
+  boost::container::small_vector<const json::value*, 1> before{}, after{};
 };
 
 std::vector<twins> pair_items(const json::array& before, const json::array& after, const shape& type) {

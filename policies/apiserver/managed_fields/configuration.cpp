@@ -1,4 +1,5 @@
 #include "policies/apiserver/managed_fields/configuration.hpp"
+#include "policies/api/borrowed_objects.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/api/schema/decode.hpp"
@@ -57,12 +58,33 @@ register_of_owners owners_of(const author& by, const schema::descriptor& type, c
   return known && !known->managers.empty() ? std::move(*known) : first_owners(by, type, *live);
 }
 
-json::object seen_without_entries(const schema::descriptor& type, const json::object* live) {
-  if (!live) return nothing(type);
-  auto out = served(type, *live);
-  api::erase_at(out, {"metadata", "managedFields"});
-  return out;
-}
+/// The live object as the applier sees it, without managed fields. It borrows the large parts from `live`.
+class live_view {
+public:
+  live_view(const schema::descriptor& type, const json::object* live) : document_{nullptr, type.gvk.api_version()} {
+    if (live && !type.convert)
+      borrow_from(*live);
+    else
+      document_.body = live ? served(type, *live) : nothing(type);
+    if (live) api::erase_at(document_.body.get_object(), {"metadata", "managedFields"});
+  }
+
+  [[nodiscard]] const versioned& document() const noexcept { return document_; }
+
+private:
+  void borrow_from(const json::object& live) {
+    auto& body = document_.body.emplace_object();
+    body.reserve(live.size()); // Borrowing values must not move.
+    for (const auto& [name, value] : live)
+      if (value.is_object() && name != "metadata")
+        borrowed_.borrow(body[name], value.get_object());
+      else
+        body.emplace(name, value);
+  }
+
+  versioned document_;
+  api::borrowed_objects borrowed_; ///< Must be destroyed before `document_`.
+};
 
 } // namespace
 
@@ -71,7 +93,8 @@ api::result<json::object> apply_configuration(const author& by, const schema::de
                                               conversion_cache* conversions) {
   if (auto ok = check_configuration(type, config); !ok) return api::failure(ok.error());
   const auto rules = rules_of(type, by.subresource, conversions);
-  const versioned before{seen_without_entries(type, live), type.gvk.api_version()};
+  const live_view seen(type, live);
+  const auto& before = seen.document();
   const auto me = identifier(by.manager, true, {}, by.subresource);
   auto all = owners_of(by, type, live);
   auto done = apply(rules, before, config, std::move(all.managers), me, force);

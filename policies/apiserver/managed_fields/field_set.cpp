@@ -3,6 +3,7 @@
 #include "policies/text/byte_scan.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 
 namespace troupe::policies::managed_fields {
 
@@ -134,19 +135,31 @@ std::vector<std::string> shown_paths(const field_set& all) {
 }
 
 void append(field_set& to, std::string element, bool member, field_set below) {
-  if (member || !below.empty()) to.nodes.push_back({std::move(element), member, std::move(below)});
+  if (!member && below.empty()) return;
+  constexpr std::size_t usual_nodes = 4;
+  if (to.nodes.capacity() == 0) to.nodes.reserve(usual_nodes);
+  to.nodes.push_back({std::move(element), member, std::move(below)});
 }
 
 void put_in_order(field_set& all) {
-  if (!std::is_sorted(all.nodes.begin(), all.nodes.end(), before))
-    std::sort(all.nodes.begin(), all.nodes.end(), before);
+  if (std::is_sorted(all.nodes.begin(), all.nodes.end(), before)) return;
+  // Moving a node costs more than comparing it, so each one is moved only once.
+  boost::container::small_vector<field_node*, 32> order;
+  for (auto& node : all.nodes)
+    order.push_back(&node);
+  std::sort(order.begin(), order.end(), [](auto* a, auto* b) { return before(*a, *b); });
+  std::vector<field_node> sorted;
+  sorted.reserve(order.size());
+  for (auto* node : order)
+    sorted.push_back(std::move(*node));
+  all.nodes = std::move(sorted);
 }
 
 namespace {
 
 constexpr std::string_view self_key = ".";
 
-void write_set(std::string& out, const field_set& all, bool with_self) {
+void write_set(text::appender& out, const field_set& all, bool with_self) {
   out += '{';
   if (with_self) out += "\".\":{}";
   for (auto& node : all.nodes) {
@@ -298,7 +311,10 @@ std::size_t count_below(text_reader& from, const field_set& wanted) {
 
 std::string to_text(const field_set& all) {
   std::string out;
-  write_set(out, all, false);
+  {
+    text::appender writer(out);
+    write_set(writer, all, false);
+  }
   return out;
 }
 

@@ -68,7 +68,10 @@ json::value merge_maps(const json::object& live, const json::object& config, con
   std::size_t in_both = 0;
   for (const auto& [name, value] : live) {
     if (const auto* applied = api::member(config, name)) {
-      out.emplace(name, merge_values(&value, applied, type.member(name)));
+      if (value.is_structured() || applied->is_structured())
+        out.emplace(name, merge_values(&value, applied, type.member(name)));
+      else
+        out.emplace(name, *applied);
       ++in_both;
     } else {
       out.emplace(name, value);
@@ -90,6 +93,7 @@ json::value merge_values(const json::value* live, const json::value* config, con
   static const json::object empty_map;
   static const json::array empty_list;
   if (type.is == shape::form::list) {
+    if (api::identical(*live, *config)) return *config;
     auto *x = live->if_array(), *y = config->if_array();
     return merge_lists(x ? *x : empty_list, y ? *y : empty_list, type);
   }

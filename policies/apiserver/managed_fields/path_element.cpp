@@ -1,6 +1,7 @@
 #include "policies/apiserver/managed_fields/path_element.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/text/byte_scan.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -10,8 +11,35 @@ namespace troupe::policies::managed_fields {
 
 namespace {
 
+bool needs_no_escapes(std::string_view string) { return text::plain_json_prefix(string) == string.size(); }
+
+/// Concatenates with at most one allocation.
+template <class... Parts> std::string element_text(const Parts&... parts) {
+  std::string out((std::string_view(parts).size() + ...), '\0');
+  char* to = out.data();
+  ((to = std::ranges::copy(std::string_view(parts), to).out), ...);
+  return out;
+}
+
+std::string quoted_in_element(std::string_view string) {
+  return needs_no_escapes(string) ? element_text("\"", string, "\"") : json::serialize(string);
+}
+
+/// Recognizes `k:{"name":"value"}` without escapes, which is the form of most keys and is canonical.
+bool is_plain_key(std::string_view rest) {
+  for (const std::string_view opening : {R"(k:{")", R"(":")"}) {
+    if (!rest.starts_with(opening)) return false;
+    rest.remove_prefix(opening.size());
+    rest.remove_prefix(text::plain_json_prefix(rest));
+  }
+  return rest == R"("})";
+}
+
 void append_scalar(std::string& out, const json::value& value) {
-  if (auto* text = value.if_string()) return append_quoted(out, *text);
+  if (value.is_string()) {
+    out += quoted_in_element(value.get_string());
+    return;
+  }
   if (value.is_int64()) {
     out += std::to_string(value.get_int64());
     return;
@@ -102,30 +130,28 @@ int order_of(char kind) noexcept { return kind == 'f' ? 0 : kind == 'k' ? 1 : ki
 
 } // namespace
 
-void append_quoted(std::string& out, std::string_view text) {
-  const auto start = out.size();
-  out += '"';
-  for (auto rest = text;;) {
-    const auto plain = troupe::text::plain_json_prefix(rest);
-    out += rest.substr(0, plain);
-    if (plain == rest.size()) break;
-    if (rest[plain] != '"' && rest[plain] != '\\') {
-      out.replace(start, std::string::npos, json::serialize(text));
-      return;
-    }
-    out.append({'\\', rest[plain]});
-    rest.remove_prefix(plain + 1);
+void append_quoted(text::appender& out, std::string_view string) {
+  char* to = out.reserve(2 * string.size() + 2);
+  *to++ = '"';
+  for (const char c : string) {
+    if (static_cast<unsigned char>(c) < ' ') return out += json::serialize(string);
+    if (c == '"' || c == '\\') *to++ = '\\';
+    *to++ = c;
   }
-  out += '"';
+  *to++ = '"';
+  out.commit(to);
 }
 
 int compare_elements(std::string_view a, std::string_view b) noexcept {
   if (a.front() != b.front()) return sign(order_of(a.front()), order_of(b.front()));
-  if (a.front() == 'f') return a.compare(b);
+  if (a.front() == 'f') {
+    if (a.size() < 3 || b.size() < 3 || a[2] == b[2]) return a.compare(b);
+    return static_cast<unsigned char>(a[2]) - static_cast<unsigned char>(b[2]);
+  }
   return compare_values(a.substr(2), b.substr(2));
 }
 
-std::string member_element(std::string_view name) { return std::string("f:").append(name); }
+std::string member_element(std::string_view name) { return element_text("f:", name); }
 
 std::string value_element(const json::value& item) {
   std::string out = "v:";
@@ -138,16 +164,22 @@ std::string key_element(std::vector<std::pair<std::string_view, const json::valu
   std::string out = "k:{";
   for (auto& [name, value] : keys) {
     if (out.size() > 3) out += ',';
-    append_quoted(out, name);
+    out += quoted_in_element(name);
     out += ':';
     append_scalar(out, *value);
   }
   return out += '}';
 }
 
+std::string key_element(std::string_view name, const json::value& value) {
+  if (value.is_string() && needs_no_escapes(name) && needs_no_escapes(value.get_string()))
+    return element_text(R"(k:{")", name, R"(":")", value.get_string(), R"("})");
+  return key_element({{name, &value}});
+}
+
 std::string normal_element(std::string_view text) {
   if (text.size() < 2 || text[1] != ':') return {};
-  if (text[0] == 'f') return std::string(text);
+  if (text[0] == 'f' || (is_plain_key(text) && text::is_utf8(text))) return std::string(text);
   auto value = api::parse_stored(text.substr(2));
   if (value.is_null() && text != "v:null") return {};
   if (text[0] == 'v') return value_element(value);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/text/appender.hpp"
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,7 @@ namespace json = api::json;
 [[nodiscard]] std::string value_element(const json::value& item);
 /// The names need no order.
 [[nodiscard]] std::string key_element(std::vector<std::pair<std::string_view, const json::value*>> keys);
+[[nodiscard]] std::string key_element(std::string_view name, const json::value& value);
 
 /// The element as the functions above write it. Empty for a text that is no element.
 [[nodiscard]] std::string normal_element(std::string_view text);
@@ -26,6 +28,6 @@ namespace json = api::json;
 [[nodiscard]] std::string shown_element(std::string_view element);
 
 /// Text as JSON has it, with quotes.
-void append_quoted(std::string& out, std::string_view text);
+void append_quoted(text::appender& out, std::string_view string);
 
 } // namespace troupe::policies::managed_fields

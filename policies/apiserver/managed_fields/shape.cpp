@@ -72,6 +72,8 @@ std::string shape::element_of(const json::value& entry) const {
   if (keys.empty()) return entry.is_structured() || entry.is_null() ? std::string() : value_element(entry);
   auto* members = entry.if_object();
   if (!members) return {};
+  if (const auto* only = keys.size() == 1 ? api::member(*members, keys[0]) : nullptr)
+    return key_element(keys[0], *only);
   std::vector<std::pair<std::string_view, const json::value*>> found;
   std::vector<json::value> defaults;
   defaults.reserve(keys.size());
@@ -126,9 +128,11 @@ public:
       if (!value.is_object()) return mismatch("map", value, path);
       for (auto& member : value.get_object()) {
         const lazy_path at{&path, std::string_view(member.key())};
-        if (type.is == shape::form::record && !type.type->open && !type.declares(member.key()))
+        const auto inner = type.member(member.key());
+        const bool is_closed = type.is == shape::form::record && !type.type->open;
+        if (is_closed && inner.is == shape::form::free && !type.declares(member.key()))
           return complain(at.with_whole_step(), "field not declared in schema");
-        check(member.value(), type.member(member.key()), at);
+        check(member.value(), inner, at);
       }
     }
   }

@@ -1,7 +1,9 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/text/encoding.hpp"
 #include "tests/support/message_or_empty.hpp"
+#include "tests/support/random_json.hpp"
 #include <bit>
 #include <cmath>
 #include <gtest/gtest.h>
@@ -23,6 +25,27 @@ TEST(stored_json, every_finite_number_reads_back_exactly) {
     const json::object document{{"first", number}, {"padding", std::string(50, ' ')}, {"last", number}};
     ASSERT_EQ(parse_stored(stored_text(document)), document);
   }
+}
+
+TEST(stored_json, accepts_and_rejects_the_same_texts_as_boost_json) {
+  random_json::for_seeds(2000, [](random_json::chance& random) {
+    const auto value = random_json::random_value(random, 0);
+    std::string input;
+    append_json(input, value);
+    ASSERT_EQ(input, json::serialize(value));
+    ASSERT_TRUE(identical(parse_stored(input), value)) << input;
+    constexpr std::string_view inserted = "\"\\{}[],: \n-0u";
+    const auto at = random_json::below(random, input.size());
+    EXPECT_EQ(parse_stored(input.substr(0, at)).is_null(), parse_or_null(input.substr(0, at)).is_null()) << input;
+    input[at] = inserted[random_json::below(random, inserted.size())];
+    if (!text::is_utf8(input)) return;
+    EXPECT_EQ(parse_stored(input).kind(), parse_or_null(input).kind()) << input;
+  });
+}
+
+TEST(stored_json, limits_the_depth) {
+  EXPECT_TRUE(parse_stored(std::string(512, '[') + std::string(512, ']')).is_array());
+  EXPECT_TRUE(parse_stored(std::string(513, '[') + std::string(513, ']')).is_null());
 }
 
 TEST(stored_json, each_invalid_byte_becomes_a_replacement_character) {

@@ -41,6 +41,15 @@ TEST(path_element, is_made_canonical) {
     EXPECT_EQ(normal_element(wrong), "") << wrong;
 }
 
+TEST(path_element, a_single_key_is_written_like_several) {
+  for (const auto& value : json::array{"", "web", "a\"b", "a\\", "\n", "\u00e9", 80, true}) {
+    const auto element = key_element("name", value);
+    EXPECT_EQ(element, "k:" + json::serialize(json::object{{"name", value}}));
+    EXPECT_EQ(normal_element(element), element);
+  }
+  EXPECT_EQ(normal_element(R"(k:{"b":"1","a":"2"})"), R"(k:{"a":"2","b":"1"})");
+}
+
 TEST(path_element, is_shown) {
   EXPECT_EQ(shown_element("f:spec"), ".spec");
   EXPECT_EQ(shown_element(R"(k:{"containerPort":80,"protocol":"TCP"})"), R"([containerPort=80,protocol="TCP"])");

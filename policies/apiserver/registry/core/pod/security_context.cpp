@@ -117,13 +117,17 @@ void check_mapped_devices(report& out, const corev1::pod_spec_field& spec) {
 
 void check_escalation(report& out, const corev1::security_context_field& context) {
   if (context.allow_privilege_escalation().value_or(true)) return;
-  auto shown_context = shown_as("core.v1.SecurityContext", context.raw());
+  std::string cached;
+  const auto shown_context = [&] {
+    if (cached.empty()) cached = shown_as("core.v1.SecurityContext", context.raw());
+    return cached;
+  };
   if (*context.privileged())
-    out.invalid_shown(context, shown_context,
+    out.invalid_shown(context, shown_context(),
                       "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
   for (const auto& capability : context.capabilities().add())
     if (capability == "CAP_SYS_ADMIN" && !out.full())
-      out.invalid_shown(context, shown_context,
+      out.invalid_shown(context, shown_context(),
                         "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN");
 }
 
