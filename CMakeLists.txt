@@ -44,8 +44,8 @@ set(net_adapters net/cni net/haproxy net/policy_table net/registry net/user_file
 troupe_library(hot_net SOURCES ${hot_net} SEPARATE net/asio/asio.cpp LINKS net)
 troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adapters}
   SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp
-  LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
-        netfilter_conntrack files)
+  LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::NGHTTP2 ZLIB::ZLIB mnl netfilter_conntrack files
+        troupe_on_demand)
 # These use policies, which the thread sanitizer's tests then need not build.
 troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
 troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)
@@ -55,7 +55,7 @@ set(cold_apiserver actors/apiserver/audit actors/apiserver/node_api actors/apise
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
   SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/cluster/process/version.cpp
-  LINKS hot_actors policies storage net net_adapters net_grpc troupe_caf LibArchive::LibArchive isal)
+  LINKS hot_actors policies storage net net_adapters net_grpc troupe_caf troupe_libarchive isal)
 
 # The commands that need no actors, so that their tests can run under sanitizers.
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)
@@ -66,8 +66,17 @@ troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troup
 add_executable(troupe tools/troupe/main.cpp ${commit_source})
 add_dependencies(troupe commit)
 troupe_compile_as(troupe actor_cold)
-# The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
-target_link_libraries(troupe PRIVATE hot_actors hot_policies storage hot_net text tools troupe_allocator)
+# The linker keeps the first copy of an inline function, so the fully optimized libraries come first, and the
+# commands, whose pages a node does not need, come last. The loader searches shared libraries in this order too, and
+# most of its lookups are for CAF and libcrypto.
+target_link_libraries(troupe PRIVATE caf_core caf_io OpenSSL::Crypto hot_actors hot_policies storage hot_net text
+                      actors policies net net_adapters tools troupe_allocator)
+# This also drops the parts of libarchive that would need libxml2 and Nettle.
+target_link_options(troupe PRIVATE -Wl,--gc-sections)
+if(MOLD_PROGRAM OR LLD_PROGRAM)
+  # Keeps the static initializers together, as GNU ld does. Otherwise they page in code of gRPC that never runs.
+  target_link_options(troupe PRIVATE -Wl,-z,keep-text-section-prefix)
+endif()
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
 
 add_subdirectory(tools/package)

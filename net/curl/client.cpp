@@ -24,7 +24,7 @@ struct connection_pool {
       throw std::bad_alloc();
   }
   tls::context trust; ///< Holding it keeps its address, the key of the pool, from being reused.
-  std::unique_ptr<CURLSH, decltype(&curl_share_cleanup)> cache{curl_share_init(), curl_share_cleanup};
+  std::unique_ptr<CURLSH, decltype(curl_share_cleanup)> cache{curl_share_init(), curl_share_cleanup};
   steady_clock::time_point last_used;
 };
 
@@ -157,10 +157,13 @@ private:
   std::thread thread_;
 };
 
-client::client() : worker_(std::make_unique<worker>()) {}
+client::client() = default;
 client::~client() = default;
 
 void client::send(request what, options how, handler done) {
+  if (const auto loaded = load_library(); !loaded)
+    return done(tl::unexpected(error{error::kind::other, loaded.error().message()}));
+  std::call_once(started_, [this] { worker_ = std::make_unique<worker>(); });
   const auto deadline = steady_clock::now() + how.timeout;
   worker_->add({std::move(what), std::move(how), std::move(done), deadline});
 }

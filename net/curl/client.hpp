@@ -2,6 +2,7 @@
 #include "net/curl/request.hpp"
 #include "net/tls/context.hpp"
 #include <functional>
+#include <mutex>
 
 namespace troupe::net::curl {
 
@@ -26,12 +27,14 @@ public:
   /// Fails the requests that are still running.
   ~client();
 
-  /// `done` is called exactly once, on the client's thread. It must not block or throw.
+  /// `done` is called exactly once, on the client's thread, or before `send` returns if libcurl cannot be loaded. It
+  /// must not block or throw.
   void send(request what, options how, handler done);
 
 private:
   class worker;
   std::unique_ptr<worker> worker_;
+  std::once_flag started_;
 };
 
 } // namespace troupe::net::curl

@@ -22,7 +22,7 @@ bool session_limits::sleep(std::chrono::milliseconds duration) const {
 struct session::state {
   tls::context trust;
   session_limits limits;
-  multi_handle multi = make_multi(4);
+  multi_handle multi{nullptr, nullptr}; ///< The first request creates it.
   std::unique_ptr<transfer> current{};
   std::size_t consumed = 0; ///< bytes of `current->body` that `read` has returned
 
@@ -53,6 +53,9 @@ session::~session() = default;
 
 result<response_head> session::send(request what) {
   auto& s = *state_;
+  if (const auto loaded = load_library(); !loaded)
+    return tl::unexpected(error{error::kind::other, loaded.error().message()});
+  if (!s.multi) s.multi = make_multi(4);
   const auto timeout = what.connect_timeout + s.limits.silence;
   s.current.reset(); // The previous transfer must release its connection first.
   s.current = std::make_unique<transfer>(s.multi.get(), nullptr, std::move(what), s.trust);

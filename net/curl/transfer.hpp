@@ -1,15 +1,15 @@
 #pragma once
+#include "net/curl/library.hpp"
 #include "net/curl/request.hpp"
 #include "net/tls/context.hpp"
 #include <array>
-#include <curl/curl.h>
 #include <limits>
 #include <optional>
 
 namespace troupe::net::curl {
 
-using multi_handle = std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)>;
-/// Initializes libcurl on first use. Throws std::bad_alloc if libcurl cannot allocate the handle.
+using multi_handle = std::unique_ptr<CURLM, decltype(curl_multi_cleanup)>;
+/// Requires `load_library`. Initializes libcurl on first use. Throws std::bad_alloc if that or an allocation fails.
 [[nodiscard]] multi_handle make_multi(long idle_connections_max);
 
 /// One request on a multi handle, which the owner drives. Redirects are not followed. Destroying an unfinished transfer
@@ -54,8 +54,8 @@ private:
   http::headers received_;        ///< of a head that is not complete yet
   std::array<char, 80> dialed_{}; ///< the last address, as "127.0.0.1:443"
   std::array<char, CURL_ERROR_SIZE> detail_{};
-  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> fields_{nullptr, curl_slist_free_all};
-  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> easy_{curl_easy_init(), curl_easy_cleanup};
+  std::unique_ptr<curl_slist, decltype(curl_slist_free_all)> fields_{nullptr, curl_slist_free_all};
+  std::unique_ptr<CURL, decltype(curl_easy_cleanup)> easy_{curl_easy_init(), curl_easy_cleanup};
 };
 
 } // namespace troupe::net::curl

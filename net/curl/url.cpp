@@ -1,10 +1,10 @@
 #include "net/curl/url.hpp"
+#include "net/curl/library.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/network_v4.hpp>
 #include <boost/asio/ip/network_v6.hpp>
-#include <curl/curl.h>
 #include <fmt/format.h>
 
 namespace troupe::net::curl {
@@ -60,14 +60,15 @@ bool is_redirect(int status) {
 std::optional<http::url> redirect_target(const http::url& from, std::string_view location) {
   // An absolute URL is often signed, so it must not be normalized.
   if (auto absolute = http::parse_url(location)) return absolute;
-  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parts(curl_url(), curl_url_cleanup);
+  if (!load_library()) return std::nullopt;
+  const std::unique_ptr<CURLU, decltype(curl_url_cleanup)> parts(curl_url(), curl_url_cleanup);
   char* text = nullptr;
   if (location.empty() || curl_url_set(parts.get(), CURLUPART_URL, text_of(from).c_str(), 0) != CURLUE_OK ||
       curl_url_set(parts.get(), CURLUPART_URL, std::string(location).c_str(), CURLU_URLENCODE | CURLU_ALLOW_SPACE) !=
           CURLUE_OK ||
       curl_url_get(parts.get(), CURLUPART_URL, &text, 0) != CURLUE_OK)
     return std::nullopt;
-  const std::unique_ptr<char, decltype(&curl_free)> owner(text, curl_free);
+  const std::unique_ptr<char, decltype(curl_free)> owner(text, curl_free);
   return http::parse_url(text);
 }
 

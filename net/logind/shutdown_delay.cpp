@@ -21,6 +21,9 @@ namespace {
 
 using namespace std::chrono_literals;
 using systemd::bus_ptr, systemd::message_ptr, systemd::reply_error;
+using systemd::sd_bus_call_method, systemd::sd_bus_get_events, systemd::sd_bus_get_fd,
+    systemd::sd_bus_get_property_trivial, systemd::sd_bus_match_signal, systemd::sd_bus_message_read,
+    systemd::sd_bus_open_system, systemd::sd_bus_process;
 
 constexpr auto* service = "org.freedesktop.login1";
 constexpr auto* path = "/org/freedesktop/login1";
@@ -122,6 +125,7 @@ shutdown_delay::~shutdown_delay() = default;
 void shutdown_delay::release() { parts_->release(); }
 
 error_or<std::unique_ptr<shutdown_delay>> shutdown_delay::begin(const options& wanted, std::function<void(bool)> told) {
+  if (const auto loaded = systemd::load_library(); !loaded) return failure(loaded.error());
   auto p = std::make_unique<parts>();
   p->told = std::move(told);
   sd_bus* raw = nullptr;

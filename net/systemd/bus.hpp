@@ -1,8 +1,8 @@
 #pragma once
+#include "net/systemd/library.hpp"
 #include <cstring>
 #include <memory>
 #include <string>
-#include <systemd/sd-bus.h>
 
 /// Owners for the objects of sd-bus.
 namespace troupe::net::systemd {

@@ -6,7 +6,6 @@ include(Archives)
 set(Boost_USE_STATIC_LIBS ON)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json system)
 find_package(fmt REQUIRED)
-find_package(LibArchive REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 # Configuring starts Python about 80 times, and a wrapper such as pyenv's takes longer than the scripts.
@@ -20,10 +19,18 @@ if(TROUPE_TESTS)
 endif()
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
+pkg_check_modules(CURL REQUIRED libcurl>=7.87)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+
+# libcurl and libsystemd are loaded on first use, so the build needs only their headers.
+add_library(troupe_on_demand INTERFACE)
+target_include_directories(troupe_on_demand SYSTEM INTERFACE ${CURL_INCLUDE_DIRS} ${SYSTEMD_INCLUDE_DIRS})
+# The shared libarchive loads libxml2, ICU and Nettle for formats that Troupe does not read. Debian 12's libarchive-dev
+# does not install the development files of liblzma and libacl, so they are named with their versions.
+add_library(troupe_libarchive INTERFACE)
+troupe_link_archives(troupe_libarchive ARCHIVES archive NEEDING liblzma.so.5 libacl.so.1 zstd bz2 z)
 
 # Debian has no usable CMake configuration for CAF or RocksDB.
 find_path(CAF_INCLUDE caf/actor_system.hpp REQUIRED)

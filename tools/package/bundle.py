@@ -79,6 +79,7 @@ def add_programs(path: Path, root: DebianRoot, binary: Path) -> set[Path]:
 def add_libraries(path: Path, root: DebianRoot) -> set[Path]:
     loader = root.architecture.loader
     taken = {"ld.so": root.library(loader)}
+    taken |= {name: root.library(name) for name in contents.ON_DEMAND_LIBRARIES}
     taken |= {f"xtables/{file.name}": file.resolve() for file in root.library("xtables").glob("*.so")}
     pending = [*taken.values(), *(path / "libexec").iterdir()]
     while pending:

@@ -13,6 +13,9 @@ FALLBACKS = {"modprobe": "kmod", "mount": "mount", "umount": "umount", "sh": "da
     for action in ("", "-restore", "-save")
 }
 
+# The troupe binary loads these on first use, so its ELF header does not list them.
+ON_DEMAND_LIBRARIES = ["libcurl.so.4", "libsystemd.so.0"]
+
 # One header of each library that is compiled into the troupe binary. It identifies the package for the SBOM.
-STATIC_LIBRARIES = """absl/base/config.h boost/version.hpp CLI/CLI.hpp google/protobuf/message_lite.h
+STATIC_LIBRARIES = """absl/base/config.h archive.h boost/version.hpp CLI/CLI.hpp google/protobuf/message_lite.h
     grpc/grpc.h grpcpp/grpcpp.h rocksdb/db.h tl/expected.hpp toml++/toml.h""".split()

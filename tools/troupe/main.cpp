@@ -2,7 +2,8 @@
 
 /// jemalloc reads this before MALLOC_CONF. See docs/internals/decisions/0010-jemalloc.md.
 extern "C" {
-const char* malloc_conf = "narenas_ratio:1,dirty_decay_ms:1000,tcache_max:8192";
+const char* malloc_conf =
+    "narenas_ratio:1,dirty_decay_ms:1000,tcache_max:8192,tcache_nslots_small_min:8,tcache_nslots_small_max:32";
 }
 
 int main(int argc, char** argv) { return troupe::tools::run_troupe(argc, argv); }

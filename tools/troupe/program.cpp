@@ -89,27 +89,37 @@ void start_as_first_process(const start_settings& settings) {
   });
 }
 
+struct command_group {
+  std::string_view name;
+  command_runner (*declare)(CLI::App&);
+};
+
+command_runner declare_image_commands(CLI::App& app) { return image::declare(app, default_data_dir()); }
+
 /// The help lists the commands in this order.
-std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
-  std::vector<command_runner> runners{declare_node_members(node),
-                                      declare_down(app, node),
-                                      declare_token(app),
-                                      declare_user_kubeconfig(app),
-                                      declare_component(app),
-                                      declare_config(app),
-                                      image::declare(app, default_data_dir()),
-                                      volume::declare(app),
-                                      backup::declare(app),
-                                      bench::declare(app),
-                                      chaos::declare(app),
-                                      inspect::declare(app),
-                                      inspect::declare_logs(app),
-                                      declare_dashboard(app),
-                                      declare_rotate(app),
-                                      upgrade::declare(app),
-                                      doctor::declare(app),
-                                      local_cluster::declare(app),
-                                      envtest::declare(app)};
+constexpr command_group command_groups[] = {
+    {"token", declare_token},          {"kubeconfig", declare_user_kubeconfig},
+    {"component", declare_component},  {"config", declare_config},
+    {"image", declare_image_commands}, {"volume", volume::declare},
+    {"backup", backup::declare},       {"bench", bench::declare},
+    {"chaos", chaos::declare},         {"inspect", inspect::declare},
+    {"logs", inspect::declare_logs},   {"dashboard", declare_dashboard},
+    {"rotate", declare_rotate},        {"upgrade", upgrade::declare},
+    {"doctor", doctor::declare},       {"cluster", local_cluster::declare},
+    {"envtest", envtest::declare},
+};
+
+/// Declaring all commands takes a third of the startup time, and a node would keep them in memory. If `first_word`
+/// selects a command, the others are skipped. The help, the manual and suggestions for a typo get all of them.
+std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node, std::string_view first_word) {
+  std::vector<command_runner> runners{declare_node_members(node), declare_down(app, node)};
+  for (const auto& group : command_groups)
+    if (group.name == first_word) runners.push_back(group.declare(app));
+  for (const auto* declared : app.get_subcommands({}))
+    if (declared->get_name() == first_word) return runners;
+
+  for (const auto& group : command_groups)
+    runners.push_back(group.declare(app));
   // These two parse their own arguments. They are declared for the help and the manual.
   app.add_subcommand("kubectl", "Manage cluster objects with the built-in kubectl")
       ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");
@@ -157,7 +167,8 @@ int run_troupe(int argc, char** argv) {
   declare_output(*version_command, format);
   version_command->footer("Examples:\n  troupe version\n  troupe version -o yaml");
 
-  const auto runners = declare_subcommands(app, *node.command);
+  const auto first_word = argc > 1 ? arguments[1] : std::string();
+  const auto runners = declare_subcommands(app, *node.command, first_word);
   try {
     parse_command_line(app, arguments);
     for (auto* each : {&up, &node, &service})
@@ -169,7 +180,7 @@ int run_troupe(int argc, char** argv) {
     fmt::print(stderr, "{}\n", unknown);
     return e.get_exit_code();
   }
-  if (up.chosen() || node.chosen() || service.chosen() || app.got_subcommand("store")) raise_open_file_limit();
+  if (up.chosen() || node.chosen() || service.chosen() || first_word == "store") raise_open_file_limit();
   try {
     for (const auto* each : {&up, &node, &service})
       if (each->chosen() && actors::cluster::is_first_process()) start_as_first_process(each->settings);

@@ -14,6 +14,7 @@ using unit_table = std::map<std::string, properties>;
 class systemd_slices : public ::testing::Test {
 protected:
   void SetUp() override {
+    ASSERT_TRUE(load_library());
     sd_bus* bus = nullptr;
     ASSERT_GE(sd_bus_open_system(&bus), 0);
     connection_.reset(bus);
