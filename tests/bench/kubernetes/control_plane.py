@@ -42,7 +42,8 @@ class ControlPlane:
         urls = [f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}", f"--listen-peer-urls={peer}"]
         self.launch("etcd", f"--data-dir={self.home}/etcd", f"--quota-backend-bytes={8 << 30}", *urls)
         key = self.home / "accounts.key"
-        subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
+        if not key.exists():
+            subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
         (self.home / "tokens.csv").write_text(f"{self.token},admin,admin,system:masters\n")
         self.launch(
             "kube-apiserver",

@@ -1,0 +1,189 @@
+"""Compares what one node with real containers costs on Troupe and on Kubernetes with etcd and containerd. Needs root.
+
+The systems take turns, each run on a new isolated host. The programs of Kubernetes must be on PATH.
+A ratio is the median of Kubernetes divided by the median of Troupe.
+
+  python3 tests/bench/node/measure.py -o json > results.json
+  python3 tests/bench/node/measure.py --runtime runc --start-only
+  python3 tests/bench/node/measure.py --system troupe --runs 1
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+
+from systems import IMAGE_PORT, MAX_PODS, ROOT, Json, Node, missing_peer_programs, new_node, wait_until
+from usage import pss_mebibytes, read_counters, sync_disk
+
+SYSTEMS = ("troupe", "kubernetes")
+PODS = "/api/v1/namespaces/default/pods"
+SINGLE_DEPLOYMENTS = 5
+PROBES = {name: {"httpGet": {"path": "/", "port": IMAGE_PORT}} for name in ("livenessProbe", "readinessProbe")}
+Results = dict[str, float]
+Rows = Iterator[tuple[str, float]]
+
+
+def progress(text: str) -> None:
+    print(text, file=sys.stderr, flush=True)
+
+
+def deployment_seconds(node: Node, name: str, replicas: int) -> float:
+    start = time.monotonic()
+    node.deploy(name, replicas)
+    return time.monotonic() - start
+
+
+def idle_rows(node: Node, options: argparse.Namespace) -> Rows:
+    progress(f"  Settling for {options.settle_seconds} s, then idle for {options.idle_seconds} s")
+    time.sleep(options.settle_seconds)
+    sync_disk(node.host)
+    before = read_counters(node.host)
+    time.sleep(options.idle_seconds)
+    after = read_counters(node.host)
+    sync_disk(node.host)  # Data that is still in the page cache counts as written, but this flush does not count.
+    written = read_counters(node.host).written_bytes - before.written_bytes
+    seconds = after.seconds - before.seconds
+    memory = pss_mebibytes(node.host)
+    progress("  PSS in MiB: " + ", ".join(f"{name} {amount:.1f}" for name, amount in memory.items()))
+    yield f"Memory with {options.pods} pods (PSS), MiB", sum(memory.values())
+    yield "Idle CPU, % of a core", (after.cpu_seconds - before.cpu_seconds) / seconds * 100
+    yield "Idle wakeups per second", (after.wakeups_by_thread - before.wakeups_by_thread).total() / seconds
+    yield "Threads", len(after.wakeups_by_thread)
+    yield "Written to disk per idle day, MB", written / seconds * 86400 / 1e6
+    yield "Disk flushes per idle minute", (after.flushes - before.flushes) / seconds * 60
+
+
+def ready_container(pod: Json) -> str | None:
+    status = pod["status"]
+    is_ready = any(each["type"] == "Ready" and each["status"] == "True" for each in status.get("conditions", []))
+    return status["containerStatuses"][0].get("containerID") if is_ready else None
+
+
+def responds(node: Node, address: str) -> bool:
+    with contextlib.suppress(OSError), node.host.connect(address, IMAGE_PORT) as connection:
+        connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+        return b" 200 " in connection.recv(64)
+    return False
+
+
+def reboot_seconds(node: Node) -> float:
+    """The stored status still says Ready after a reboot, so each pod must have a new container and respond."""
+    old = {ready_container(pod) for pod in node.request("GET", PODS)["items"]}
+    node.power_off()
+    node.power_on()
+    start = time.monotonic()
+    node.start()
+    addresses: dict[str, str] = {}
+    for pod in node.watch(PODS):
+        addresses.pop(pod["metadata"]["name"], None)
+        if ready_container(pod) not in (None, *old):
+            addresses[pod["metadata"]["name"]] = pod["status"]["podIP"]
+        if len(addresses) == len(old):
+            break
+    wait_until("a response from every pod", lambda: all(responds(node, address) for address in addresses.values()))
+    return time.monotonic() - start
+
+
+def all_rows(node: Node, options: argparse.Namespace) -> Rows:
+    start = time.monotonic()
+    node.start(options.image_archive)
+    node.deploy("first", 1)
+    yield "Empty directory to the first ready pod, s", time.monotonic() - start
+    singles = [deployment_seconds(node, f"single-{number}", 1) for number in range(SINGLE_DEPLOYMENTS)]
+    yield "One more Deployment until ready, ms", statistics.median(singles) * 1000
+    node.deploy("probed", options.pods - SINGLE_DEPLOYMENTS - 1, PROBES)
+    if not options.start_only:
+        yield from idle_rows(node, options)
+    yield f"Reboot until {options.pods} pods are ready, s", reboot_seconds(node)
+    node.deploy("after-reboot", 1)  # The burst must not include the start of the controllers.
+    yield f"{options.burst} more pods, s", deployment_seconds(node, "burst", options.burst)
+
+
+def measure(system: str, options: argparse.Namespace) -> Results:
+    results = {}
+    with new_node(system, options.troupe, options.runtime) as node:
+        for name, value in all_rows(node, options):
+            progress(f"  {name}: {value:.2f}")
+            results[name] = value
+    return results
+
+
+def summarize(runs: dict[str, list[Results]]) -> list[Json]:
+    """A row has no ratio if only one system ran, or if Troupe's value is zero."""
+    rows = []
+    for name in next(iter(runs.values()))[0]:
+        row: Json = {"name": name} | {system: statistics.median(run[name] for run in each) for system, each in runs.items()}
+        if row.get("troupe") and "kubernetes" in row:
+            row["ratio"] = row["kubernetes"] / row["troupe"]
+        rows.append(row)
+    return rows
+
+
+def print_table(rows: list[Json]) -> None:
+    columns = [column for column in (*SYSTEMS, "ratio") if column in rows[0]]
+    print(" " * 44 + "".join(f"{column.title():>12}" for column in columns))
+    for row in rows:
+        print(f"{row['name']:44}" + "".join(f"{row[column]:12.2f}" for column in columns if column in row))
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--troupe", default="build/release/troupe", metavar="FILE", help="Binary (default: %(default)s)")
+    parser.add_argument("--image-archive", metavar="FILE", help="Output of tools/sample/make-image (default: a new one)")
+    parser.add_argument("--system", choices=SYSTEMS, help="The only system to measure")
+    parser.add_argument("--runtime", choices=("crun", "runc"), default="crun", help="OCI runtime of both systems (default: crun)")
+    parser.add_argument("--start-only", action="store_true", help="Skip the idle measurements")
+    for flag, default, meaning in (
+        ("--runs", 3, "Number of runs for the medians"),
+        ("--settle-seconds", 20, "Time before the idle measurements"),
+        ("--idle-seconds", 60, "Duration of the idle measurements"),
+        ("--pods", 30, "Number of pods while idle and at the reboot; all but six have probes"),
+        ("--burst", 100, "Number of pods that start at once"),
+    ):
+        parser.add_argument(flag, type=int, default=default, metavar="N", help=f"{meaning} (default: {default})")
+    parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
+    options = parser.parse_args()
+    if min(options.runs, options.settle_seconds, options.idle_seconds, options.burst) < 1:
+        parser.error("--runs, --settle-seconds, --idle-seconds and --burst must be at least 1")
+    if not SINGLE_DEPLOYMENTS + 1 < options.pods < MAX_PODS - options.burst:
+        parser.error(f"--pods must be at least {SINGLE_DEPLOYMENTS + 2}, and its sum with --burst below {MAX_PODS}")
+    if os.geteuid() != 0:
+        parser.error("creating hosts needs root; use sudo")
+    if not shutil.which(options.runtime):
+        parser.error(f"{options.runtime} is not on PATH; install it or change --runtime")
+    if options.system != "kubernetes" and not os.access(options.troupe, os.X_OK):
+        parser.error(f"{options.troupe} is not an executable file; pass --troupe")
+    if options.system != "troupe" and (missing := missing_peer_programs()):
+        parser.error(f"not on PATH: {', '.join(missing)}; add them or pass --system troupe")
+    return options
+
+
+def main() -> None:
+    options = parse_options()
+    runs: dict[str, list[Results]] = {system: [] for system in SYSTEMS if options.system in (None, system)}
+    with tempfile.TemporaryDirectory(prefix="troupe-bench-") as directory:
+        if not options.image_archive:
+            options.image_archive = f"{directory}/web.tar"
+            subprocess.check_output([ROOT / "tools/sample/make-image", options.image_archive])
+        for run in range(options.runs):
+            # The systems never overlap: they would share pages, and the kubelet would monitor Troupe's cgroups.
+            for system, results in runs.items():
+                progress(f"Run {run + 1} of {options.runs}: {system}")
+                results.append(measure(system, options))
+    rows = summarize(runs)
+    if options.output == "json":
+        print(json.dumps({"runtime": options.runtime, "rows": rows, "runs": runs}, indent=2))
+    else:
+        print_table(rows)
+
+
+if __name__ == "__main__":
+    main()
