@@ -119,6 +119,8 @@ CLI::App* declare_hollow(CLI::App& bench, hollow_options& s) {
   add_number(app, "--nodes", s.nodes, 1, 20000, "Number of simulated nodes");
   add_number(app, "--pods", s.pods, 1, 500'000, "Total number of pods");
   add_number(app, "--deployments", s.deployments, 1, 10'000, "Number of Deployments that the pods are divided among");
+  add_number(app, "--heartbeat-seconds", s.heartbeat_seconds, 0, 3600,
+             "Time to measure the empty nodes first, to estimate CPU time per pod without heartbeats (one cycle: 60)");
   app->add_flag("--bare", s.bare, "Create pods directly instead of through Deployments");
   add_number(app, "--clients", s.clients, 1, 1000, "Number of concurrent requests");
   add_seconds(app, "--timeout", s.timeout_s, "Timeout in seconds");

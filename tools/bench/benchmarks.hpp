@@ -49,6 +49,7 @@ struct hollow_options {
   std::string image = "docker.io/library/app:1";
   std::string data_root;
   bool bare = false; ///< pods themselves instead of deployments
+  int heartbeat_seconds = 0;
   double timeout_s = 300;
 };
 

@@ -81,6 +81,7 @@ public:
     if (!api) return failure(api.error());
     api_ = std::move(*api);
     if (auto ok = await_nodes(); !ok) return ok;
+    if (auto ok = measure_heartbeats(); !ok) return ok;
     auto where = bench_namespace::open(*api_, std::string(place));
     if (!where) return failure(where.error());
     auto other_client = cluster_.connect();
@@ -110,10 +111,47 @@ private:
     return {};
   }
 
+  double cpu_seconds() const { return read_process(cluster_.pid()).value_or(process_usage{}).cpu_seconds; }
+
+  error_or<> wait_idle(std::chrono::seconds time) {
+    limit_ += time;
+    for (; time.count() > 0; --time) {
+      if (auto ok = go_on(fmt::format("measuring heartbeats, {} s left", time.count())); !ok) return ok;
+      std::this_thread::sleep_for(std::chrono::seconds(1));
+    }
+    return {};
+  }
+
+  error_or<> measure_heartbeats() {
+    if (options_.heartbeat_seconds == 0) return {};
+    const std::chrono::seconds window(options_.heartbeat_seconds);
+    if (auto ok = wait_idle(window / 4); !ok) return ok; // Controllers still work on the new nodes.
+    const auto begin = clock::now();
+    const auto before = cpu_seconds();
+    if (auto ok = wait_idle(window); !ok) return ok;
+    heartbeat_cores_ = (cpu_seconds() - before) / in_seconds(clock::now() - begin);
+    add("heartbeat_cpu_percent", "CPU for heartbeats", heartbeat_cores_ * 100, "%");
+    return {};
+  }
+
+  /// The result without heartbeats is a lower bound, because a busy cluster handles them in larger batches.
+  void report_cpu_per_pod(double cpu, double seconds) {
+    const auto scale = 1000 / static_cast<double>(pod_count());
+    add("cpu_per_pod_ms", "CPU time per pod", cpu * scale, "ms");
+    if (options_.heartbeat_seconds > 0)
+      add("cpu_per_pod_without_heartbeats_ms", "the same without heartbeats",
+          std::max(cpu - (heartbeat_cores_ * seconds), 0.0) * scale, "ms");
+  }
+
+  std::size_t pod_count() const {
+    return options_.pods - (options_.bare ? 0 : options_.pods % std::min(options_.deployments, options_.pods));
+  }
+
   error_or<> fill() {
     // Pods that are not running yet are none of our business: the watch stays small.
     event_feed feed(*api_, collection("pods", std::string(place)) + "?fieldSelector=status.phase%3DRunning");
     const auto begin = clock::now();
+    const auto cpu_before = cpu_seconds();
     loop_result created;
     std::atomic<bool> all_sent{false};
     // The pods come while the requests are still under way.
@@ -124,6 +162,7 @@ private:
     auto counted = count(feed, begin, all_sent, created);
     sender.join();
     if (counted) {
+      report_cpu_per_pod(cpu_seconds() - cpu_before, in_seconds(clock::now() - begin));
       const auto seconds = in_seconds(created.wall);
       add("create_seconds", options_.bare ? "pods created" : "deployments created", seconds, "s");
       for (const auto& [code, number] : created.statuses)
@@ -150,9 +189,7 @@ private:
 
   error_or<> count(event_feed& feed, clock::time_point begin, const std::atomic<bool>& all_sent,
                    const loop_result& created) {
-    const auto wanted = options_.bare ? options_.pods
-                                      : options_.pods / std::min(options_.deployments, options_.pods) *
-                                            std::min(options_.deployments, options_.pods);
+    const auto wanted = pod_count();
     std::set<std::string, std::less<>> running;
     histogram times;
     while (running.size() < wanted) {
@@ -198,6 +235,7 @@ private:
   clock::time_point limit_;
   std::unique_ptr<api_client> api_;
   progress progress_;
+  double heartbeat_cores_ = 0;
 };
 
 } // namespace

@@ -184,6 +184,7 @@ void capacity_monitor_state::measure() {
     config.probe->release_memory();
     memory.state.used = config.probe->memory_used();
   }
+  if (refresh) config.probe->adjust_page_size(memory.state.used, memory.state.limit);
   problems.set(health::capacity_unknown, "memory",
                memory.state.used > 0 ? "" : "cannot read the process's memory usage");
   const bool memory_changed = update(memory), storage_changed = update(stored);

@@ -34,6 +34,8 @@ public:
   /// These two keep the state of `controller_pause` in case the process is killed.
   [[nodiscard]] virtual unsigned saved_pauses() = 0;
   [[nodiscard]] virtual error_or<> save_pauses(unsigned count) = 0;
+  /// Turns huge pages on or off for the heap, as `wants_huge_pages` decides.
+  virtual void adjust_page_size(std::uint64_t /*used*/, std::uint64_t /*budget*/) {}
 };
 
 struct capacity_config {

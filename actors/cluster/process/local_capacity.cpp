@@ -1,6 +1,7 @@
 #include "actors/cluster/process/local_capacity.hpp"
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
+#include "policies/framework/capacity/huge_pages.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
@@ -9,6 +10,8 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <malloc.h>
+#include <spdlog/spdlog.h>
+#include <sys/mman.h>
 
 namespace troupe::actors::cluster {
 
@@ -37,6 +40,21 @@ public:
   }
   void release_memory() override { release_free_memory(); }
 
+  /// jemalloc cannot change its own setting after the start. Each call also covers the regions that it has added.
+  void adjust_page_size(std::uint64_t used, std::uint64_t budget) override {
+    if (!uses_huge_pages_ && used < policies::capacity::large_heap_bytes) return;
+    const auto regions = policies::capacity::heap_regions(read_kernel_file("/proc/self/maps"));
+    const bool wanted = policies::capacity::wants_huge_pages(regions, used, budget);
+    if (!wanted && !uses_huge_pages_) return;
+    std::uint64_t advised_bytes = 0; // It stays 0 on a kernel without transparent huge pages.
+    for (const auto& region : regions) {
+      auto* start = reinterpret_cast<void*>(region.start); // NOLINT(performance-no-int-to-ptr)
+      if (::madvise(start, region.bytes, wanted ? MADV_HUGEPAGE : MADV_NOHUGEPAGE) == 0) advised_bytes += region.bytes;
+    }
+    if (wanted != uses_huge_pages_) spdlog::info("capacity: huge_pages requested={} bytes={}", wanted, advised_bytes);
+    uses_huge_pages_ = wanted;
+  }
+
   unsigned saved_pauses() override { return pauses_; }
 
   error_or<> save_pauses(unsigned count) override {
@@ -50,6 +68,7 @@ public:
 private:
   std::filesystem::path data_dir_;
   std::atomic<unsigned> pauses_;
+  bool uses_huge_pages_ = false;
 };
 
 } // namespace
