@@ -40,9 +40,10 @@ error_or<key> key::make_rsa() {
 }
 
 error_or<key> key::from_pem(std::string_view pem) {
+  if (pem.empty()) return failure(error_code::invalid_argument, "read a key: it is empty");
   auto* cache = parse_cache::current;
   if (cache && cache->keys.contains(std::string(pem))) return cache->keys.at(std::string(pem));
-  if (auto* raw = PEM_read_bio_PrivateKey(reader(pem).get(), nullptr, no_passphrase, nullptr)) {
+  if (auto* raw = tls::parse_private_key(pem).release()) {
     auto parsed = adopt(raw, true);
     if (cache && parsed) cache->keys.emplace(pem, *parsed);
     return parsed;

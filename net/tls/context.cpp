@@ -24,7 +24,7 @@ error_or<> use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::str
       return failure(fmt::format("cannot use the certificate chain: {}", take_error()));
     }
   ERR_clear_error();
-  const key_ptr key(PEM_read_bio_PrivateKey(reader(key_pem).get(), nullptr, no_passphrase, nullptr));
+  const auto key = parse_private_key(key_pem);
   if (!key) return failure(fmt::format("cannot read the private key: {}", take_error()));
   if (SSL_CTX_use_PrivateKey(ctx, key.get()) != 1 || SSL_CTX_check_private_key(ctx) != 1)
     return failure(fmt::format("the private key does not match the certificate: {}", take_error()));

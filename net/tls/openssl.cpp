@@ -40,6 +40,22 @@ std::string to_pem(X509* certificate) {
   return out && PEM_write_bio_X509(out.get(), certificate) == 1 ? written(out.get()) : std::string();
 }
 
+key_ptr parse_private_key(std::string_view pem) {
+  // OpenSSL 3.0 sets up the decoders of all key types and formats for each key, unless it is given the type.
+  if (pem.starts_with("-----BEGIN " PEM_STRING_ECPRIVATEKEY "-----")) {
+    unsigned char* der = nullptr;
+    long size = 0;
+    if (PEM_bytes_read_bio(&der, &size, nullptr, PEM_STRING_ECPRIVATEKEY, reader(pem).get(), no_passphrase, nullptr)) {
+      const unsigned char* position = der;
+      key_ptr parsed(d2i_PrivateKey(EVP_PKEY_EC, nullptr, &position, size));
+      OPENSSL_clear_free(der, static_cast<std::size_t>(size));
+      if (parsed) return parsed;
+    }
+    ERR_clear_error();
+  }
+  return key_ptr(PEM_read_bio_PrivateKey(reader(pem).get(), nullptr, no_passphrase, nullptr));
+}
+
 std::string common_name_of(const X509_NAME* name) {
   const auto all = entries(name, NID_commonName);
   return all.empty() ? std::string() : all.back();

@@ -29,6 +29,8 @@ inline int no_passphrase(char*, int, int, void*) { return -1; }
 [[nodiscard]] bio_ptr writer();
 [[nodiscard]] std::string written(BIO* out);
 [[nodiscard]] std::string to_pem(X509* certificate);
+/// Returns the first private key, or null.
+[[nodiscard]] key_ptr parse_private_key(std::string_view pem);
 
 /// Returns the last common name, or an empty string.
 [[nodiscard]] std::string common_name_of(const X509_NAME* name);

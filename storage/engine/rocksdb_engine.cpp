@@ -66,10 +66,24 @@ private:
   };
 };
 
-rocksdb::Env* environment(bool forgetful) {
-  static const auto sized = rocksdb::NewCompositeEnv(std::make_shared<sized_logs>());
-  static const auto unsynced = rocksdb::NewCompositeEnv(std::make_shared<unsynced_files>());
-  return forgetful ? unsynced.get() : sized.get();
+/// RocksDB writes, syncs and parses an OPTIONS file at each open and for each new column family, which is most of the
+/// time that an open takes. It never needs these files, but has no setting to omit them.
+class without_options_files final : public rocksdb::FileSystemWrapper {
+public:
+  using FileSystemWrapper::FileSystemWrapper;
+  const char* Name() const override { return "troupe.without_options_files"; }
+  rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& o,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* out,
+                                    rocksdb::IODebugContext* debug) override {
+    if (std::filesystem::path(name).filename().native().starts_with("OPTIONS-"))
+      return rocksdb::IOStatus::NotSupported(name);
+    return FileSystemWrapper::NewWritableFile(name, o, out, debug);
+  }
+};
+
+template <class Files> rocksdb::Env* environment_with() {
+  static const auto env = rocksdb::NewCompositeEnv(std::make_shared<without_options_files>(std::make_shared<Files>()));
+  return env.get();
 }
 
 /// The key without the tail that tells its versions apart.
@@ -110,7 +124,8 @@ private:
 
 rocksdb::Options make_options(const options& o) {
   rocksdb::Options r;
-  r.env = environment(o.forgetful);
+  r.env = o.forgetful ? environment_with<unsynced_files>() : environment_with<sized_logs>();
+  r.fail_if_options_file_error = false;
   r.create_if_missing = true;
   r.create_missing_column_families = true;
   r.paranoid_checks = true;

@@ -29,8 +29,7 @@ void put(int fd, std::string_view text) {
   [[maybe_unused]] auto written = write(fd, line.data(), line.size());
 }
 
-/// Becomes the program that stays.
-[[noreturn]] void stay(const std::string& log, const std::vector<std::string>& arguments, int ready_fd) {
+void leave_terminal(const std::string& log) {
   setsid();
   int in = open("/dev/null", O_RDONLY), out = open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
   if (in >= 0) dup2(in, 0);
@@ -38,6 +37,9 @@ void put(int fd, std::string_view text) {
     dup2(out, 1);
     dup2(out, 2);
   }
+}
+
+[[noreturn]] void execute_again(const std::vector<std::string>& arguments, int ready_fd) {
   auto words = arguments_to_stay(arguments);
   words.emplace_back("--ready-fd");
   words.push_back(std::to_string(ready_fd));
@@ -71,6 +73,11 @@ std::string hear(int fd) {
 } // namespace
 
 int detach(const std::string& data_dir, const std::vector<std::string>& arguments) {
+  return fork_detached(data_dir, [&](int ready_fd) -> int { execute_again(arguments, ready_fd); });
+}
+
+int fork_detached(const std::string& data_dir, const std::function<int(int ready_fd)>& run_child) {
+  std::fflush(nullptr);
   int fds[2];
   if (pipe(fds) != 0) return complain(fmt::format("pipe: {}", std::strerror(errno)));
   auto log = data_dir + "/troupe.log";
@@ -78,7 +85,8 @@ int detach(const std::string& data_dir, const std::vector<std::string>& argument
   if (child < 0) return complain(fmt::format("fork: {}", std::strerror(errno)));
   if (child == 0) {
     close(fds[0]);
-    stay(log, arguments, fds[1]);
+    leave_terminal(log);
+    return run_child(fds[1]);
   }
   close(fds[1]);
   auto word = hear(fds[0]);

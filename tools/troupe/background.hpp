@@ -1,5 +1,6 @@
 #pragma once
 #include <chrono>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,9 @@ inline constexpr int status_waiting = 3, status_removed = 4;
 /// Starts this program again in a session of its own, waits until it is ready or waits for other nodes, and tells what
 /// it says; the exit status.
 [[nodiscard]] int detach(const std::string& data_dir, const std::vector<std::string>& arguments);
+/// Like `detach`, but does not load the binary again. It also returns in the child, with the result of `run_child`.
+/// The caller must have a single thread, and no secrets in its arguments.
+[[nodiscard]] int fork_detached(const std::string& data_dir, const std::function<int(int ready_fd)>& run_child);
 
 /// The end of the pipe in the program in the background. Without one (-1) nothing is said.
 class starter {

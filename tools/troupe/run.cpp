@@ -27,7 +27,6 @@
 #include "net/process/queued_log.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/member_health.hpp"
-#include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/error.hpp"
@@ -38,6 +37,7 @@
 #include "tools/image/image.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <fcntl.h>
@@ -207,11 +207,10 @@ public:
       waited = clock::now() - began_;
       return false;
     }
-    if (!std::exchange(api_was_ready_, true)) {
-      began_ = clock::now();
-      poll_interval = std::chrono::milliseconds(1);
-    }
-    poll_interval = policies::queueing::backoff_delay(poll_interval, std::chrono::milliseconds(250), 1);
+    if (!std::exchange(api_was_ready_, true)) began_ = clock::now();
+    // Polling lengthens the wait by at most an eighth.
+    poll_interval = std::clamp(std::chrono::duration_cast<std::chrono::milliseconds>((clock::now() - began_) / 8),
+                               std::chrono::milliseconds(2), std::chrono::milliseconds(250));
     node = cluster.readiness();
     missing = fmt::format("node {} to become Ready ({})", cluster.config().node_name, node.problem);
     waited = clock::now() - began_ - (node.is_starting ? registration_time : std::chrono::seconds(0));

@@ -206,9 +206,16 @@ int run_up(start_settings s, const std::vector<std::string>& arguments) {
   if (!config) return fail(s, config.error().message());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
   if (s.ready_fd < 0 && s.components) warn_about_ignored_components(s, *config);
-  if (s.detach) return detach(config->data_dir, arguments);
-  set_up_logging(s);
-  return run_member(s, *config, began);
+  const auto run_cluster = [&](int ready_fd) {
+    s.ready_fd = ready_fd;
+    set_up_logging(s);
+    return run_member(s, *config, began);
+  };
+  if (!s.detach) return run_cluster(s.ready_fd);
+  // A child does not inherit threads, which a library may have started.
+  const bool has_one_thread = std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}) == 1;
+  if (!has_one_thread || s.joins()) return detach(config->data_dir, arguments);
+  return fork_detached(config->data_dir, run_cluster);
 }
 
 bool stop_process(pid_t pid, const std::string& data_dir) {

@@ -127,7 +127,6 @@ namespace {
 namespace json = api::json;
 
 constexpr auto call_timeout = caf::timespan{std::chrono::seconds(5)};
-constexpr auto retry_delay = caf::timespan{std::chrono::milliseconds(50)};
 
 bool is_temporary(const apiserver::reply& reply) { return reply.code == 429 || reply.code >= 500; }
 
@@ -255,6 +254,7 @@ std::string subject_of(const apiserver::call& call) {
 bool is_settled(bootstrap_state& s, const apiserver::reply& reply, bool retries) {
   if (reply.ok()) return true;
   auto subject = subject_of(*s.calls.front());
+  spdlog::debug("bootstrap: request_failed object={} error=\"{}\"", subject, reply.message());
   if (retries)
     default_object_failed(*s.self, subject, reply.message());
   else
@@ -325,13 +325,14 @@ task<> bootstrap_state::run() {
   try {
     while (api && started && !calls.empty()) {
       const bool exists = co_await ensure_first();
-      if (!exists) co_return self->after("retry", retry_delay, retry);
+      if (!exists) co_return self->after("retry", retry_backoff.next(), retry);
       default_object_written(*self, subject_of(*calls.front()));
       calls.pop_front();
+      retry_backoff.reset();
     }
   } catch (const request_error& error) {
     if (!calls.empty()) default_object_failed(*self, subject_of(*calls.front()), error.what());
-    co_return self->after("retry", retry_delay, retry);
+    co_return self->after("retry", retry_backoff.next(), retry);
   }
   if (!api || !started) co_return;
   done();

@@ -4,6 +4,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "storage/encryption/cipher.hpp"
 #include <deque>
 #include <functional>
@@ -38,6 +39,8 @@ struct bootstrap_state {
   std::deque<shared<apiserver::call>> calls;
   bool started = false; ///< it is decided whether values of the store are encrypted
   std::function<void()> done;
+  /// The first request often arrives just before its cache is ready, and the whole start waits for it.
+  policies::queueing::backoff retry_backoff{std::chrono::milliseconds(1), std::chrono::milliseconds(50)};
 };
 
 /// With a cipher it first decides on encryption, if the cluster is new.

@@ -90,7 +90,10 @@ certificates::credential open_leaf(const fs::path& directory, const std::string&
     spdlog::warn("troupe: certificate_reissued name={} why=\"{}\"", stem,
                  existing ? "the certificate is damaged" : existing.error().message());
   auto issued = unwrap(certificates::issue(authority, wanted, {now, leaf_life}, certificates::system_random()));
-  unwrap(certificates::replace(issued, directory, stem, disk));
+  // Without an old certificate, a crash cannot leave a mismatched pair.
+  const bool is_first = !disk.exists(directory / (stem + ".crt")) && !disk.exists(directory / (stem + ".next"));
+  unwrap(is_first ? certificates::save(issued, directory, stem, disk)
+                  : certificates::replace(issued, directory, stem, disk));
   return issued;
 }
 

@@ -15,6 +15,15 @@ std::string run(const std::string& command) {
   return out;
 }
 
+TEST(key, rejects_a_truncated_ec_key) {
+  const auto pem = key::make_ec().value().private_pem();
+  const auto footer = pem.find("\n-----END");
+  for (std::size_t size = 0; size + 8 < footer; size += 13) {
+    EXPECT_FALSE(key::from_pem(pem.substr(0, size)).has_value()) << size;
+    EXPECT_FALSE(key::from_pem(pem.substr(0, size) + pem.substr(footer)).has_value()) << size;
+  }
+}
+
 TEST(key, survives_a_trip_through_pem) {
   for (const auto& made : {key::make_ec().value(), key::make_rsa().value()}) {
     const auto read = key::from_pem(made.private_pem());

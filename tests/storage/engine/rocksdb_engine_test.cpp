@@ -44,6 +44,12 @@ protected:
   }
 };
 
+TEST_F(rocksdb_engine_test, opens_without_writing_options_files) {
+  for (int opens = 0; opens < 2; ++opens) ASSERT_TRUE(open().has_value());
+  for (const auto& entry : fs::directory_iterator(wanted.path))
+    EXPECT_FALSE(entry.path().filename().native().starts_with("OPTIONS")) << entry.path();
+}
+
 TEST_F(rocksdb_engine_test, what_was_synced_is_there_after_a_restart) {
   fill(**open(), 0, 50);
   auto again = open();

@@ -28,7 +28,7 @@ TEST_F(bootstrap_test, a_create_that_is_rejected_with_429_is_retried) {
   actors::notify(other_directory, offer_atom::value, std::string("apiserver"),
                  caf::actor_cast<caf::strong_actor_ptr>(busy));
   own(sys.spawn(bootstrap, cluster_config{}, other_directory, [] {}, env, nullptr, trusted_authorities{}));
-  pass(1s);
+  pass(100ms); // The start waits for these retries.
   EXPECT_LT(rejections, 0);
   EXPECT_EQ(call(apiserver::get(apiserver::admin(), namespaces, {"", "kube-system"})).code, 200);
 }
