@@ -118,9 +118,9 @@ def test_a_running_cluster_begins_anew_on_another_machine(c):
 
 
 def objects_in_shard(c, host, file, shard):
-    """A shard also has a term key for each elected component that has written to it."""
+    """A shard also has a term key for each elected component that has written to it, and may have a window key."""
     with open(file, "rb") as backup:
-        terms = set(re.findall(rb"/troupe/terms/[a-z-]+/%d" % shard, backup.read()))
+        terms = set(re.findall(rb"/troupe/(?:terms/[a-z-]+|renewals)/%d" % shard, backup.read()))
     return next(s["keys"] for s in state_of(c, host, file)["shards"] if s["id"] == shard) - len(terms)
 
 

@@ -23,6 +23,8 @@ public:
   [[nodiscard]] bool drops(const raft::message& message) const;
   /// Whether background work must wait. RocksDB blocks its caller when flushes pile up.
   [[nodiscard]] bool is_busy() const;
+  /// Whether the disk seems slow. Only further syncs can confirm or clear that.
+  [[nodiscard]] bool needs_syncs() const { return reported_slow_ || last_sync_ >= std::chrono::milliseconds(400); }
   /// The additional time that an election takes if the other disks are like this one.
   [[nodiscard]] std::chrono::nanoseconds election_delay() const;
   /// Returns why a write at this leader would not survive a restart, or an empty string.

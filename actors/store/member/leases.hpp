@@ -18,6 +18,9 @@ public:
   void role_changed(bool is_leader);
   void applied(const mvcc::command& command, const mvcc::result<mvcc::reply>& result);
   void expire();
+  [[nodiscard]] bool expires_before(std::chrono::nanoseconds time) const {
+    return deadlines_.next_deadline().value_or(time) < time;
+  }
 
 private:
   replica& member_;

@@ -1,4 +1,5 @@
 #include "actors/store/member/maintenance.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/store/interface/error.hpp"
 #include "policies/framework/tunable.hpp"
 #include "storage/engine/disk_reserve.hpp"
@@ -8,18 +9,27 @@ namespace troupe::actors::store {
 
 void tick_timer::schedule(bool idle) {
   constexpr int slow_factor = 8;
-  const bool slow = idle && !hurried_;
-  if (slow) slow_until_ = member_.now() + interval_ * slow_factor;
-  last_interval_ = interval_ * (slow ? slow_factor : 1);
-  member_.self()->after("raft_tick", last_interval_, tick_);
+  start(interval_ * (idle ? slow_factor : 1));
+}
+
+void tick_timer::sleep() { start(sleep_time()); }
+
+void tick_timer::wake() {
+  if (last_interval_ == sleep_time()) hurry();
 }
 
 void tick_timer::hurry() {
-  if (member_.now() >= slow_until_ || std::exchange(hurried_, true)) return;
-  schedule(false);
+  if (last_interval_ > interval_) start(interval_);
 }
 
-bool tick_timer::drop_duplicate() { return hurried_ && member_.now() >= slow_until_ && std::exchange(hurried_, false); }
+void tick_timer::start(std::chrono::milliseconds delay) {
+  const tracing::scope untraced(tracing::context(), "");
+  last_interval_ = delay;
+  const auto aligned = delay == sleep_time() ? tick_delay(member_.self()->clock(), delay) : caf::timespan(delay);
+  member_.self()->after("raft_tick", aligned, [this, generation = ++generation_] {
+    if (generation == generation_) tick_();
+  });
+}
 
 void memory_reporter::update(const replica& member, std::size_t forwarded_bytes) {
   if (member.stopped() || member.now() < next_update_) return;
@@ -46,9 +56,10 @@ mvcc::revision history_compactor::target() {
   return std::max(expired, current - static_cast<mvcc::revision>(config_.history_revisions_max));
 }
 
-void history_compactor::compact() {
+void history_compactor::compact(bool is_idle) {
+  const auto interval = config_.compact_interval * (is_idle ? 3 : 1); // An idle shard syncs only for this entry.
   const auto revision = target();
-  if (revision <= member_.kv().compacted() || member_.now() < compacted_at_ + config_.compact_interval) return;
+  if (revision <= member_.kv().compacted() || member_.now() < compacted_at_ + interval) return;
   if (proposals_.propose_internal(mvcc::compact_request{revision})) compacted_at_ = member_.now();
 }
 
@@ -70,7 +81,16 @@ void log_trimmer::applied(const raft::entry& entry) {
   size_marks_.push_back(entry.index);
 }
 
+void log_trimmer::changed(const std::vector<mvcc::event>& events) {
+  constexpr std::uint64_t trickle_bytes = 32 << 10;
+  for (const auto& each : events)
+    if (each.type == mvcc::event_type::removal || bytes_since_aging_ > trickle_bytes ||
+        each.kv->key.starts_with("/registry/secrets/"))
+      garbage_revision_ = each.kv->mod_revision;
+}
+
 void log_trimmer::mark_flushed() {
+  flushed_at_ = member_.now();
   flushed_index_ = member_.kv().applied_index();
   unflushed_bytes_ = 0;
 }
@@ -82,7 +102,10 @@ void log_trimmer::flush_and_trim(bool scrubbing) {
   if (std::exchange(index_at_last_tick_, applied) != applied) idle_since_ = member_.now();
   const bool required = applied - flushed_index_ >= config_.flush_entries || unflushed_bytes_ >= config_.flush_bytes;
   // Deleted versions free their space only when the deletions are on disk.
-  const bool scrubbed = !scrubbing && kv.compacted() != flushed_compaction_;
+  constexpr std::chrono::hours garbage_age_max{3};
+  const bool is_worthwhile =
+      !spares_disk_ || flushed_compaction_ <= garbage_revision_ || member_.now() >= flushed_at_ + garbage_age_max;
+  const bool scrubbed = !scrubbing && kv.compacted() != flushed_compaction_ && is_worthwhile;
   const bool quiet = member_.now() >= idle_since_ + config_.idle_flush;
   const bool aging = member_.now() >= aged_at_ + config_.aging;
   constexpr std::uint64_t light_load_bytes = 4 << 20;

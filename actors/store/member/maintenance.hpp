@@ -14,18 +14,21 @@ public:
       : member_(member), interval_(interval), tick_(std::move(tick)) {}
 
   void schedule(bool idle);
+  /// Schedules a much later tick, for a member without any writes. Call `wake` when a write begins.
+  void sleep();
+  void wake();
+  [[nodiscard]] std::chrono::milliseconds sleep_time() const { return interval_ * 100; }
   [[nodiscard]] std::chrono::milliseconds last_interval() const { return last_interval_; }
-  /// Starts a second timer if the next tick is further away than usual.
+  /// Advances the next tick if it is further away than usual.
   void hurry();
-  /// Returns true for one tick after `hurry`. Dropping that tick leaves a single timer again.
-  [[nodiscard]] bool drop_duplicate();
 
 private:
+  void start(std::chrono::milliseconds delay);
+
   replica& member_;
   std::chrono::milliseconds interval_, last_interval_{0};
   std::function<void()> tick_;
-  std::chrono::nanoseconds slow_until_{0};
-  bool hurried_ = false;
+  std::uint64_t generation_ = 0; ///< Only the latest timer ticks.
 };
 
 /// Reports a member's memory to the process's accounts.
@@ -46,7 +49,7 @@ public:
       : member_(member), config_(config), proposals_(proposals) {}
 
   /// The leader proposes a compaction when one is due.
-  void compact();
+  void compact(bool is_idle);
   /// Every member deletes some of the compacted versions in each tick.
   void scrub();
   [[nodiscard]] bool scrubbing() const { return scrubbing_; }
@@ -76,6 +79,9 @@ public:
         flushed_index_(member.kv().applied_index()) {}
 
   void applied(const raft::entry& entry);
+  void changed(const std::vector<mvcc::event>& events);
+  /// From now on, compactions that free little space rarely cause a flush.
+  void spare_disk() { spares_disk_ = true; }
   void flush_and_trim(bool scrubbing);
   void trimmed(const trim_done& done);
   /// Records that all applied entries are on disk, or on their way there.
@@ -109,7 +115,9 @@ private:
   std::uint64_t index_at_last_tick_ = 0;
   mvcc::revision flushed_compaction_ = 0; ///< The deletions of compactions up to this revision are on disk.
   std::chrono::nanoseconds idle_since_{0}, aged_at_{0};
-  bool trimming_ = false;
+  std::chrono::nanoseconds flushed_at_{0};
+  mvcc::revision garbage_revision_ = 0; ///< The last deletion, change of a Secret, or write at a high rate
+  bool trimming_ = false, spares_disk_ = false;
 };
 
 } // namespace troupe::actors::store

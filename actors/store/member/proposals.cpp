@@ -3,7 +3,11 @@
 
 namespace troupe::actors::store {
 
-tl::expected<raft::entry_id, caf::error> proposal_queue::propose(std::string encoded) {
+caf::error window_not_closed() {
+  return make_error(errc::did_not_happen, "the store is saving Lease renewals; retry in a moment");
+}
+
+tl::expected<raft::entry_id, caf::error> proposal_queue::propose(std::string encoded, bool closes_window) {
   if (member_.stopped()) return tl::unexpected(store_stopped());
   // This includes entries that the followers have committed while this member's disk lags.
   const auto queued_bytes = member_.fsm().entries_log().memory_bytes();
@@ -11,6 +15,7 @@ tl::expected<raft::entry_id, caf::error> proposal_queue::propose(std::string enc
     return tl::unexpected(make_error(errc::overloaded, "too many pending writes"));
   if (exceeds_bound(member_.kv().current() + std::ssize(pending_) + 1))
     return tl::unexpected(make_error(errc::overloaded, "the shard is waiting to reserve more revisions"));
+  if (closes_window && !close_window_()) return tl::unexpected(window_not_closed());
   auto id = member_.fsm().propose(std::make_shared<const std::string>(std::move(encoded)));
   if (!id) return tl::unexpected(to_error(id.error()));
   rhythm_.proposed(member_.now());
@@ -19,7 +24,8 @@ tl::expected<raft::entry_id, caf::error> proposal_queue::propose(std::string enc
 }
 
 bool proposal_queue::propose_internal(const mvcc::command& command) {
-  const auto id = propose(encode(command));
+  // A compaction uses no revision and changes no key.
+  const auto id = propose(encode(command), !std::holds_alternative<mvcc::compact_request>(command));
   if (id) track(*id, std::nullopt);
   return id.has_value();
 }

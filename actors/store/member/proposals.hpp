@@ -10,15 +10,20 @@ namespace troupe::actors::store {
 /// Responses that are held back until the events of their entries are published.
 using response_list = std::vector<std::pair<asker, caf::message>>;
 
+/// The error for a write that must wait for the end of a window of Lease renewals. It is safe to retry.
+[[nodiscard]] caf::error window_not_closed();
+
 /// The entries that this member has proposed and not yet applied, with their callers. They survive a loss of
 /// leadership, because the next leader may still commit them. After a planned transfer it always does.
 class proposal_queue {
 public:
-  proposal_queue(replica& member, const store_config& config)
-      : member_(member), config_(config), revision_bound_(config.revision_bound) {}
+  /// `close_window` ends a window of Lease renewals, and returns false if writes must wait.
+  proposal_queue(replica& member, const store_config& config, std::function<bool()> close_window)
+      : member_(member), config_(config), revision_bound_(config.revision_bound),
+        close_window_(std::move(close_window)) {}
 
   /// Appends a command to Raft's log. Pass the entry's ID to `track`.
-  [[nodiscard]] tl::expected<raft::entry_id, caf::error> propose(std::string encoded);
+  [[nodiscard]] tl::expected<raft::entry_id, caf::error> propose(std::string encoded, bool closes_window = true);
   void track(raft::entry_id id, std::optional<asker> caller) { pending_.push_back({id, std::move(caller)}); }
   /// Proposes and tracks a command that has no caller. Returns false if it was rejected.
   [[nodiscard]] bool propose_internal(const mvcc::command& command);
@@ -54,6 +59,7 @@ private:
   std::deque<proposal> pending_; ///< In log order.
   raft::commit_rhythm rhythm_;
   std::chrono::nanoseconds leadership_lost_at_{0};
+  std::function<bool()> close_window_;
 };
 
 } // namespace troupe::actors::store

@@ -127,7 +127,7 @@ void range_reader::read(const mvcc::range_request& request, const asker& caller)
 }
 
 bool range_reader::step(const mvcc::range_request& request, mvcc::range_progress& progress, const asker& caller) {
-  const auto is_complete = member_.kv().range_step(request, progress);
+  const auto is_complete = member_.overlay().range_step(member_.kv(), request, progress);
   if (!is_complete) {
     caller.deliver(to_error(is_complete.error()));
     if (is_complete.error().code == mvcc::errc::storage) member_.fail("read", is_complete.error().detail);

@@ -27,7 +27,7 @@ void read_queue::read_range(const shared<mvcc::range_request>& request, asker ca
   if (member_.stopped()) return caller.deliver(store_stopped());
   if (auto ok = check(*request); !ok) return caller.deliver(to_error(ok.error()));
   // A past revision never changes, so any member that has it can respond.
-  const bool historical = request->at > 0 && request->at <= member_.kv().current();
+  const bool historical = request->at > 0 && request->at <= member_.revision();
   read pending{std::move(caller), request, member_.now(), is_remote && request->limit > 0};
   if (historical || !request->linearizable) return respond(pending);
   if (queued_.size() >= config_.waiting_max)
@@ -53,7 +53,7 @@ void read_queue::request_index() {
   requested_.emplace(id, index_request{std::move(reads), member_.now()});
 }
 
-void read_queue::serve(const std::vector<raft::read_result>& results) {
+void read_queue::serve(const std::vector<raft::read_result>& results, bool is_stale) {
   for (const auto& result : results) {
     auto request = requested_.extract(result.id);
     if (request.empty()) continue;
@@ -64,6 +64,7 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
       else retry_or_fail(pending, make_error(errc::unavailable, "no leader confirmed the read"));
     }
   }
+  if (is_stale) return;
   while (!member_.stopped() && !unapplied_.empty() && unapplied_.begin()->first.value <= member_.kv().applied_index())
     respond(unapplied_.extract(unapplied_.begin()).mapped());
 }
@@ -77,7 +78,7 @@ tracing::category read_queue::delay_of(raft::log_index index) const {
 void read_queue::respond(const read& pending) {
   const tracing::scope span(pending.caller.cause(), "read", pending.wait);
   tracer_.describe();
-  if (!pending.request) return pending.caller.deliver(member_.kv().current());
+  if (!pending.request) return pending.caller.deliver(member_.revision());
   if (pending.is_remote_page) return ranges_.read(remote_page(*pending.request, config_), pending.caller);
   ranges_.read(*pending.request, pending.caller);
 }

@@ -18,8 +18,8 @@ public:
 
   /// Sends one ReadIndex request for all reads that arrived since the last turn.
   void request_index();
-  /// Takes Raft's results, and responds to the reads whose index is applied.
-  void serve(const std::vector<raft::read_result>& results);
+  /// Takes Raft's results, and responds to the reads whose index is applied, unless the member lacks renewals.
+  void serve(const std::vector<raft::read_result>& results, bool is_stale);
   /// Queues reads again whose ReadIndex request is at least this old, because the request may have been lost.
   void retry(std::chrono::nanoseconds age = {});
   void expire();

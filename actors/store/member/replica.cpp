@@ -30,7 +30,7 @@ caf::error replica::not_leader() const { return to_error(raft::error{raft::errc:
 
 command_response replica::response() const {
   command_response out;
-  out.header_revision = kv().current();
+  out.header_revision = revision();
   return out;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/error.hpp"
 #include "actors/store/member/store.hpp"
+#include "storage/mvcc/overlay.hpp"
 #include "storage/raft/fsm.hpp"
 #include <functional>
 #include <map>
@@ -33,6 +34,10 @@ public:
   [[nodiscard]] const std::shared_ptr<shard_files>& files() const { return files_; }
   /// Do not keep the result: installing a snapshot replaces the state.
   [[nodiscard]] mvcc::state& kv() const { return *files_->state; }
+  /// The Lease renewals that are only in memory.
+  [[nodiscard]] mvcc::overlay& overlay() { return overlay_; }
+  /// The newest revision, including those renewals.
+  [[nodiscard]] mvcc::revision revision() const { return overlay_.current(kv()); }
 
   [[nodiscard]] bool is_leader() const { return fsm_->role() == raft::role_kind::leader; }
   [[nodiscard]] caf::error not_leader() const;
@@ -69,6 +74,7 @@ private:
   std::function<void(caf::error)> stop_;
   std::uint64_t tickets_ = 0;
   bool turn_scheduled_ = false, in_request_ = false, turn_after_request_ = false, stopped_ = false;
+  mvcc::overlay overlay_;
 };
 
 /// The other members that are reachable, by ID.

@@ -161,6 +161,7 @@ shard_actor::behavior_type shard::start() {
   if (transport_ && config_.patience.count() > 0) peer_finder_ = caf::actor_cast<caf::actor>(transport_);
   actors::notify(peer_finder_, open_atom::value, peer_listener_actor(self_));
   if (config_.channels) config_.channels->open(member_actor(self_));
+  renewed_.load();
   auto& fsm = member_.fsm();
   const auto& members = fsm.members();
   if (members.voters.size() == 1 && members.voters.front() == fsm.id() && !members.joint())
@@ -169,6 +170,8 @@ shard_actor::behavior_type shard::start() {
   timer_.schedule(false);
   self_->set_down_handler([this](caf::down_msg& down) { watches_.drop(down.source); });
   self_->set_exit_handler([this](caf::exit_msg& exit) {
+    // The log writer handles this last write before it stops. If that fails, the next leader recovers the window.
+    if (renewed_.window() != 0 && renewals_.close()) run();
     // A restart would replay the log, but a backup of a stopped member cannot tell how much of it was committed.
     if (!member_.stopped())
       if (auto ok = member_.kv().commit(); !ok) spdlog::warn("store: not_committed why=\"{}\"", ok.error().text());
@@ -178,17 +181,25 @@ shard_actor::behavior_type shard::start() {
 }
 
 void shard::tick() {
-  if (member_.stopped() || timer_.drop_duplicate()) return;
+  if (member_.stopped()) return;
   find_voters();
   disk_.watch_voters(notices_);
   disk_.tick(timer_.last_interval());
   member_.tick();
   tracer_.expire();
   report_quorum();
+  member_.begin_request();
   maintain();
   member_.wake();
+  if (member_.end_request()) run();
+  if (member_.stopped()) return;
   const bool alone = member_.is_leader() && raft::members(member_.fsm().members()).size() == 1;
-  timer_.schedule(alone && trimmer_.idle() && !compactor_.scrubbing());
+  const bool is_idle = alone && trimmer_.idle() && !compactor_.scrubbing() && forwarder_.queued_bytes() == 0;
+  const bool is_applied = member_.fsm().applied_index() == member_.fsm().entries_log().last_index();
+  if (is_idle && is_applied && renewed_.window() != 0 && !leases_.expires_before(member_.now() + timer_.sleep_time()))
+    timer_.sleep();
+  else
+    timer_.schedule(is_idle);
   if (alone && trimmer_.idle()) member_.fsm().empty_cache(); // Only followers need entries that are applied.
   memory_.update(member_, forwarder_.queued_bytes());
 }
@@ -213,9 +224,11 @@ void shard::report_quorum() {
 
 void shard::maintain() {
   if (auto ok = member_.kv().commit(); !ok) return member_.fail("commit", ok.error().text());
+  renewals_.tick();
+  if (renewed_.window() != 0) trimmer_.spare_disk();
   if (member_.is_leader()) {
     leases_.expire();
-    compactor_.compact();
+    compactor_.compact(/*is_idle=*/renewed_.window() != 0);
   }
   if (!disk_.is_busy()) compactor_.scrub();
   if (member_.stopped()) return;
@@ -242,6 +255,7 @@ void shard::role_changed(const raft::role_change& change) {
   spdlog::info("store: role_changed member={} leading={} term={} leader={}", config_.self, is_leader, change.term.value,
                change.leader ? change.leader->value : 0);
   leases_.role_changed(is_leader);
+  renewals_.update();
   if (is_leader) {
     forwarder_.leader_changed(config_.self);
   } else {
@@ -278,6 +292,7 @@ void shard::peer_changed(std::uint64_t id, const member_actor& peer) {
     member_.fsm().gone({id});
     forwarder_.peer_lost(id);
   }
+  renewals_.peer_changed(id);
   if (is_leader) reads_.retry();
   member_.wake();
   if (peer) forwarder_.retry_held();
@@ -286,9 +301,9 @@ void shard::peer_changed(std::uint64_t id, const member_actor& peer) {
 caf::result<mvcc::revision> shard::watch(const shared<watch_request>& request, const subscriber_actor& subscriber) {
   if (!request) return make_error(errc::invalid_argument, "the request is empty");
   if (member_.stopped()) return store_stopped();
-  if (auto error = watches_.open(*request, subscriber, member_.kv())) return error;
+  if (auto error = watches_.open(*request, subscriber, member_.kv(), member_.overlay())) return error;
   schedule_catch_up();
-  return request->from > 0 ? request->from - 1 : member_.kv().current();
+  return request->from > 0 ? request->from - 1 : member_.revision();
 }
 
 void shard::schedule_catch_up() {
@@ -301,7 +316,8 @@ void shard::schedule_catch_up() {
 void shard::catch_up() {
   catch_up_scheduled_ = false;
   if (member_.stopped()) return;
-  if (auto ok = watches_.catch_up(member_.kv()); !ok) return member_.fail("read_history", ok.error().detail);
+  if (auto ok = watches_.catch_up(member_.kv(), member_.overlay()); !ok)
+    return member_.fail("read_history", ok.error().detail);
   schedule_catch_up();
 }
 
@@ -310,6 +326,7 @@ void shard::stop(caf::error reason) {
   member_.set_stopped();
   member_.files()->looking->recalled = true;
   proposals_.fail_all(store_stopped(errc::may_have_happened));
+  renewals_.fail_pending();
   forwarder_.stop();
   membership_.stop();
   trimmer_.stop();
@@ -374,7 +391,7 @@ shard_actor::behavior_type shard::make_behavior() {
       [this](watch_atom, const shared<watch_request>& r, const subscriber_actor& to) { return watch(r, to); },
       [this](cancel_atom, std::uint64_t id) { watches_.cancel(self_->current_sender(), id); },
       [this](credit_atom, std::uint64_t id, std::uint32_t batches) {
-        watches_.credit(self_->current_sender(), id, batches, member_.kv().current());
+        watches_.credit(self_->current_sender(), id, batches, member_.revision());
         schedule_catch_up();
       },
       [this](call_atom, const command& request) { return call(request, origin::client); },

@@ -4,6 +4,7 @@
 #include "actors/store/member/leases.hpp"
 #include "actors/store/member/maintenance.hpp"
 #include "actors/store/member/reads.hpp"
+#include "actors/store/member/renewals.hpp"
 #include "actors/store/member/watches.hpp"
 #include <set>
 
@@ -24,6 +25,7 @@ private:
   // The write path (write_path.cpp).
   void write(const shared<mvcc::txn_request>& request, asker caller, origin from);
   command_result call(const shared<command_request>& request, origin from);
+  [[nodiscard]] bool must_forward(origin from);
   void run();
   [[nodiscard]] std::optional<write_done> write_log();
   [[nodiscard]] bool log_written(const write_done& done);
@@ -62,7 +64,7 @@ private:
   replica member_;
   raft_tracer tracer_{member_};
   log_queue log_;
-  proposal_queue proposals_{member_, config_};
+  proposal_queue proposals_{member_, config_, [this] { return renewals_.close(); }};
   read_queue reads_{member_, config_, tracer_};
   membership_admin membership_{member_, config_, peers_, proposals_, *env_->fitness()};
   disk_guard disk_{member_, config_, membership_, env_->fitness()};
@@ -73,6 +75,8 @@ private:
   history_compactor compactor_{member_, config_, proposals_};
   log_trimmer trimmer_{member_, config_, log_, snapshots_, timer_};
   watch_table watches_;
+  renewal_replica renewed_{member_, config_, watches_};
+  renewal_leader renewals_{member_, config_, *env_, peers_, disk_, renewed_};
   memory_reporter memory_;
   bool catch_up_scheduled_ = false;
   std::int64_t leaderless_ticks_ = 0;

@@ -63,7 +63,7 @@ watch_table::slot watch_table::subscribe(const subscriber_actor& who) {
 }
 
 caf::error watch_table::open(const watch_request& r, const subscriber_actor& subscriber,
-                             const storage::mvcc::state& kv) {
+                             const storage::mvcc::state& kv, const mvcc::overlay& renewals) {
   if (!subscriber || r.keys.key.empty() || r.from < 0)
     return make_error(errc::invalid_argument, "invalid watch request");
   if (watches_.size() >= limits_.watches_max) return make_error(errc::overloaded, "too many watches");
@@ -73,12 +73,12 @@ caf::error watch_table::open(const watch_request& r, const subscriber_actor& sub
     return make_error(errc::invalid_argument, "the watch id is in use");
   watch w;
   w.id = r.id;
-  w.next = r.from > 0 ? r.from : kv.current() + 1;
+  w.next = r.from > 0 ? r.from : renewals.current(kv) + 1;
   w.subscriber = subscribe(subscriber);
   w.range = ranges_.add(r.keys);
   w.credit = std::min(r.credit, credit_max);
   w.prev_kv = r.prev_kv, w.no_put = r.no_put, w.no_removal = r.no_removal, w.every_turn = r.progress;
-  bool past = w.next <= kv.current();
+  bool past = w.next <= renewals.current(kv);
   auto at = watches_.add(w);
   names_.insert(at);
   enlist<&watch::same_range>(ranges_.head(w.range), at);
@@ -237,7 +237,7 @@ void watch_table::end_stalled(const storage::mvcc::state& kv) {
   }
 }
 
-storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv) {
+storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv, const mvcc::overlay& renewals) {
   end_stalled(kv);
   for (auto left = std::min(tunable("store.pages_per_turn", limits_.pages_max), due_.size()); left > 0; --left) {
     auto it = due_.lower_bound(turn_);
@@ -247,22 +247,22 @@ storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv) {
     // The history of a type that has moved here begins later than that of the shard.
     const auto first = kv.readable_from(ranges_.keys(watches_[at].range));
     if (watches_[at].next < first) end_watch(at, event_batch::end::compacted, first);
-    else if (auto ok = read_page(at, kv); !ok) return ok;
+    else if (auto ok = read_page(at, kv, renewals); !ok) return ok;
   }
   return {};
 }
 
-storage::mvcc::result<void> watch_table::read_page(slot at, storage::mvcc::state& kv) {
+storage::mvcc::result<void> watch_table::read_page(slot at, storage::mvcc::state& kv, const mvcc::overlay& renewals) {
   auto& w = watches_[at];
-  auto page = kv.history(ranges_.keys(w.range), w.next, w.prev_kv,
-                         {.events_max = limits_.page_events_max, .bytes_max = limits_.page_bytes_max});
+  auto page = renewals.history(kv, ranges_.keys(w.range), w.next, w.prev_kv,
+                               {.events_max = limits_.page_events_max, .bytes_max = limits_.page_bytes_max});
   if (!page) return tl::unexpected(page.error());
   std::erase_if(page->events, [&](auto& e) { return !wants(w, e); });
   if (out_.is_oversized && out_.is_oversized(subscribers_[w.subscriber].handle, page->events)) {
     end_watch(at, event_batch::end::lagging, 0); // A revision cannot be split, so the subscriber must list again.
     return {};
   }
-  w.behind = page->upto < kv.current();
+  w.behind = page->upto < renewals.current(kv);
   if (active(bug::dropped_event) && w.behind && !page->events.empty()) page->events.pop_back();
   w.next = page->upto + 1;
   if (!page->events.empty()) {

@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/store/interface/interface.hpp"
 #include "actors/store/member/range_index.hpp"
-#include "storage/mvcc/state.hpp"
+#include "storage/mvcc/overlay.hpp"
 #include <caf/actor_addr.hpp>
 #include <functional>
 #include <set>
@@ -38,7 +38,7 @@ public:
 
   /// Errors: `compacted`, `overloaded`, `invalid_argument` (id in use, empty key). `from` of 0 starts behind `current`.
   [[nodiscard]] caf::error open(const watch_request& r, const subscriber_actor& subscriber,
-                                const storage::mvcc::state& kv);
+                                const storage::mvcc::state& kv, const mvcc::overlay& renewals = {});
   void cancel(const caf::strong_actor_ptr& subscriber, std::uint64_t id);
   void credit(const caf::strong_actor_ptr& subscriber, std::uint64_t id, std::uint32_t batches, mvcc::revision current);
   void drop(const caf::actor_addr& subscriber);
@@ -47,7 +47,7 @@ public:
   /// The state became `current` without events, by a snapshot: every watch reads on in its history.
   void replaced(mvcc::revision current);
   /// One page for each of some watches that are behind and have credit. The error means that the state can't be read.
-  [[nodiscard]] storage::mvcc::result<void> catch_up(storage::mvcc::state& kv);
+  [[nodiscard]] storage::mvcc::result<void> catch_up(storage::mvcc::state& kv, const mvcc::overlay& renewals = {});
   void close_all() { end_all(event_batch::end::closed); }
   void end_all(event_batch::end why);
 
@@ -110,7 +110,7 @@ private:
                 mvcc::revision current);
   void fall_behind(slot at, mvcc::revision next);
   void end_stalled(const storage::mvcc::state& kv);
-  [[nodiscard]] storage::mvcc::result<void> read_page(slot at, storage::mvcc::state& kv);
+  [[nodiscard]] storage::mvcc::result<void> read_page(slot at, storage::mvcc::state& kv, const mvcc::overlay& renewals);
   /// What a watch that is not behind has not been sent yet starts here, whether it was touched lately or not.
   [[nodiscard]] mvcc::revision next_of(const watch& w) const noexcept;
   template <link watch::*List> void enlist(slot& first, slot at);

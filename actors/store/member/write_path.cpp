@@ -52,10 +52,17 @@ caf::error lost_store_error(const std::string& cause) {
 
 } // namespace
 
+/// The forwarder also holds a leader's own writes until it can propose them.
+bool shard::must_forward(origin from) {
+  renewals_.update();
+  return from == origin::client && (forwarder_.needed() || renewals_.is_recovering());
+}
+
 void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin from) {
   if (!request) return caller.deliver(make_error(errc::invalid_argument, "the request is empty"));
+  if (from == origin::peer && renewed_.receive(*request, caller)) return;
   if (auto ok = check(*request, config_.operations_max); !ok) return caller.deliver(to_error(ok.error()));
-  if (from == origin::client && forwarder_.needed()) return forwarder_.forward(std::move(caller), request);
+  if (must_forward(from)) return forwarder_.forward(std::move(caller), request);
   if (!member_.stopped() && member_.is_leader()) {
     if (const auto& loss = disk_.loss(); !loss.empty()) return caller.deliver(lost_store_error(loss));
     if (!fits_on_disk(*request, member_.kv(), member_.files()->disk_level()))
@@ -75,10 +82,13 @@ void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin
       return caller.deliver(make_error(errc::invalid_argument, "the transaction reads more than 64 MiB of keys; "
                                                                "read them outside of a transaction"));
   }
+  const auto verdict = renewals_.write(*request, caller);
+  if (verdict == renewal_leader::verdict::handled) return;
   auto id = proposals_.propose(encode(*request)); // This schedules `run`.
   if (!id) return caller.deliver(std::move(id.error()));
   tracer_.proposed(*id);
   proposals_.track(*id, std::move(caller));
+  if (verdict == renewal_leader::verdict::durable_renewal) renewals_.try_open();
 }
 
 /// One turn. An entry passes through it twice: to be sent and persisted, and to be applied once a quorum has it.
@@ -94,10 +104,11 @@ void shard::run() {
       send(batch.messages); // Followers write the new entries while the leader does.
       if (batch.number) {
         if (batch.snapshot) snapshots_.install_after(batch.number);
+        renewals_.add_crash_guard(batch.log);
         log_.append(batch);
       }
       if (!batch.committed.empty() && !apply(batch.committed)) return;
-      reads_.serve(batch.reads);
+      reads_.serve(batch.reads, renewed_.is_stale());
     }
     if (member_.stopped() || !log_.can_write()) return;
     // Without an immediate result, the log writer's response leads to `log_written` and to the next turn.
@@ -107,6 +118,7 @@ void shard::run() {
 }
 
 std::optional<write_done> shard::write_log() {
+  timer_.wake();
   disk_.write_started(log_.needs_sync());
   const tracing::scope span(tracer_.write_started(), "log write");
   tracing::set_work(tracing::category::disk);
@@ -139,7 +151,7 @@ bool shard::apply(const raft::entries& committed) {
     return false;
   };
   auto& kv = member_.kv();
-  const auto revision_before = kv.current();
+  const auto revision_before = member_.revision();
   std::vector<mvcc::event> events;
   response_list responses;
   for (const auto& entry : committed) {
@@ -160,6 +172,8 @@ bool shard::apply(const raft::entries& committed) {
     if (!result && result.error().code == mvcc::errc::storage) return failed("apply", result.error().detail);
     invariant(out.events.empty() || (result && out.events.back().kv->mod_revision == kv.current()),
               "only a successful command changes keys, and it does so at the newest revision");
+    if (renewed_.window() == 0) trimmer_.changed(out.events);
+    renewed_.applied(entry.index, *command, out.events);
     if (tracing::is_active())
       for (const auto& each : out.events)
         tracing::note_cause(event_key(each));
@@ -174,16 +188,19 @@ bool shard::apply(const raft::entries& committed) {
   member_.fsm().applied(committed.back().index);
   proposals_.committed();
   // Publish before responding, so that a subscriber has a write's events before the caller's next request.
-  if (kv.current() != revision_before) watches_.publish(events, kv.current());
+  if (member_.revision() != revision_before) watches_.publish(events, member_.revision());
   for (auto& [caller, response] : responses)
     caller.deliver(std::move(response));
+  const bool was_recovering = renewals_.is_recovering();
+  renewals_.update();
+  if (was_recovering && !renewals_.is_recovering()) forwarder_.retry_held();
   membership_.finish_transfers();
   schedule_catch_up();
   return true;
 }
 
 void shard::send(const std::vector<raft::envelope>& messages) {
-  if (!transport_) return;
+  if (!transport_ || renewals_.has_crash_guard()) return;
   // An empty append only reports a commit. It can wait if the next entry will report that too.
   const auto may_wait = [this](const raft::envelope& message) {
     const auto* append = std::get_if<raft::append_request>(&message.body);
@@ -203,6 +220,7 @@ void shard::send(const std::vector<raft::envelope>& messages) {
 
 bool shard::install_snapshot(raft::batch_number durable) {
   if (!snapshots_.install(durable)) return false;
+  renewed_.load();
   watches_.replaced(member_.kv().current());
   trimmer_.mark_flushed();
   compactor_.state_replaced();
@@ -218,13 +236,14 @@ command_result shard::call(const shared<command_request>& request, origin from) 
   if (std::holds_alternative<snapshot_request>(*body)) return trimmer_.trim_now();
   if (const auto* query = std::get_if<hash_query>(body)) return checksum_of(member_, *env_, *query);
 
-  if (from == origin::client && forwarder_.needed()) {
+  if (must_forward(from)) {
     auto promise = self_->make_promise<shared<command_response>>();
     forwarder_.forward(promise, {}, request);
     return promise;
   }
   if (const auto* keepalive = std::get_if<lease_keepalive>(body)) return leases_.keepalive(keepalive->id);
   if (const auto* query = std::get_if<lease_query>(body)) return leases_.query(*query);
+  if (!renewals_.close()) return window_not_closed();
   if (const auto* transfer = std::get_if<leadership_transfer>(body))
     return membership_.transfer_leadership(*transfer, disk_.election_delay());
   if (const auto* change = std::get_if<member_change>(body)) return membership_.change(*change);

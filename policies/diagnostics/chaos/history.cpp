@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/history.hpp"
 #include "policies/api/json.hpp"
+#include "policies/store/interface/lease_renewal.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <unordered_set>
@@ -29,10 +30,21 @@ bool same(const change& a, const change& b) {
   return !a.value || *a.value == *b.value;
 }
 
+bool opens_renewal_window(const change& c) { return c.value && c.key.starts_with(cluster::renewal_window_prefix); }
+
 } // namespace
 
 std::string store_history::told(std::uint64_t who, const change& c) {
   auto& n = upto_[who];
+  const bool is_in_window = n > 0 && opens_renewal_window(all_[n - 1]);
+  if (is_in_window && c.value && c.key.starts_with(cluster::lease_objects_prefix)) {
+    const bool is_reserved = c.at > all_[n - 1].at && (n == all_.size() || c.at < all_[n].at);
+    if (!is_reserved || !same(renewals_.try_emplace(c.at, c).first->second, c))
+      return fmt::format("member {} reused revision {} for {}", who, c.at, c.key);
+    const auto* durable = this->before(c.key, c.at);
+    if (durable && durable->value && cluster::plain_renewal(*durable->value, *c.value)) return {};
+    return fmt::format("revision {} of {} is in a renewal window, but is not a plain renewal", c.at, c.key);
+  }
   if (n < all_.size()) {
     auto& known = all_[n];
     if (!same(known, c))
@@ -44,7 +56,9 @@ std::string store_history::told(std::uint64_t who, const change& c) {
   }
   auto before = all_.empty() ? c.at : all_.back().at;
   if (c.at < before) return fmt::format("member {} reported revision {} after revision {}", who, c.at, before);
-  if (c.at > before + 1)
+  if (!renewals_.empty() && c.at <= renewals_.rbegin()->first)
+    return fmt::format("member {} reused revision {} for {}", who, c.at, c.key);
+  if (c.at > before + 1 && !is_in_window)
     return fmt::format("member {} reported revision {} after revision {}: a gap", who, c.at, before);
   by_key_[c.key].push_back(all_.size());
   all_.push_back(c);
@@ -53,7 +67,8 @@ std::string store_history::told(std::uint64_t who, const change& c) {
 }
 
 std::string store_history::skipped(std::uint64_t who, revision upto) {
-  if (auto last = all_.empty() ? 0 : all_.back().at; last < upto)
+  const auto last = all_.empty() ? 0 : all_.back().at;
+  if (last < upto && (all_.empty() || !opens_renewal_window(all_.back())))
     return fmt::format("member {} has compacted revision {}, but the highest reported revision is {}", who, upto, last);
   auto behind = std::partition_point(all_.begin(), all_.end(), [upto](auto& c) { return c.at <= upto; });
   upto_[who] = std::max(upto_[who], static_cast<std::size_t>(behind - all_.begin()));
@@ -98,6 +113,11 @@ const change* store_history::at(const std::string& key, revision r) const {
   auto at = std::lower_bound(found->second.begin(), found->second.end(), r,
                              [this](std::size_t i, revision x) { return all_[i].at < x; });
   return at == found->second.end() || all_[*at].at != r ? nullptr : &all_[*at];
+}
+
+bool store_history::has_renewal(const std::string& key, revision r) const {
+  const auto found = renewals_.find(r);
+  return found != renewals_.end() && found->second.key == key;
 }
 
 std::string write_ledger::verify(const store_history& h) const {

@@ -22,6 +22,7 @@ struct change {
 };
 
 /// The history of the store as its members tell it. Every member must tell the same one, in order, without a gap.
+/// Lease renewals in a window of the store are kept apart, because a member may omit them.
 class store_history {
 public:
   /// The next change that member `who` tells.
@@ -41,8 +42,10 @@ public:
   [[nodiscard]] const change* before(const std::string& key, revision r) const;
   /// The change of the key at that revision.
   [[nodiscard]] const change* at(const std::string& key, revision r) const;
+  [[nodiscard]] bool has_renewal(const std::string& key, revision r) const;
 
 private:
+  std::map<revision, change> renewals_;
   std::vector<change> all_;
   std::map<std::uint64_t, std::size_t> upto_; ///< how many of `all_` each member has told
   std::map<std::string, std::vector<std::size_t>> by_key_;

@@ -23,7 +23,8 @@ std::string compare_with_store(const informer_contents& informer, const store_hi
     const auto key = api::storage_key(informer.type, object->key());
     const auto* stored = history.before(key, at + 1);
     if (!stored || !stored->value) return describe(fmt::format("it has {}, which does not exist", key));
-    if (stored->at != object->revision())
+    const bool is_renewed = object->revision() > stored->at && history.has_renewal(key, object->revision());
+    if (stored->at != object->revision() && !is_renewed)
       return describe(fmt::format("it has revision {} of {} instead of {}", object->revision(), key, stored->at));
   }
   const auto all = history.below(api::storage_prefix(informer.type), at);

@@ -24,6 +24,22 @@ TEST(store_history, members_that_tell_the_same_in_order_are_right) {
   EXPECT_TRUE(h.below("c").empty());
 }
 
+TEST(store_history, a_renewal_window_allows_gaps_but_no_reuse_and_no_other_holder) {
+  const auto lease = [](revision at, const std::string& holder, const std::string& second) {
+    return put(at, "/registry/leases.coordination.k8s.io/default/a",
+               R"({"spec":{"leaseDurationSeconds":15,"holderIdentity":")" + holder +
+                   R"(","renewTime":"2026-01-01T00:00:)" + second + R"(.000000Z"}})");
+  };
+  store_history h;
+  EXPECT_EQ(h.told(1, lease(2, "a", "10")), "");
+  EXPECT_EQ(h.told(1, put(3, "/troupe/renewals/0", "{}")), "");
+  EXPECT_EQ(h.told(1, lease(5, "a", "11")), "");
+  EXPECT_NE(h.told(1, lease(5, "a", "12")), "");
+  EXPECT_NE(h.told(1, lease(6, "b", "12")), "");
+  EXPECT_NE(h.told(1, {4, "/troupe/renewals/0", nullptr}), "");
+  EXPECT_EQ(h.told(1, {99, "/troupe/renewals/0", nullptr}), "");
+}
+
 TEST(store_history, a_gap_a_repetition_and_another_story_are_noticed) {
   store_history h;
   EXPECT_EQ(h.told(1, put(2, "a", "x")), "");

@@ -1,0 +1,368 @@
+#include "actors/store/member/renewals.hpp"
+#include "actors/store/interface/causes.hpp"
+#include "actors/store/interface/disk_notices.hpp"
+#include "policies/store/interface/lease_renewal.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::store {
+
+namespace {
+
+using policies::cluster::lease_objects_prefix;
+
+constexpr std::size_t window_keys_max = 256;
+constexpr caf::timespan renewal_ack_timeout = std::chrono::milliseconds(250);
+constexpr std::chrono::seconds window_retry_delay{10};
+
+/// A message to another member. It travels as a transaction whose compares have no keys, which releases without
+/// windows reject as invalid. Without a put, it only tests for support.
+struct renewal_header {
+  raft::term_number term{};
+  mvcc::revision window = 0, revision = 0;
+
+  [[nodiscard]] mvcc::txn_request to_request() const {
+    mvcc::txn_request out;
+    for (const auto number : {static_cast<std::int64_t>(term.value), window, revision})
+      out.compares.emplace_back().number = number;
+    return out;
+  }
+  static std::optional<renewal_header> of(const mvcc::txn_request& request) {
+    const auto& fields = request.compares;
+    if (fields.size() != 3 || !fields[0].keys.key.empty()) return std::nullopt;
+    return renewal_header{raft::term_number{static_cast<std::uint64_t>(fields[0].number)}, fields[1].number,
+                          fields[2].number};
+  }
+};
+
+/// Returns the put of a transaction that only replaces one version of one key, or null.
+const mvcc::put_request* conditional_put_of(const mvcc::txn_request& request) {
+  if (request.compares.size() != 1 || request.success.size() != 1) return nullptr;
+  const auto* update = std::get_if<mvcc::put_request>(&request.success.front());
+  if (!update || !update->value || update->lease != 0 || update->prev_kv || update->ignore_value) return nullptr;
+  const auto& condition = request.compares.front();
+  const bool matches = condition.keys.key == update->key && condition.keys.range_end.empty() &&
+                       condition.target == mvcc::compare_target::mod_revision &&
+                       condition.op == mvcc::compare_operator::equal;
+  return matches ? update : nullptr;
+}
+
+/// The compare is always true. It marks the entry as a part of the window.
+mvcc::command put_in_window(const std::string& window_key, const std::string& key, mvcc::bytes value) {
+  mvcc::txn_request out;
+  out.compares.push_back({{window_key, {}}, mvcc::compare_target::version, mvcc::compare_operator::greater, -1, {}});
+  out.success.emplace_back(mvcc::put_request{.key = key, .value = std::move(value)});
+  return out;
+}
+
+mvcc::command skip_revisions_to(mvcc::revision last) { return mvcc::placement_request(mvcc::advance_request{last}); }
+
+mvcc::command end_of_window(const std::string& window_key) {
+  mvcc::txn_request out;
+  out.success.emplace_back(mvcc::delete_range_request{.keys = {window_key, {}}});
+  return out;
+}
+
+/// Any other command ends a window. An older release would not delete the window's key.
+bool can_be_in_window(const mvcc::command& command, const std::string& window_key) {
+  if (const auto* txn = std::get_if<mvcc::txn_request>(&command))
+    return !txn->compares.empty() && txn->compares.front().keys.key == window_key;
+  return std::holds_alternative<mvcc::compact_request>(command) ||
+         std::get_if<mvcc::advance_request>(std::get_if<mvcc::placement_request>(&command)) != nullptr;
+}
+
+} // namespace
+
+renewal_replica::renewal_replica(replica& member, const store_config& config, watch_table& watches)
+    : member_(member), watches_(watches),
+      window_key_(std::string(policies::cluster::renewal_window_prefix) + std::to_string(config.shard)),
+      last_index_at_start_(member.fsm().entries_log().last_index()) {}
+
+void renewal_replica::load() {
+  member_.overlay() = mvcc::overlay();
+  const auto stored = find(window_key_);
+  window_ = stored ? stored->mod_revision : 0;
+  is_complete_ = false;
+}
+
+mvcc::key_value_ptr renewal_replica::find(const std::string& key) const {
+  mvcc::range_progress found;
+  if (const auto ok = member_.overlay().range_step(member_.kv(), {.keys = {key, {}}}, found); !ok)
+    if (ok.error().code == mvcc::errc::storage) member_.fail("read", ok.error().detail);
+  return found.response.kvs.empty() ? nullptr : found.response.kvs.front();
+}
+
+void renewal_replica::applied(raft::log_index index, const mvcc::command& command, std::vector<mvcc::event>& events) {
+  if (!can_be_in_window(command, window_key_)) {
+    if (std::exchange(window_, 0) != 0) member_.overlay() = mvcc::overlay();
+    return;
+  }
+  if (events.empty()) return;
+  const auto& version = *events.front().kv;
+  if (version.key == window_key_) {
+    window_ = version.mod_revision;
+    is_complete_ = index > last_index_at_start_; // Otherwise, an earlier actor may have acknowledged renewals.
+  } else if (member_.overlay().stored(version)) {
+    events.clear();
+  }
+}
+
+bool renewal_replica::receive(const mvcc::txn_request& request, const asker& leader) {
+  const auto header = renewal_header::of(request);
+  if (!header) return false;
+  const auto* update = request.success.empty() ? nullptr : std::get_if<mvcc::put_request>(&request.success.front());
+  const bool is_next = !member_.stopped() && header->term == member_.fsm().term() && window_ != 0 && is_complete_ &&
+                       header->window == window_ && header->revision == member_.revision() + 1;
+  const auto previous = is_next && update && update->value ? find(update->key) : nullptr;
+  if (previous) renew(previous, update->value);
+  if (previous || !update)
+    leader.deliver(share(mvcc::txn_response()));
+  else
+    leader.deliver(make_error(errc::unavailable, "the member is not in the leader's renewal window"));
+  return true;
+}
+
+mvcc::key_value_ptr renewal_replica::renew(const mvcc::key_value_ptr& previous, mvcc::bytes value) {
+  const auto change = member_.overlay().put(member_.kv(), previous, std::move(value));
+  if (tracing::is_active()) tracing::note_cause(event_key(change));
+  watches_.publish(std::span(&change, 1), change.kv->mod_revision);
+  return change.kv;
+}
+
+renewal_leader::verdict renewal_leader::write(const mvcc::txn_request& request, const asker& caller) {
+  update();
+  // A member that cannot hold writes back would have to reject them during a recovery.
+  if (!term_ || config_.forgetful || config_.patience.count() == 0) return verdict::other_write;
+  const auto* change = conditional_put_of(request);
+  const auto previous = change && change->key.starts_with(lease_objects_prefix) ? local_.find(change->key) : nullptr;
+  std::optional<std::chrono::seconds> duration;
+  if (previous && previous->lease == 0 && previous->mod_revision == request.compares.front().number)
+    duration = policies::cluster::plain_renewal(*previous->value, *change->value);
+  if (!duration) {
+    last_write_ = member_.now();
+    if (!request.compares.empty()) expiries_.erase(request.compares.front().keys.key);
+    return verdict::other_write;
+  }
+  const bool is_known = expiries_.contains(change->key);
+  if (is_known || expiries_.size() < window_keys_max)
+    expiries_[change->key] = member_.now() + *duration;
+  else
+    retry_at_ = member_.now() + window_retry_delay;
+  if (phase_ != phase::open || !is_known || member_.revision() >= window_ + reserved_revisions() || !is_healthy()) {
+    close(); // The window's record may lack this key, so it must end even if the log rejects the renewal.
+    return verdict::durable_renewal;
+  }
+  replicate(local_.renew(previous, change->value), caller);
+  return verdict::handled;
+}
+
+/// Waits for all members, not only for a quorum, so that their linearizable reads need nothing but ReadIndex.
+void renewal_leader::replicate(const mvcc::key_value_ptr& version, const asker& caller) {
+  const auto members = raft::members(member_.fsm().members());
+  pending_renewal renewal{caller, version, members.size() - 1};
+  if (renewal.missing_acks == 0) return renewal.respond();
+  const auto revision = version->mod_revision;
+  pending_.emplace(revision, std::move(renewal));
+  auto request = renewal_header{term_, window_, revision}.to_request();
+  request.success.emplace_back(mvcc::put_request{.key = version->key, .value = version->value});
+  const auto shared_request = share(std::move(request));
+  for (const auto id : members) {
+    if (id.value == config_.self) continue;
+    member_.self()
+        ->request(peers_.at(id.value), renewal_ack_timeout, forward_atom::value, shared_request)
+        .then(
+            [this, revision](const shared<mvcc::txn_response>&) {
+              const auto found = pending_.find(revision);
+              if (found != pending_.end() && --found->second.missing_acks == 0)
+                pending_.extract(found).mapped().respond();
+            },
+            [this, revision, id](caf::error& error) {
+              if (phase_ != phase::open || !pending_.contains(revision)) return;
+              spdlog::info("store: renewal_not_acknowledged member={} why=\"{}\"", id.value, text_of(error));
+              retry_at_ = member_.now() + window_retry_delay;
+              close(); // The caller gets its response when the renewal is durable.
+            });
+  }
+}
+
+void renewal_leader::pending_renewal::respond() const {
+  mvcc::txn_response response;
+  response.header_revision = version->mod_revision;
+  response.succeeded = true;
+  response.responses.emplace_back(mvcc::put_response{version, nullptr});
+  caller.deliver(share(std::move(response)));
+}
+
+/// A recovery skips these revisions, which must not push the recent history out.
+mvcc::revision renewal_leader::reserved_revisions() const {
+  constexpr auto most = static_cast<std::uint64_t>(policies::cluster::renewal_window::revisions_max);
+  return static_cast<mvcc::revision>(std::min(most, config_.history_revisions_max / 8));
+}
+
+bool renewal_leader::is_healthy() const {
+  const auto& fsm = member_.fsm();
+  if (fsm.is_transferring() || fsm.members().joint() || fsm.entries_log().members_index() > fsm.commit_index())
+    return false;
+  if (disk_.needs_syncs() || env_.fitness()->is_impaired()) return false;
+  return std::ranges::all_of(fsm.progress_of_members(), [&](const raft::progress_view& peer) {
+    return peer.id == fsm.id() || (peer.alive && peers_.contains(peer.id.value) &&
+                                   !env_.fitness()->is_peer_impaired(policies::cluster::node_of(peer.id.value)));
+  });
+}
+
+/// Returns whether all members are known to support windows.
+bool renewal_leader::probe_members() {
+  const bool is_due = member_.now() >= next_probe_;
+  bool are_capable = true;
+  for (const auto id : raft::members(member_.fsm().members())) {
+    if (id.value == config_.self || capable_peers_.contains(id.value)) continue;
+    are_capable = false;
+    if (!is_due) break;
+    next_probe_ = member_.now() + window_retry_delay;
+    const auto& peer = peers_.at(id.value);
+    member_.self()
+        ->request(peer, renewal_ack_timeout, forward_atom::value, share(renewal_header().to_request()))
+        .then(
+            [this, id, address = peer.address()](const shared<mvcc::txn_response>&) {
+              const auto found = peers_.find(id.value);
+              if (found != peers_.end() && found->second.address() == address) capable_peers_.insert(id.value);
+            },
+            [id](caf::error& error) {
+              spdlog::debug("store: renewals_stay_durable member={} why=\"{}\"", id.value, text_of(error));
+            });
+  }
+  return are_capable;
+}
+
+void renewal_leader::try_open() {
+  constexpr std::chrono::seconds idle_time{2};
+  if (phase_ != phase::closed || member_.now() < retry_at_ || !is_healthy() || !probe_members()) return;
+  if (member_.now() < last_write_ + idle_time || is_fenced()) return;
+  policies::cluster::renewal_window record{reserved_revisions()};
+  for (const auto& [key, expiry] : expiries_)
+    record.keys.push_back(key);
+  const auto& key = local_.window_key();
+  if (!propose({put_in_window(key, key, mvcc::make_bytes(encode_renewal_window(record)))})) return;
+  phase_ = phase::opening;
+  has_opened_ = false;
+  opening_index_ = member_.fsm().entries_log().last_index();
+  const auto unapplied = static_cast<mvcc::revision>(opening_index_.value - member_.kv().applied_index());
+  window_bound_ = member_.revision() + unapplied + record.revisions;
+}
+
+/// Whether the state would reject a window's writes, because Leases are moving to another shard.
+bool renewal_leader::is_fenced() const {
+  const auto leases = mvcc::key_range::prefix(lease_objects_prefix);
+  return std::ranges::any_of(member_.kv().fences(),
+                             [&](const auto& prefix) { return leases.overlaps(mvcc::key_range::prefix(prefix)); });
+}
+
+bool renewal_leader::close() {
+  update();
+  if (phase_ == phase::closed || phase_ == phase::recovering) return phase_ == phase::closed;
+  phase_ = phase::closing;
+  std::vector<mvcc::command> commands;
+  // Each Lease keeps its revision, so its holder's next renewal does not conflict.
+  if (has_opened_)
+    for (const auto& change : member_.overlay().events()) {
+      commands.push_back(skip_revisions_to(change.kv->mod_revision - 1));
+      commands.push_back(put_in_window(local_.window_key(), change.kv->key, change.kv->value));
+    }
+  commands.push_back(end_of_window(local_.window_key()));
+  if (!propose(commands)) return false;
+  phase_ = phase::closed;
+  return true;
+}
+
+void renewal_leader::update() {
+  const auto term = !member_.stopped() && member_.is_leader() ? member_.fsm().term() : raft::term_number();
+  if (std::exchange(term_, term) != term) {
+    fail_pending();
+    expiries_.clear();
+    phase_ = term && !config_.forgetful && may_inherit_window() ? phase::recovering : phase::closed;
+  }
+  if (member_.stopped()) return;
+  if (!pending_.empty() && local_.window() != window_)
+    for (const auto& [revision, renewal] : std::exchange(pending_, {}))
+      renewal.respond();
+  if (phase_ == phase::recovering && member_.kv().applied_term() == term_.value) recover();
+  if (phase_ != phase::opening || member_.kv().applied_index() < opening_index_.value) return;
+  window_ = local_.window();
+  // Entries of a shard move may have been ahead of the window in the log.
+  has_opened_ = window_ != 0 && window_ + reserved_revisions() <= window_bound_ && !is_fenced();
+  phase_ = has_opened_ ? phase::open : phase::closing;
+}
+
+/// Whether a window can be open at the end of the log, which a new leader has not applied yet.
+bool renewal_leader::may_inherit_window() const {
+  if (local_.find(local_.window_key())) return true;
+  const auto& raft_log = member_.fsm().entries_log();
+  for (auto index = raft_log.last_index(); index.value > member_.kv().applied_index(); --index.value) {
+    const auto entries = raft_log.read(index, index + 1, 1);
+    if (!entries || entries->empty()) return true;
+    if (entries->front().kind != raft::entry_kind::command) continue;
+    const auto command = mvcc::decode_command(entries->front().view());
+    if (!command) return true;
+    if (!std::holds_alternative<mvcc::compact_request>(*command))
+      return can_be_in_window(*command, local_.window_key());
+  }
+  return false;
+}
+
+/// Assumes the worst: all reserved revisions were used, and each Lease was renewed a moment ago.
+void renewal_leader::recover() {
+  if (const auto stored = local_.find(local_.window_key())) {
+    const auto record = policies::cluster::decode_renewal_window(*stored->value);
+    std::vector<mvcc::command> commands{skip_revisions_to(stored->mod_revision + record.revisions)};
+    for (const auto& key : record.keys)
+      if (const auto lease = local_.find(key))
+        if (auto value = policies::cluster::renewed_lease(*lease->value, env_.now()))
+          commands.push_back(put_in_window(local_.window_key(), key, mvcc::make_bytes(std::move(*value))));
+    commands.push_back(end_of_window(local_.window_key()));
+    if (!propose(commands)) return;
+    spdlog::info("store: renewals_recovered shard={} leases={}", config_.shard, record.keys.size());
+  }
+  phase_ = phase::closed;
+}
+
+/// Raft appends all of the commands or none.
+bool renewal_leader::propose(const std::vector<mvcc::command>& commands) {
+  std::vector<raft::payload> entries;
+  entries.reserve(commands.size());
+  for (const auto& command : commands)
+    entries.push_back(mvcc::make_bytes(mvcc::encode(command)));
+  if (member_.stopped() || !member_.fsm().propose(entries)) return false;
+  member_.wake();
+  return true;
+}
+
+/// Raft does not know this entry, so the next write replaces it. After a crash, even an older release applies it. With
+/// other members, two different entries of one term and index would break Raft's log matching.
+void renewal_leader::add_crash_guard(raft::entries& written) {
+  if (phase_ == phase::closed || phase_ == phase::recovering || written.empty()) return;
+  if (raft::members(member_.fsm().members()).size() != 1) return;
+  auto guard = written.back();
+  guard_index_ = ++guard.index;
+  guard.kind = raft::entry_kind::command;
+  guard.data = mvcc::make_bytes(mvcc::encode(skip_revisions_to(window_bound_)));
+  written.push_back(std::move(guard));
+}
+
+void renewal_leader::tick() {
+  update();
+  // An expired Lease must leave the window, or a recovery would renew it.
+  const auto expired = std::erase_if(expiries_, [now = member_.now()](const auto& each) { return each.second <= now; });
+  if (expired > 0 || phase_ == phase::closing || (phase_ == phase::open && !is_healthy())) close();
+}
+
+/// The member may have restarted without its renewals, and with another release.
+void renewal_leader::peer_changed(std::uint64_t id) {
+  capable_peers_.erase(id);
+  close();
+}
+
+void renewal_leader::fail_pending() {
+  for (const auto& [revision, renewal] : std::exchange(pending_, {}))
+    renewal.caller.deliver(make_error(errc::may_have_happened, "the leader changed before it responded"));
+}
+
+} // namespace troupe::actors::store

@@ -1,0 +1,37 @@
+#include "policies/store/interface/lease_renewal.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::cluster {
+namespace {
+
+std::string stored_lease(const std::string& second, const std::string& holder = "a", const std::string& label = "x") {
+  return R"({"metadata":{"labels":{"time":")" + label + R"("},"managedFields":[{"time":")" + second +
+         R"("}]},"spec":{"holderIdentity":")" + holder +
+         R"(","leaseDurationSeconds":15,"renewTime":"2026-01-01T00:00:)" + second + R"(.000000Z"}})";
+}
+
+TEST(lease_renewal, is_plain_only_if_nothing_but_the_time_advances) {
+  EXPECT_TRUE(plain_renewal(stored_lease("10"), stored_lease("11")) == std::chrono::seconds(15));
+  EXPECT_FALSE(plain_renewal(stored_lease("10"), stored_lease("09")));
+  EXPECT_FALSE(plain_renewal(stored_lease("10"), stored_lease("11", "b")));
+  EXPECT_FALSE(plain_renewal(stored_lease("10"), stored_lease("11", "a", "y")));
+  EXPECT_FALSE(plain_renewal(stored_lease("10", ""), stored_lease("11", "")));
+  EXPECT_FALSE(plain_renewal("ciphertext", "ciphertext"));
+}
+
+TEST(lease_renewal, recovery_changes_a_held_lease_even_if_the_clock_is_behind) {
+  EXPECT_TRUE(plain_renewal(stored_lease("10"), renewed_lease(stored_lease("10"), api::time_point()).value_or("")));
+  EXPECT_FALSE(renewed_lease(stored_lease("10", ""), api::time_point()));
+}
+
+TEST(lease_renewal, a_malformed_window_reserves_the_most_revisions) {
+  const renewal_window window{7, {"a", "b", "c"}};
+  const auto stored = encode_renewal_window(window);
+  EXPECT_EQ(decode_renewal_window(stored).revisions, 7);
+  EXPECT_TRUE(decode_renewal_window(stored).keys == window.keys);
+  for (std::size_t size = 0; size < stored.size(); ++size)
+    EXPECT_EQ(decode_renewal_window(stored.substr(0, size)).revisions, renewal_window::revisions_max);
+}
+
+} // namespace
+} // namespace troupe::policies::cluster
