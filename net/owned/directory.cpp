@@ -158,7 +158,13 @@ error_or<> directory::remove_self() const {
 }
 
 error_or<> make_directories(const std::string& path, unsigned mode) {
-  for (std::size_t at = 1; at <= path.size(); ++at) {
+  // mkdir locks the parent even if the directory exists, so existing ancestors are skipped.
+  auto existing = path.size();
+  while (existing > 0 && ::access(path.substr(0, existing).c_str(), F_OK) != 0) {
+    const auto slash = path.rfind('/', existing - 1);
+    existing = slash == path.npos ? 0 : slash;
+  }
+  for (auto at = existing + 1; at <= path.size(); ++at) {
     if (at < path.size() && path[at] != '/') continue;
     const auto part = path.substr(0, at);
     if (::mkdir(part.c_str(), mode) != 0) {

@@ -1,5 +1,6 @@
 #include "policies/runtime/pull_error.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/runtime/crun.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
@@ -27,7 +28,7 @@ std::string runtime_error_message(std::string_view json_log, std::string_view ou
     const auto level = api::string_at(entry, {"level"});
     if (level == "error" || level == "fatal") last_error = text::trim(api::string_at(entry, {"msg"}));
   }
-  return last_error.empty() ? program_message(output) : last_error;
+  return normalize_command_error(last_error.empty() ? program_message(output) : last_error);
 }
 
 std::string pull_error(const reference& image, pull_step at, bool missing, std::string_view why) {

@@ -202,7 +202,7 @@ def test_runtime_classes(k):
     k.apply(runtime_class("light", "crun"), runtime_class("odd", "reboot"))
     try:
         k.apply(pod("light", "echo light; exec serve", spec={"runtimeClassName": "light"}), pod("odd", spec={"runtimeClassName": "odd"}))
-        if os.path.exists("/sys/fs/cgroup/unified"):  # Where crun refuses to work, it says so itself.
+        if os.path.exists("/sys/fs/cgroup/unified/cgroup.controllers"):  # Where crun refuses to work, it says so itself.
             wait_for("crun's words", lambda: "cgroups in hybrid mode not supported" in k.run("get", "events"))
         else:
             k.ready("light")

@@ -6,6 +6,7 @@
 #include "actors/cluster/process/machine.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/runtime/cri/cri.hpp"
+#include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/program_settings.hpp"
 #include "net/certificates/certificate.hpp"
@@ -64,6 +65,10 @@ rules::findings examine_programs(std::optional<int> node_pid) {
   const auto plugins = net::process::program_sources::of_this_process().cni_plugins(net::cni::usual_places);
   add("portmap", net::cni::find_plugin(plugins, "portmap"));
   auto out = rules::check_programs(net::process::bundle_root(), programs);
+  const auto fallback = actors::runtime::runc_fallback_reason();
+  out.push_back({"programs", rules::verdict::passed,
+                 fallback.empty() ? "The embedded runtime uses crun by default"
+                                  : fmt::format("The embedded runtime uses runc, because {}", fallback)});
   if (const auto other = node_pid ? other_binary_of_node(*node_pid) : ""; !other.empty())
     out = {{"programs", rules::verdict::passed,
             fmt::format("The node runs {}; run that binary's doctor to list its programs", other)}};

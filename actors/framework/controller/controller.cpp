@@ -79,15 +79,18 @@ void controller_state::add_keys(const api::group_resource& type, const informer:
   const auto* pod_owner =
       type.resource == "pods" && c.before && !what.creates_pods_once ? c.before->controller_owner() : nullptr;
   const auto cause = informer::cause_of(c);
+  const bool is_starting = type.group.empty() && type.resource == "pods" && type != what.key_type() && c.before &&
+                           c.after && controllers::is_start_step(*c.before, *c.after);
   try {
     what.keys(type, c, view, [&](const api::object_key& key) {
       if (const auto owner = pod_owner ? view.of(what.key_type()).find(key) : nullptr;
           owner && owner->uid() == api::string_at(*pod_owner, {"uid"}))
         loops.pod_changed(*owner, *c.before, c.after.pointer().get(), seen[type], env->now());
       if (!c.after && type == what.key_type() && key == c.before->key()) queue.cancel_delay(key);
-      queue.add(key);
+      const auto now = self->clock().now();
+      queue.add_after(key, now, is_starting ? bursts.record_step(key, now) : policies::queueing::duration{});
       causes.add(key, cause);
-      added.try_emplace(key, self->clock().now());
+      added.try_emplace(key, now);
       meter->adds->fetch_add(1, std::memory_order_relaxed);
     });
   } catch (const std::exception& e) {

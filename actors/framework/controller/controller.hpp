@@ -13,6 +13,7 @@
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/framework/controller/start_bursts.hpp"
 #include "policies/framework/controller/unconfirmed_pods.hpp"
 #include "policies/framework/queueing/work_queue.hpp"
 #include <functional>
@@ -206,6 +207,7 @@ struct controller_state {
   std::optional<policies::queueing::instant> armed; ///< when the queue's timer fires
   bool pumping = false;                             ///< keys are being taken from the queue
   bool continuing = false;                          ///< a message to go on with the queue is under way
+  controllers::start_bursts bursts;
 };
 
 /// `controller(self, binding, environment, directory, config)`: level-driven; works off a deduplicating queue of keys,

@@ -106,7 +106,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     const auto part = net::nftables::part_of(*job.what, family);
     for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
       if (script.empty()) continue;
-      if (auto done = client->run(script); !done)
+      if (auto done = job.replace ? client->run(script) : client->update(script); !done)
         return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
   }

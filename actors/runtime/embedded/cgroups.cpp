@@ -70,6 +70,7 @@ cgroups::cgroups(std::string mount) : mount_(std::move(mount)) {
   for (auto& name : files::names(mount_)) {
     struct stat s {};
     auto path = mount_ + "/" + name;
+    if (name == "unified" && !files::exists(path + "/cgroup.controllers")) continue; // An unused mount point
     // "cpu" and "cpuacct" are often links to "cpu,cpuacct".
     if (::lstat(path.c_str(), &s) == 0 && S_ISDIR(s.st_mode)) hierarchies_.push_back(path);
   }
@@ -142,6 +143,7 @@ error_or<> cgroups::make(const std::string& path, const oci::resources& limits) 
       // runc walks this path as the root user of a pod's user namespace, and the node's umask would keep it out.
       (void)net::owned::directory(directory).set_mode(0755);
     }
+    if (version_ == oci::cgroup_version::v2) break; // All controllers share one hierarchy.
   }
   for (auto& w : oci::limit_writes(version_, supported(limits)))
     if (auto done = files::put(file(w.controller, path, w.file), w.value); !done) return done;

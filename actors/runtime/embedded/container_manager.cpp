@@ -10,6 +10,7 @@
 #include "net/process/user_namespace.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/runtime/cdi.hpp"
+#include "policies/runtime/crun.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
 #include "policies/runtime/mounts.hpp"
 #include "policies/runtime/pull_error.hpp"
@@ -31,6 +32,7 @@
 #include <sstream>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 
 namespace troupe::actors::runtime {
@@ -197,7 +199,34 @@ error_or<api::json::object> seccomp_file(const std::string& path) {
   return std::move(profile.as_object());
 }
 
+std::vector<std::string> restrictions_of_mount(const std::string& path) {
+  struct statvfs found{};
+  std::vector<std::string> out;
+  if (::statvfs(path.c_str(), &found) != 0) return out; // The OCI runtime reports a missing source.
+  for (const auto& [flag, option] :
+       {std::pair{ST_RDONLY, "ro"}, {ST_NOSUID, "nosuid"}, {ST_NODEV, "nodev"}, {ST_NOEXEC, "noexec"}})
+    if ((found.f_flag & flag) != 0) out.emplace_back(option);
+  return out;
+}
+
+/// crun 1.8 does not say which file it cannot execute.
+std::string with_command_name(const std::string& message, const std::string& bundle) {
+  const auto spec = api::parse_or_null(files::read(bundle + "/config.json").value_or(""));
+  const auto command = api::strings_at(spec, {"process", "args"});
+  if (command.empty()) return message;
+  return text::replace_all(message, "open executable", fmt::format("exec: \"{}\"", command.front()));
+}
+
 } // namespace
+
+std::string_view runc_fallback_reason() {
+  if (files::exists("/sys/fs/cgroup/unified/cgroup.controllers") && !files::exists("/sys/fs/cgroup/cgroup.controllers"))
+    return "the host mounts both cgroup v1 and v2";
+  if (net::process::in_user_namespace()) return "the node runs in a user namespace";
+  if (net::process::find_program("crun").empty()) return "crun is not installed";
+  static const bool is_supported = oci::is_supported_crun(net::process::run({.argv = {"crun", "--version"}}).out);
+  return is_supported ? "" : "crun does not report version 1.8 or later";
+}
 
 oci::machine_limits machine_limits() {
   oci::machine_limits out;
@@ -219,7 +248,7 @@ container_manager::container_manager(const embedded_config& config, const enviro
 
 error_or<std::string> container_manager::installed_program(const std::string& handler) const {
   const auto program = oci::program_of_handler(handler, config_.handlers);
-  if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
+  if (program.empty() || (program != oci::runc_program && net::process::find_program(program).empty()))
     return failure(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
                                program.empty() ? "known" : "installed"));
   return std::string(program);
@@ -365,7 +394,7 @@ std::string program_of(const layout& where, const std::string& container) {
   auto saved = files::read(where.program_file(container)).value_or("");
   // A container keeps its custom runtime after the handler is removed from the configuration.
   const bool valid = saved.starts_with('/') || std::ranges::count(oci::runtime_programs, saved) > 0;
-  return valid ? saved : std::string(oci::default_program);
+  return valid ? saved : std::string(oci::runc_program);
 }
 
 error_or<container_record> container_manager::create(const sandbox_record& s, container_record c) {
@@ -373,8 +402,11 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
   if (!image) return failure(fmt::format("image \"{}\": not found", ref));
-  const auto program = installed_program(s.status.config.handler);
+  const auto& pod = s.status.config;
+  auto program = installed_program(pod.handler);
   if (!program) return tl::unexpected(program.error());
+  if (pod.handler.empty() && !oci::shares_null_device(pod, config) && runc_fallback_reason().empty())
+    *program = oci::crun_program;
   auto directory = where_.container(c.status.id);
   c.status.created_us = now_us();
   c.status.image_id = image->id;
@@ -402,10 +434,13 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
       return failure("the container would violate its security context", valid.error());
     if (!config.secure.privileged)
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
+    if (oci::is_crun(*program))
+      oci::adapt_to_crun(*spec, files::read_in_root(directory + "/rootfs", "/etc/passwd", account_file_limit),
+                         restrictions_of_mount);
     // A variable from a Secret can have any bytes.
     const auto document = text::valid_utf8(api::json::serialize(*spec));
     if (auto done = files::write(directory + "/config.json", document); !done) return done;
-    if (*program != oci::default_program)
+    if (*program != oci::runc_program)
       if (auto done = files::write(where_.program_file(c.status.id), *program); !done) return done;
     const host_logs logs(where_.data);
     if (auto done = logs.prepare(config.log_path); !done) return done;
@@ -445,7 +480,7 @@ error_or<container_record> container_manager::start(const container_record& c) {
                            .tty = status.config.tty,
                            .in = status.config.in,
                            .in_once = status.config.in_once});
-  if (!pid) return fail("failed to create task: " + pid.error().message());
+  if (!pid) return fail("failed to create task: " + with_command_name(pid.error().message(), bundle));
   if (auto done = check_device_mounts(program, *pid, status.config); !done)
     return fail("failed to create task: " + done.error().message());
   if (auto done = release_nested_volumes(bundle); !done) return fail(done.error().message());
@@ -466,13 +501,19 @@ error_or<> container_manager::execute(const container_record& c) const {
   const auto program = program_of(where_, id), root = where_.state_of(program);
   const auto fifo = id + "/exec.fifo", fifo_path = root + "/" + fifo;
   const auto executed = [&]() -> error_or<> {
-    if (wait_for_exec(c.status.pid, c.start_ticks)) return {};
+    if (wait_for_exec(c.status.pid, c.start_ticks, program == oci::crun_program)) return {};
     return failure("timed out waiting for the OCI runtime to execute the command");
   };
-  // Without hooks, which only CDI devices add, `runc start` just reads and removes the FIFO. The reader is a separate
-  // process, because the container would fail with EPIPE if this one died after opening it.
-  if (program == oci::default_program && c.status.config.cdi_devices.empty() && is_runc_init(c.status.pid) &&
-      files::exists(fifo_path))
+  // Without hooks, which only CDI devices add, the `start` command just uses and removes the FIFO.
+  const bool needs_only_fifo = c.status.config.cdi_devices.empty() && files::exists(fifo_path);
+  if (program == oci::crun_program && needs_only_fifo) {
+    // With O_RDWR, the write cannot raise SIGPIPE if the container was killed.
+    const net::process::fd writer(::open(fifo_path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
+    if (!writer || ::write(writer.number(), "", 1) != 1) return files::errno_failure("write " + fifo_path);
+    return executed().and_then([&] { return net::owned::directory(root).remove(fifo); });
+  }
+  // runc needs a reader. It is a separate process, because the container would fail with EPIPE if this one died.
+  if (program == oci::runc_program && needs_only_fifo && is_runc_init(c.status.pid))
     if (const auto reader = net::process::start({.argv = {"cat", fifo_path}, .new_session = true})) {
       const auto done = executed();
       net::owned::signal_child(*reader, SIGKILL); // It would wait forever for a container that was killed.
@@ -515,7 +556,7 @@ container_record container_manager::collect(const container_record& c) {
   return out;
 }
 
-/// Gives back what only a running container needs: runc's state, the group, the mount.
+/// Gives back what only a running container needs: the runtime's state, the group, the mount.
 void container_manager::release(const container_record& c) {
   auto& id = c.status.id;
   cgroups_.kill_processes(own(c.cgroup), kill_timeout);

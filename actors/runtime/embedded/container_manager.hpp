@@ -50,6 +50,8 @@ private:
   policies::oci::machine_limits limits_;
 };
 
+/// Why this host uses runc for pods without a RuntimeClass; empty if it uses crun.
+[[nodiscard]] std::string_view runc_fallback_reason();
 /// The OCI runtime that runs this container.
 [[nodiscard]] std::string program_of(const layout& where, const std::string& container);
 /// What this process may give to containers: its capability bounds and lowest OOM score.

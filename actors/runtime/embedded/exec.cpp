@@ -6,6 +6,7 @@
 #include "actors/runtime/sessions.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/runtime/crun.hpp"
 #include "policies/runtime/pull_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -44,6 +45,25 @@ std::string exec_start_error(std::string_view log, std::string_view output) {
   return "OCI runtime exec failed: " + policies::oci::runtime_error_message(log, output);
 }
 
+bool make_pipe(fd& read_end, fd& write_end) {
+  int p[2];
+  if (::pipe2(p, O_CLOEXEC) != 0) return false;
+  read_end.reset(p[0]);
+  write_end.reset(p[1]);
+  return true;
+}
+
+error_or<net::process::child> start_exec_runtime(net::process::launch launch) {
+  launch.mask = container_mask;
+  // crun makes the command's user the owner of its streams, so an unused input must not be the host's /dev/null.
+  fd empty_input;
+  if (launch.terminal.empty() && std::ranges::none_of(launch.files, [](auto& file) { return file.target == 0; })) {
+    if (fd unused; !make_pipe(empty_input, unused)) return files::errno_failure("pipe");
+    launch.files.push_back({empty_input.number(), 0});
+  }
+  return net::process::start(launch);
+}
+
 /// One command that is collected to its end.
 class exec_call : public std::enable_shared_from_this<exec_call> {
 public:
@@ -59,7 +79,7 @@ public:
     fd out_write(o[1]), err_write(e[1]);
     out_.assign(o[0]);
     err_.assign(e[0]);
-    auto started = net::process::start({.argv = argv, .files = {{o[1], 1}, {e[1], 2}}, .mask = container_mask});
+    auto started = start_exec_runtime({.argv = argv, .files = {{o[1], 1}, {e[1], 2}}});
     if (!started) return fail(started.error().message());
     child_ = std::move(*started);
     handle_.assign(child_.handle.release());
@@ -128,9 +148,11 @@ private:
     // The runtime writes the PID after it has started the command, which would survive the runtime's death.
     if (pid == 0 && --pid_polls_left_ > 0) return expire_after(std::chrono::milliseconds(10));
     if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) {
+      const int found = ::getpgid(pid); // Under crun 1.8, the command does not lead its process group.
+      const int group = found > 0 ? found : pid;
       command->signal(SIGKILL);
       // The children of a hook would otherwise continue, and interfere with the next hook.
-      net::owned::process::for_each([&] { return members_of_group(pid); }, [](auto& each) { each.signal(SIGKILL); });
+      net::owned::process::for_each([&] { return members_of_group(group); }, [](auto& each) { each.signal(SIGKILL); });
     }
     net::owned::signal_child(child_, SIGKILL);
   }
@@ -188,19 +210,11 @@ fd open_terminal(std::string& name) {
   return master;
 }
 
-bool make_pipe(fd& read_end, fd& write_end) {
-  int p[2];
-  if (::pipe2(p, O_CLOEXEC) != 0) return false;
-  read_end.reset(p[0]);
-  write_end.reset(p[1]);
-  return true;
-}
-
 std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const session_request& r, weak_handle<> s) {
   auto& what = r.what;
   auto process = process_file(where, r.container, what.command, what.tty);
   if (!process) return fail(s, exec_failure, process.error().message());
-  net::process::launch launch{.argv = exec_arguments(where, r.container, *process, what.tty), .mask = container_mask};
+  net::process::launch launch{.argv = exec_arguments(where, r.container, *process, what.tty)};
   stream_ends ends;
   fd in, out, err; // The child's sides; closed here when it has them.
   if (what.tty) {
@@ -215,7 +229,7 @@ std::shared_ptr<pump> open_exec(const layout& where, io_thread& io, const sessio
     launch.files.push_back({out.number(), 1});
     launch.files.push_back({err.number(), 2});
   }
-  auto started = net::process::start(launch);
+  auto started = start_exec_runtime(std::move(launch));
   if (!started) return fail(s, exec_failure, started.error().message());
   ends.child = std::move(*started);
   ends.started_file = *process + ".pid";
@@ -274,7 +288,14 @@ error_or<std::string> process_file(const layout& where, const std::string& conta
 text::command_line exec_arguments(const layout& where, const std::string& container, const std::string& process,
                                   bool tty) {
   auto program = program_of(where, container);
-  text::command_line out{program, "--root", where.state_of(program)};
+  text::command_line out{program};
+  // crun ignores the OOM score in the process description, so the command would inherit the node's protection.
+  if (policies::oci::is_crun(program)) {
+    const auto score = api::int_at(api::parse_stored(files::read(process).value_or("")), {"oomScoreAdj"});
+    out = {"sh", "-c", R"(echo "$0" >/proc/self/oom_score_adj && exec "$@")",
+           text::command_line::value(std::to_string(score)), net::process::find_program(program)};
+  }
+  out.add({"--root", where.state_of(program)});
   out.add({text::command_line::option("--log=", exec_log_of(process)), "--log-format=json"});
   out.add({"exec", "--process", process, "--pid-file", process + ".pid"});
   if (tty) out.add({"--tty"});

@@ -148,14 +148,15 @@ void machine::resume_container(const container_record& c) {
   auto& id = c.status.id;
   const auto program = program_of(where_, id), root = where_.state_of(program), state = root + "/" + id;
   if (!is_json_file(where_.container(id) + "/config.json") || !files::exists(state) ||
-      (program == oci::default_program && !is_json_file(state + "/state.json"))) {
+      (program == oci::runc_program && !is_json_file(state + "/state.json")) ||
+      (program == oci::crun_program && (!is_json_file(state + "/status") || !is_json_file(state + "/config.json")))) {
     // Exec and exec probes need these files. The restart policy of the pod decides what follows.
     spdlog::warn("runtime: container_state_damaged id={}", id);
     if (const auto process = running_process(c.status.pid, c.start_ticks)) kill_and_wait(*process);
     (void)signal(c, SIGKILL); // A shared PID namespace can hold more of its processes.
   } else if (files::exists(state + "/exec.fifo")) {
     // The container was saved as running, but its start was interrupted.
-    const bool runs = program == oci::default_program && has_executed(c.status.pid);
+    const bool runs = (program == oci::runc_program || program == oci::crun_program) && has_executed(c.status.pid);
     if (const auto done = runs ? owned::directory(state).remove("exec.fifo") : containers_.execute(c); !done)
       spdlog::warn("runtime: container_not_resumed id={} error=\"{}\"", id, done.error());
   }

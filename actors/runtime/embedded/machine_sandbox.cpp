@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/pause.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/interface/host_logs.hpp"
 #include "net/netlink/namespace.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
@@ -119,7 +120,7 @@ error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
     if (!config.host_network && !config_.external_network) s.pod_cidr = network_.bridge().cidr();
     if (auto done = save(s); !done) return done;
     if (!config.log_directory.empty())
-      if (auto done = files::make_directories(config.log_directory, log_mode); !done) return done;
+      if (auto done = host_logs(where_.data).prepare_pod(config.log_directory); !done) return done;
     if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return done;
     netlink::namespace_request spaces{.hostname = config.hostname, .sysctls = config.sysctls};
     if (!config.host_network) spaces.net = where_.network_namespace(s.status.id);

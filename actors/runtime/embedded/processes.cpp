@@ -100,11 +100,13 @@ bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number) {
   return process && process->signal(number);
 }
 
-bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks) {
+bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks, bool is_crun) {
+  // The process of another runtime may never call exec.
+  const auto is_init = [&] { return is_crun ? !has_executed(pid) : is_runc_init(pid); };
   const auto process = running_process(pid, ticks);
   // The intervals add up to 30 seconds.
   for (int interval_ms = 1; interval_ms < 245; ++interval_ms)
-    if (!process || !is_runc_init(pid) || process->wait(std::chrono::milliseconds(interval_ms))) return true;
+    if (!process || !is_init() || process->wait(std::chrono::milliseconds(interval_ms))) return true;
   return false;
 }
 

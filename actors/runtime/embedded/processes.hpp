@@ -19,9 +19,9 @@ bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number);
 /// False if the process has not called exec since it was forked.
 [[nodiscard]] bool has_executed(std::uint32_t pid);
 [[nodiscard]] bool is_runc_init(std::uint32_t pid);
-/// Waits until runc's init process has executed the container's command or has exited. `runc start` returns earlier,
+/// Waits until the init process has executed the container's command or has exited. `runc start` returns earlier,
 /// and a signal in between would reach Go's handlers, which exit with code 2. Returns false after a timeout.
-[[nodiscard]] bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks);
+[[nodiscard]] bool wait_for_exec(std::uint32_t pid, std::uint64_t ticks, bool is_crun);
 /// Sends SIGKILL and waits up to `kill_timeout`, because a process keeps its cgroup and its files until it has exited.
 void kill_and_wait(const net::owned::process& process);
 

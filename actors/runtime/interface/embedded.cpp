@@ -19,7 +19,7 @@ std::vector<policies::oci::runtime_handler> handlers_of_machine(const embedded_c
   const bool users = can_map_users(config.data_dir + "/layers", config.run_dir + "/users");
   const bool read_only = knows_recursive_attributes();
   std::vector<policies::oci::runtime_handler> out{{"", read_only, users}};
-  if (const std::string name(policies::oci::default_program); !config.handlers.contains(name))
+  if (const std::string name(policies::oci::runc_program); !config.handlers.contains(name))
     out.push_back({name, read_only, users});
   for (const auto& [name, path] : config.handlers)
     out.push_back({name}); // The features of these runtimes are unknown.

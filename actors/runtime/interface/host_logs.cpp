@@ -47,6 +47,11 @@ void host_logs::move_to_host(const std::string& pod) const {
   }
 }
 
+error_or<> host_logs::prepare_pod(const std::string& directory) const {
+  if (const fs::path pod = directory; pod.parent_path() == own_) move_to_host(pod.filename());
+  return files::make_directories(directory, log_mode);
+}
+
 error_or<> host_logs::prepare(const std::string& log_path) const {
   const auto container = fs::path(log_path).parent_path();
   if (container.empty()) return {};

@@ -19,6 +19,8 @@ class host_logs {
 public:
   explicit host_logs(const std::string& data_dir, std::string host = "/var/log");
 
+  /// Creates a pod's directory. Call it only in the lane of its sandbox.
+  [[nodiscard]] error_or<> prepare_pod(const std::string& directory) const;
   /// Creates the directories for a container's log file. Call it only in the lane of the container's sandbox.
   [[nodiscard]] error_or<> prepare(const std::string& log_path) const;
   /// Adds and removes the link of a container. A container runs without it if it cannot be created.

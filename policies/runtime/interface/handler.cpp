@@ -25,7 +25,7 @@ error_or<custom_handlers> parse_custom_handlers(std::string_view list) {
 
 std::string_view program_of_handler(std::string_view handler, const custom_handlers& custom) {
   if (const auto added = custom.find(handler); added != custom.end()) return added->second;
-  if (handler.empty()) return default_program;
+  if (handler.empty()) return runc_program;
   if (handler == "gvisor") return "runsc";
   // The NVIDIA Container Toolkit installs this wrapper of runc. Its absolute path makes it a custom runtime.
   if (handler == "nvidia") return "/usr/bin/nvidia-container-runtime";

@@ -75,6 +75,7 @@ def isolate(node, nameserver):
     # Both nodes must use the same runc, and Troupe does not search the PATH.
     if (runc := stock.program("runc")) != "/usr/local/sbin/runc":
         node.shell(f"mount -t tmpfs tmpfs /usr/local/sbin; ln -s {runc} /usr/local/sbin")
+    node.shell("! command -v crun || mount --bind /bin/false $(command -v crun)")  # Troupe would prefer crun.
     node.shell(f"mkdir {HOST_PATHS} {node.host.folder}/paths; mount --bind {node.host.folder}/paths {HOST_PATHS}")
 
 

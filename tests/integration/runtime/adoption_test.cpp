@@ -1,3 +1,4 @@
+#include "actors/runtime/embedded/container_manager.hpp"
 #include "machine_fixture.hpp"
 #include <fmt/format.h>
 #include <signal.h>
@@ -88,9 +89,10 @@ TEST_F(adoption_test, a_start_that_was_interrupted_after_the_exec_is_completed) 
   auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
   auto id = start(s->id, container("a", {"sleep", "1000"}));
   shut_down();
-  shell(fmt::format("mkfifo {}/runc/{}/exec.fifo", config.run_dir, id));
+  const auto program = program_of(layout(config), id), root = layout(config).state_of(program);
+  shell(fmt::format("mkfifo {}/{}/exec.fifo", root, id));
   spawn();
-  EXPECT_NE(shell(fmt::format("runc --root {}/runc state {}", config.run_dir, id)).find("running"), std::string::npos);
+  EXPECT_NE(shell(fmt::format("{} --root {} state {}", program, root, id)).find("running"), std::string::npos);
 }
 
 /// What is on disk until a sandbox is complete says neither of its network nor that it is ready.

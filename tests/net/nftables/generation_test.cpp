@@ -1,4 +1,5 @@
 #include "net/nftables/client.hpp"
+#include "net/process/process.hpp"
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <thread>
@@ -17,6 +18,14 @@ TEST(generation, changes_with_the_rules_and_only_then) {
     EXPECT_EQ(generation(), one);
     ASSERT_TRUE(c.run("flush ruleset"));
     EXPECT_NE(generation(), one);
+
+    const auto flushed = generation();
+    ASSERT_TRUE(c.update("add table ip t"));
+    ASSERT_TRUE(c.update("add chain ip t a"));
+    EXPECT_EQ(generation(), flushed);
+    ASSERT_TRUE(process::run({.argv = {"nft", "add table ip foreign"}}).ok());
+    ASSERT_TRUE(c.update("add chain ip t b"));
+    EXPECT_NE(generation(), flushed);
   }).join();
 }
 

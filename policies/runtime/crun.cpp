@@ -1,0 +1,69 @@
+#include "policies/runtime/crun.hpp"
+#include "policies/runtime/mounts.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+
+namespace troupe::policies::oci {
+
+namespace {
+
+/// crun 1.8 leaves HOME unset for a user without an account.
+bool needs_default_home(const api::json::object& spec, std::string_view passwd) {
+  const auto uid = std::to_string(api::int_at(spec, {"process", "user", "uid"}));
+  for (const auto line : text::split(passwd, '\n'))
+    if (const auto fields = text::split(line, ':'); fields.size() > 2 && fields[2] == uid) return false;
+  for (const auto& mount : api::list_at(spec, {"mounts"}))
+    if (is_at_or_above(std::string(api::string_at(mount, {"destination"})), "/etc/passwd")) return false;
+  return std::ranges::none_of(api::strings_at(spec.at("process"), {"env"}),
+                              [](const auto& variable) { return variable.starts_with("HOME="); });
+}
+
+} // namespace
+
+bool is_crun(std::string_view program) { return program == "crun" || program.ends_with("/crun"); }
+
+bool is_supported_crun(std::string_view version_output) {
+  constexpr std::string_view prefix = "crun version ";
+  if (!version_output.starts_with(prefix)) return false;
+  auto rest = version_output.substr(prefix.size());
+  const int major_version = text::leading_number<int>(text::take_until(rest, '.'));
+  return std::pair(major_version, text::leading_number<int>(rest)) >= std::pair(1, 8);
+}
+
+bool shares_null_device(const sandbox_config& pod, const container_config& container) {
+  return pod.first_user != 0 || std::ranges::any_of(container.mounts, [](const mount_point& mount) {
+           const auto source = (std::filesystem::path(mount.host_path) / "").lexically_normal();
+           return source == "/dev/" || source == "/dev/null/";
+         });
+}
+
+void adapt_to_crun(api::json::object& spec, std::string_view passwd, const mount_restrictions& restrictions_of) {
+  if (needs_default_home(spec, passwd)) spec.at("process").at("env").as_array().emplace_back("HOME=/");
+  // crun remounts writable bind mounts too, which clears the flags that they inherit from their source.
+  for (auto& mount : spec.at("mounts").as_array()) {
+    const auto options = api::strings_at(mount, {"options"});
+    const auto has = [&](std::string_view option) { return std::ranges::count(options, option) > 0; };
+    if ((!has("bind") && !has("rbind")) || has("ro")) continue;
+    for (const auto& option : restrictions_of(std::string(api::string_at(mount, {"source"}))))
+      if (!has(option)) mount.at("options").as_array().emplace_back(option);
+  }
+}
+
+std::string normalize_command_error(std::string_view message) {
+  if (message.starts_with("open executable: ")) return text::lower(message);
+  const auto first = message.find('`'), last = message.rfind('`');
+  if (first == last) return std::string(message);
+  const auto before = message.substr(0, first), command = message.substr(first + 1, last - first - 1),
+             after = message.substr(last + 1);
+  if (before == "executable file " && after.starts_with(" not found"))
+    return command.find('/') == command.npos
+               ? fmt::format("exec: \"{}\": executable file not found in $PATH", command)
+               : fmt::format("exec: \"{0}\": stat {0}: no such file or directory", command);
+  if (before == "the path " && (after.starts_with(" exists but") || after.starts_with(" is not a regular file")))
+    return fmt::format("exec: \"{}\": permission denied", command);
+  return std::string(message);
+}
+
+} // namespace troupe::policies::oci

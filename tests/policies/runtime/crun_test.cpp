@@ -1,0 +1,52 @@
+#include "policies/runtime/crun.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::oci {
+namespace {
+
+TEST(crun, needs_version_1_8) {
+  for (const auto* output : {"crun version 1.8.1\ncommit: f8", "crun version 1.21\n", "crun version 2.0"})
+    EXPECT_TRUE(is_supported_crun(output)) << output;
+  for (const auto* output : {"", "crun version 0.17", "crun version 1.7.2", "crun version UNKNOWN", "runc version 1.9"})
+    EXPECT_FALSE(is_supported_crun(output)) << output;
+}
+
+TEST(crun, must_not_reach_the_null_device_of_the_host) {
+  sandbox_config pod;
+  container_config container;
+  container.mounts.emplace_back().host_path = "/dev/kvm";
+  EXPECT_FALSE(shares_null_device(pod, container));
+  container.mounts.emplace_back().host_path = "/dev/";
+  EXPECT_TRUE(shares_null_device(pod, container));
+  pod.first_user = 65536;
+  EXPECT_TRUE(shares_null_device(pod, {}));
+}
+
+TEST(crun, gets_the_home_and_the_mount_flags_that_runc_implies) {
+  auto spec = api::parse_or_empty(R"({"process":{"user":{"uid":7},"env":[]},"mounts":[
+    {"destination":"/a","source":"/v","options":["rbind","rw"]},{"destination":"/b","options":[]}]})");
+  const auto restrictions = [](const std::string&) { return std::vector<std::string>{"nodev"}; };
+  const auto environment = [&] { return api::json::serialize(spec.at("process").at("env")); };
+  adapt_to_crun(spec, "app:x:7:7::/home/app:/bin/sh\n", restrictions);
+  EXPECT_EQ(environment(), "[]");
+  adapt_to_crun(spec, "root:x:0:7::/root:/bin/sh\n", restrictions);
+  adapt_to_crun(spec, "", restrictions);
+  EXPECT_EQ(environment(), R"(["HOME=/"])");
+  const auto& mounts = spec.at("mounts").as_array();
+  EXPECT_EQ(api::json::serialize(mounts[0].at("options")), R"(["rbind","rw","nodev"])");
+  EXPECT_EQ(api::json::serialize(mounts[1].at("options")), "[]");
+}
+
+TEST(crun, errors_about_the_command_read_like_those_of_runc) {
+  EXPECT_EQ(normalize_command_error("executable file `a` not found in $PATH: No such file or directory"),
+            "exec: \"a\": executable file not found in $PATH");
+  EXPECT_EQ(normalize_command_error("executable file `/a` not found: No such file or directory"),
+            "exec: \"/a\": stat /a: no such file or directory");
+  EXPECT_EQ(normalize_command_error("the path `/a` exists but it is not executable: Operation not permitted"),
+            "exec: \"/a\": permission denied");
+  for (const auto* other : {"", "`", "``", "mount `/a` to `/b`: Not a directory"})
+    EXPECT_EQ(normalize_command_error(other), other);
+}
+
+} // namespace
+} // namespace troupe::policies::oci
