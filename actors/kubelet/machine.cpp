@@ -40,6 +40,16 @@ std::string pretty_name() {
   return "Linux";
 }
 
+policies::metrics::machine_usage with_eviction_signals(policies::metrics::machine_files f,
+                                                       const std::string& data_dir) {
+  f.meminfo = text_of_file("/proc/meminfo");
+  f.loadavg = text_of_file("/proc/loadavg");
+  auto out = policies::metrics::usage_of_machine(f, ::sysconf(_SC_CLK_TCK));
+  out.processes_max = std::strtoull(text_of_file("/proc/sys/kernel/pid_max").c_str(), nullptr, 10);
+  out.disk = file_system_of(data_dir);
+  return out;
+}
+
 } // namespace
 
 std::string text_of_file(const std::string& path) {
@@ -57,19 +67,18 @@ std::string host_resolv_conf(const std::string& usual, const std::string& resolv
 policies::metrics::machine_usage machine_usage(const std::string& data_dir) {
   policies::metrics::machine_files f;
   f.stat = text_of_file("/proc/stat");
-  f.meminfo = text_of_file("/proc/meminfo");
   f.vmstat = text_of_file("/proc/vmstat");
-  f.loadavg = text_of_file("/proc/loadavg");
   f.net_dev = text_of_file("/proc/net/dev");
   f.route = text_of_file("/proc/net/route");
   f.partitions = text_of_file("/proc/partitions");
   f.cpu_pressure = text_of_file("/proc/pressure/cpu");
   f.memory_pressure = text_of_file("/proc/pressure/memory");
   f.io_pressure = text_of_file("/proc/pressure/io");
-  auto out = policies::metrics::usage_of_machine(f, ::sysconf(_SC_CLK_TCK));
-  out.processes_max = std::strtoull(text_of_file("/proc/sys/kernel/pid_max").c_str(), nullptr, 10);
-  out.disk = file_system_of(data_dir);
-  return out;
+  return with_eviction_signals(std::move(f), data_dir);
+}
+
+policies::metrics::machine_usage eviction_signals(const std::string& data_dir) {
+  return with_eviction_signals({}, data_dir);
 }
 
 policies::metrics::file_system file_system_of(const std::string& path) {

@@ -11,6 +11,8 @@ namespace troupe::actors::kubelet {
 
 /// What this machine uses now, with the file system of `data_dir`.
 [[nodiscard]] policies::metrics::machine_usage machine_usage(const std::string& data_dir);
+/// Reads only the memory, process and disk fields of `machine_usage`.
+[[nodiscard]] policies::metrics::machine_usage eviction_signals(const std::string& data_dir);
 
 /// How full the file system of this path is; zeros if there is none.
 [[nodiscard]] policies::metrics::file_system file_system_of(const std::string& path);

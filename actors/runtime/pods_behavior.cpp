@@ -99,7 +99,9 @@ caf::result<shared<std::vector<container_usage>>> pods_state::stats(detail wante
       if (e.record.status.ready) s.push_back(e.record);
     for (auto& [id, e] : containers)
       if (e.record.status.state == container_state::running) c.push_back(e.record);
-    return [=]() -> then { return [answer, used = share(m->stats(s, c, wanted))] { answer.deliver(used); }; };
+    return [=, s = std::move(s), c = std::move(c)]() -> then {
+      return [answer, used = share(m->stats(s, c, wanted))] { answer.deliver(used); };
+    };
   });
   return answer;
 }

@@ -10,12 +10,4 @@ std::chrono::nanoseconds aligned_period(std::chrono::nanoseconds now, std::chron
   return period - now % step;
 }
 
-std::chrono::nanoseconds timer_slack(std::chrono::nanoseconds now, std::chrono::nanoseconds due) {
-  constexpr std::chrono::seconds second{1}, exact_max{20};
-  if (due <= now + exact_max || due > std::chrono::nanoseconds::max() - second) return {};
-  // A timer that was set during a shared wakeup is already aligned.
-  const auto offset = due % second;
-  return offset < std::chrono::milliseconds(5) ? std::chrono::nanoseconds() : second - offset;
-}
-
 } // namespace troupe::policies

@@ -9,7 +9,4 @@ namespace troupe::policies {
 /// keep their length. Periods that cannot stay aligned are unchanged.
 [[nodiscard]] std::chrono::nanoseconds aligned_period(std::chrono::nanoseconds now, std::chrono::nanoseconds period);
 
-/// Returns how much later a timer fires. Only timers of more than 20 seconds wait for the next whole second.
-[[nodiscard]] std::chrono::nanoseconds timer_slack(std::chrono::nanoseconds now, std::chrono::nanoseconds due);
-
 } // namespace troupe::policies

@@ -34,7 +34,7 @@ policies::oci::resources limits_of_all_pods(const cluster_config& config) {
 auto usage_with_pods(const cluster_config& config) {
   return [data_dir = config.data_dir, instance = config.instance, groups = runtime::cgroups(),
           limit = limits_of_all_pods(config).memory_limit_bytes] {
-    auto usage = kubelet::machine_usage(data_dir);
+    auto usage = kubelet::eviction_signals(data_dir);
     usage.pods_memory_limit = static_cast<std::uint64_t>(limit);
     for (const auto& root : {policies::oci::cgroup_root(instance), policies::oci::slice_root(instance)})
       usage.pods_working_set += groups.read(root, runtime::detail::resources).working_set_bytes;

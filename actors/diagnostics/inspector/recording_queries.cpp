@@ -1,6 +1,7 @@
 #include "actors/diagnostics/inspector/recording_queries.hpp"
 #include "actors/diagnostics/inspector/flight_recorder.hpp"
 #include "actors/diagnostics/inspector/recording_files.hpp"
+#include "actors/framework/base/blocking_actor.hpp"
 #include "actors/framework/base/probe.hpp"
 #include "net/process/thread_stack.hpp"
 #include "policies/text/strings.hpp"
@@ -81,7 +82,7 @@ pid_t long_blocked_thread(const caf::actor_system& system, std::uint64_t id) {
   constexpr std::uint64_t running_ns_min = 2'000'000'000;
   pid_t found = 0;
   probe_table::instance().for_each(system, [&](probe& p) {
-    if (p.id != id || !p.self->getf(caf::abstract_actor::is_detached_flag)) return;
+    if (p.id != id || !is_blocking_actor(*p.self)) return;
     if (p.running_ns(stats_now_ns()) >= running_ns_min) found = p.running_thread;
   });
   return found;

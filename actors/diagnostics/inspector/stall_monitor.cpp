@@ -1,5 +1,6 @@
 #include "actors/diagnostics/inspector/stall_monitor.hpp"
 #include "actors/diagnostics/inspector/flight_recorder.hpp"
+#include "actors/framework/base/blocking_actor.hpp"
 #include "actors/framework/base/crash_signal.hpp"
 #include "actors/framework/base/probe.hpp"
 #include "actors/framework/base/scheduling.hpp"
@@ -84,7 +85,7 @@ private:
       each.mailbox = std::max(p.received.load(), each.handled) - each.handled;
       each.paused = paused.contains(p.id);
       if (!each.thread && !each.paused && each.mailbox == 0) return;
-      each.has_own_thread = p.self->getf(caf::abstract_actor::is_detached_flag);
+      each.has_own_thread = is_blocking_actor(*p.self);
       if (p.running_since_ns != 0) each.message_type = p.running_type;
       out.push_back(each);
     });

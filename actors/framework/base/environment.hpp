@@ -73,8 +73,9 @@ private:
 
 using environment_ptr = std::shared_ptr<environment>;
 
-/// Spawns an actor that blocks (disk, child processes, name look-ups): on its own thread in production, inline where
-/// the environment has no threads. Not for actors that others hold after shutdown: they must quit by themselves.
+/// Spawns an actor that blocks (disk, child processes, name look-ups). It has a thread to itself while it has messages,
+/// or runs inline if the environment has no threads. Other actors reuse the thread, so a handler must not change its
+/// namespaces, priority or signal mask. An actor that others hold after shutdown must quit by itself.
 template <class Spawner, class... Ts> auto spawn_blocking(Spawner& parent, const environment& env, Ts&&... xs) {
   if (env.threads()) return parent.template spawn<caf::detached>(std::forward<Ts>(xs)...);
   return parent.spawn(std::forward<Ts>(xs)...);

@@ -159,10 +159,10 @@ private:
 };
 
 /// The scheduler's clock. CAF's clock wakes its thread whenever a timer is set or canceled. This one wakes it only for
-/// a new earliest timer, and lets long timers share a wakeup. `coordinator::clock` requires this base class.
+/// a new earliest timer. It never delays a timer. `coordinator::clock` requires this base class.
 class coalescing_clock final : public caf::detail::thread_safe_actor_clock {
 public:
-  void start();
+  void start(caf::actor_system& system);
   void stop();
   [[nodiscard]] bool is_coalescing();
 
@@ -181,14 +181,46 @@ private:
   static constexpr std::size_t coalesced_max = 4'096;
 
   template <class Insert> void add(time_point due, Insert insert);
-  /// Returns null after `stop`.
-  unique_delayed_event_ptr await_due();
+  /// Returns false after `stop`.
+  bool await_due();
+  /// Returns null if no timer is due.
+  unique_delayed_event_ptr take_due();
+  void fire_batch();
 
   std::mutex mutex_;
   std::condition_variable changed_;
   time_point sleeps_until_ = time_point::min(); ///< The minimum while the thread is awake
   bool is_stopped_ = false;
   std::thread thread_;
+};
+
+/// Runs each blocking actor that has messages on a separate thread. Only the pool's threads start new ones, because a
+/// thread inherits the namespaces, root directory and signal mask of its creator. So one thread is always spare.
+class blocking_pool final : public caf::execution_unit {
+public:
+  using execution_unit::execution_unit;
+
+  void start();
+  /// The actor system waits for the threads, which finish the queued work first.
+  void stop();
+  void exec_later(caf::resumable* job) override;
+
+private:
+  using sleeper = std::shared_ptr<std::condition_variable>;
+  /// This is longer than the period of most periodic work.
+  static constexpr std::chrono::seconds idle_timeout{20};
+
+  void add_thread();
+  void run_thread();
+  /// Returns null if the thread must exit.
+  caf::resumable* await_job(const sleeper& self);
+  void unlock_and_wake(std::unique_lock<std::mutex>& lock);
+
+  std::mutex mutex_;
+  std::deque<caf::resumable*> jobs_;
+  std::vector<sleeper> sleepers_; ///< The last one wakes first, so that surplus threads time out.
+  bool is_waking_ = false;        ///< A thread is about to check `jobs_`, and wakes the next one if necessary.
+  bool is_stopped_ = false;
 };
 
 /// Gives its workers one round at a time. The setting for that would also slow down CAF's network brokers.
@@ -212,20 +244,25 @@ public:
     }
     return out;
   }
+  [[nodiscard]] blocking_pool& blocking() { return blocking_; }
+  void enqueue(caf::resumable* job) override;
 
 private:
   void start() override {
-    timers_.start();
+    blocking_.start();
+    timers_.start(system());
     coordinator::start();
     coordinator::clock().cancel_dispatch_loop(); // This ends the thread of the unused clock.
   }
   void stop() override {
     coordinator::stop();
     timers_.stop();
+    blocking_.stop();
   }
   coalescing_clock& clock() noexcept override { return timers_; }
 
   coalescing_clock timers_;
+  blocking_pool blocking_{&system()};
 };
 
 inline void use_handover_scheduler(caf::actor_system_config& config, std::size_t threads) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/blocking_actor.hpp"
 #include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/insight.hpp"
 #include "actors/framework/base/observe.hpp"
@@ -32,7 +33,9 @@ namespace troupe::actors {
 /// actor is one: its function takes `stateful<my_state>*` or `stateful<my_state, my_actor::base>*` as `self`.
 template <class Base> class inspectable : public Base {
 public:
-  explicit inspectable(caf::actor_config& config) : Base(config), core_(*this, inside) {}
+  explicit inspectable(caf::actor_config& config) : Base(config), core_(*this, inside) {
+    if (this->getf(caf::abstract_actor::is_detached_flag)) move_to_blocking_pool(*this);
+  }
 
   [[nodiscard]] actor_core& core() { return core_; }
 
@@ -83,7 +86,7 @@ public:
   void launch(caf::execution_unit* unit, bool lazy, bool hide) override {
     probe_table::instance().add(&core_.stats());
     TROUPE_RELEASE(this);
-    Base::launch(unit, lazy, hide);
+    Base::launch(unit_or_pool(unit), lazy, hide);
   }
 
   void initialize() override {
@@ -96,7 +99,7 @@ public:
   void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit* unit) override {
     core_.before_enqueue(mail);
     TROUPE_RELEASE(this);
-    Base::enqueue(std::move(mail), unit);
+    Base::enqueue(std::move(mail), unit_or_pool(unit));
   }
 
   caf::resumable::resume_result resume(caf::execution_unit* unit, std::size_t max_throughput) override {
@@ -126,6 +129,10 @@ public:
   }
 
 private:
+  caf::execution_unit* unit_or_pool(caf::execution_unit* unit) const {
+    return this->getf(pooled_actor_flag) ? blocking_pool_of(*this) : unit;
+  }
+
   /// The response to a one-way message goes to the sender's behavior, so a typed sender must be able to handle it.
   template <class Handle, class... Ts> static constexpr void check_one_way() {
     using signature = internal::signature<Handle, Ts...>;

@@ -1,5 +1,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/base/tracing.hpp"
 #include "actors/kubelet/probes/http_fetch.hpp"
 #include "actors/kubelet/probes/prober.hpp"
@@ -67,6 +68,7 @@ struct socket_prober_state {
     for (const auto& each : open)
       sockets.push_back(each.check.awaited());
     ::poll(sockets.data(), sockets.size(), self->mailbox().empty() ? wait_ms : 0);
+    const wakeup_batch batch(self->system());
     auto polled = sockets.begin();
     for (auto& each : open)
       each.check.advance((polled++)->revents != 0);

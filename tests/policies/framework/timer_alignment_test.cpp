@@ -28,12 +28,5 @@ TEST(timer_alignment, only_periods_that_fit_whole_seconds_change) {
     EXPECT_EQ(aligned_period(7'600ms, period), period);
 }
 
-TEST(timer_alignment, only_long_timers_are_delayed) {
-  EXPECT_EQ(timer_slack(300ms, 20'300ms), 0ms);
-  EXPECT_EQ(timer_slack(300ms, 30'300ms), 700ms);
-  EXPECT_EQ(timer_slack(1ms, 30'001ms), 0ms);
-  EXPECT_EQ(timer_slack(1ms, std::chrono::nanoseconds::max()), 0ms);
-}
-
 } // namespace
 } // namespace troupe::policies

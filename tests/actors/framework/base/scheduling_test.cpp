@@ -7,6 +7,7 @@
 #include <caf/send.hpp>
 #include <future>
 #include <gtest/gtest.h>
+#include <latch>
 
 namespace troupe::actors {
 namespace {
@@ -55,6 +56,25 @@ TEST(scheduling, timers_fire_in_order_and_a_pending_one_does_not_delay_the_shutd
     });
   }
   EXPECT_EQ(fired, (std::vector{1, 2, 3}));
+}
+
+TEST(scheduling, blocking_actors_share_threads_but_never_wait_for_each_other) {
+  constexpr int many = 40;
+  std::latch all_running(many);
+  settings cfg(1);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor self{sys};
+  std::vector<caf::actor> all(many);
+  for (auto& each : all) {
+    each = sys.spawn<caf::detached>([&](stateful<player_state>*) {
+      return caf::behavior{[](int x) { return x; }, [&](run_atom) { all_running.arrive_and_wait(); }};
+    });
+    self->request(each, 10s, 1).receive([](int) {}, [](caf::error&) { FAIL(); });
+  }
+  EXPECT_LT(sys.detached_actors(), all.size());
+  for (const auto& each : all)
+    actors::notify(each, run_atom::value);
+  all_running.wait();
 }
 
 /// Wakes another, and gets more mail before its handler ends.
