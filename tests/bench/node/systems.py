@@ -52,6 +52,7 @@ class Node(abc.ABC):
         self.headers = {"Content-Type": "application/json"}
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
+        self.tls.set_ecdh_curve("X25519")  # Each request connects, so the key exchange must be cheap.
 
     @abc.abstractmethod
     def start(self, *archives: str) -> None:
