@@ -7,6 +7,7 @@
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "actors/store/interface/problems.hpp"
 #include "net/http/target.hpp"
+#include "policies/api/document_text.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/apiserver/authorization/attributes.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
@@ -100,6 +101,16 @@ std::shared_ptr<const std::string> json_body(std::shared_ptr<const std::string> 
   auto line = std::make_shared<std::string>();
   line->reserve(text->size() + 1);
   line->append(*text).push_back('\n');
+  return line;
+}
+
+/// Encodes an object that only this response uses, such as the result of a write. Caching its text would take two
+/// copies and displace a useful one. Returns null for other responses.
+std::shared_ptr<const std::string> single_use_json(const reply& r, const representation& form) {
+  if (form.bytes != representation::encoding::json || form.what != representation::shape::object) return nullptr;
+  if (r.object.pointer().use_count() != 1) return nullptr;
+  auto line = std::make_shared<std::string>(api::document_text(r.object->body()));
+  line->push_back('\n');
   return line;
 }
 
@@ -359,7 +370,8 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
     }
     for (auto& item : r.items)
       item = served(*type, item);
-    auto body = render(r, type.get(), is_list && r.ok(), how, env_.now());
+    auto body = is_list ? nullptr : single_use_json(r, how.form);
+    if (!body) body = render(r, type.get(), is_list && r.ok(), how, env_.now());
     const bool protobuf = body->starts_with(policies::schema::protobuf_prefix);
     if (how.form.bytes == representation::encoding::protobuf)
       fields.set("Content-Type", protobuf ? policies::schema::protobuf_media_type : "application/json");
@@ -368,7 +380,7 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
     x->responder.respond(r.code, std::move(fields), is_long ? release_when_sent(body, release_seats) : std::move(body));
     if (release_seats && !is_long) release_seats();
   };
-  registry_.execute(what, std::move(respond), true, x->trail, release_seats, x->record);
+  registry_.execute(std::move(what), std::move(respond), true, x->trail, release_seats, x->record);
 }
 
 void filter_chain::schedule_queue_expiry() {

@@ -61,7 +61,10 @@ void flow_gate::publish_limits(const std::vector<flow_control::level>& levels) {
 
 void flow_gate::count(const metrics::family& of, const flow_control::schema_rule& rule, std::string_view reason,
                       int change) {
-  auto& cell = cells_[{of.name, std::string(rule.schema->name()), rule.in.name, reason}];
+  using view = std::string_view;
+  auto known = cells_.find(std::tuple<view, view, view, view>(of.name, rule.schema->name(), rule.in.name, reason));
+  auto& cell =
+      known != cells_.end() ? known->second : cells_[{of.name, std::string(rule.schema->name()), rule.in.name, reason}];
   if (!cell) {
     metrics::label_list labels{{"flow_schema", std::string(rule.schema->name())}, {"priority_level", rule.in.name}};
     if (!reason.empty()) labels.emplace_back("reason", reason);

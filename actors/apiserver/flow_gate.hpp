@@ -49,7 +49,8 @@ private:
   flow_control::dispatcher::turns due_;
   bool telling_ = false;
   std::map<std::string, std::size_t> lengths_;
-  std::map<std::tuple<std::string_view, std::string, std::string, std::string_view>, std::shared_ptr<metrics::cell>>
+  std::map<std::tuple<std::string_view, std::string, std::string, std::string_view>, std::shared_ptr<metrics::cell>,
+           std::less<>>
       cells_;
   std::vector<std::shared_ptr<metrics::cell>> limits_;
 };

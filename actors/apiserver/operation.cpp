@@ -27,8 +27,8 @@ task<> fail_on_error(operation_ptr op, task<> steps) {
 void run_task(operation_ptr op, task<> steps) { start_task(fail_on_error(std::move(op), std::move(steps))); }
 
 void operation::finish(reply result) {
-  // After a server error, the write may have happened, so it must not be repeated.
-  if (const auto confirm = std::exchange(confirm_result, nullptr); confirm && result.code < 500)
+  // A webhook can reject an outdated version with 500. Higher codes do not depend on the version.
+  if (const auto confirm = std::exchange(confirm_result, nullptr); confirm && result.code <= 500)
     return confirm(std::move(result));
   queue->finish(*this, std::move(result));
 }

@@ -48,7 +48,9 @@ std::string order_key(const operation& op) {
   auto type = op.type->storage.text();
   if (writes_in_one_order(op.type->storage.group, op.type->storage.resource)) return type;
   if (op.what->name.empty()) return {};
-  return type + "/" + op.what->ns + "/" + op.what->name;
+  type.reserve(type.size() + op.what->ns.size() + op.what->name.size() + 2);
+  type.append("/").append(op.what->ns).append("/").append(op.what->name);
+  return type;
 }
 
 api::result<void> check_verb(const operation& op) {

@@ -81,6 +81,11 @@ bool hop_by_hop(std::string_view name) noexcept {
   return false;
 }
 
+/// `find_first_of` would call `memchr` for each byte.
+bool is_single_line(std::string_view value) noexcept {
+  return value.find('\r') == value.npos && value.find('\n') == value.npos && value.find('\0') == value.npos;
+}
+
 ssize_t read_body(nghttp2_session*, std::int32_t, std::uint8_t* into, std::size_t size, std::uint32_t* flags,
                         nghttp2_data_source* source, void*) {
   bool last = false;
@@ -173,7 +178,7 @@ void h2_stream::submit(int status, const headers& fields, bool body) {
   block.reserve(fields.size() + 3);
   block.push_back(field(":status", {digits, static_cast<std::size_t>(end - digits)}));
   for (const auto& [name, value] : fields)
-    if (!hop_by_hop(name) && h1::is_token(name) && value.find_first_of(std::string_view("\r\n\0", 3)) == value.npos)
+    if (!hop_by_hop(name) && h1::is_token(name) && is_single_line(value))
       block.push_back(field(name, value));
   block.push_back(field("date", session_.link().io().date()));
   if (finished_ && status != 204 && status != 304) {

@@ -8,7 +8,10 @@ headers::headers(std::initializer_list<std::pair<std::string_view, std::string_v
 
 void headers::add(std::string_view name, std::string_view value) {
   const auto at = static_cast<std::uint32_t>(bytes_.size());
-  if (fields_.empty()) fields_.reserve(8);
+  if (fields_.empty()) {
+    fields_.reserve(8);
+    bytes_.reserve(223); // Enough for the headers of an API response.
+  }
   bytes_.append(name);
   bytes_.append(value);
   fields_.push_back({at, static_cast<std::uint32_t>(name.size()), at + static_cast<std::uint32_t>(name.size()),
@@ -27,8 +30,9 @@ void headers::remove(std::string_view name) {
 }
 
 std::string_view headers::find(std::string_view name) const noexcept {
-  for (const auto& [key, value] : *this)
-    if (iequals(key, name)) return value;
+  for (const auto& each : fields_)
+    if (each.name_size == name.size() && iequals(std::string_view(bytes_.data() + each.name, each.name_size), name))
+      return {bytes_.data() + each.value, each.value_size};
   return {};
 }
 
@@ -36,7 +40,9 @@ bool headers::contains(std::string_view name) const noexcept { return count(name
 
 std::size_t headers::count(std::string_view name) const noexcept {
   std::size_t n = 0;
-  for (const auto& [key, value] : *this) n += iequals(key, name) ? 1 : 0;
+  for (const auto& each : fields_)
+    if (each.name_size == name.size() && iequals(std::string_view(bytes_.data() + each.name, each.name_size), name))
+      ++n;
   return n;
 }
 

@@ -47,7 +47,11 @@ group_version_kind group_version_kind::parse(std::string_view api_version, std::
 std::string object_key::text() const { return ns.empty() ? name : ns + "/" + name; }
 
 std::string storage_prefix(const group_resource& type, std::string_view ns) {
-  std::string out = "/registry/" + type.text() + "/";
+  std::string out;
+  out.reserve(95); // Most callers append a name.
+  out.append("/registry/").append(type.resource);
+  if (!type.group.empty()) out.append(".").append(type.group);
+  out.push_back('/');
   if (!ns.empty()) out.append(ns).push_back('/');
   return out;
 }

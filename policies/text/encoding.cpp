@@ -87,6 +87,7 @@ std::string percent_encode(std::string_view input, bool (*keep)(char)) {
 }
 
 std::optional<std::string> percent_decode(std::string_view input, bool plus_is_space) {
+  if (input.find('%') == input.npos && (!plus_is_space || input.find('+') == input.npos)) return std::string(input);
   std::string out;
   out.reserve(input.size());
   for (std::size_t i = 0; i < input.size(); ++i) {

@@ -44,6 +44,12 @@ std::string_view view(const digest& d) { return {reinterpret_cast<const char*>(d
 using cipher_context = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)>;
 cipher_context new_context() { return {EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free}; }
 
+/// With `EVP_aes_256_gcm`, OpenSSL would look up the implementation for each value.
+const EVP_CIPHER* fetched_aes_gcm() {
+  static const EVP_CIPHER* const algorithm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
+  return algorithm;
+}
+
 } // namespace
 
 std::string_view key_of(std::string_view value) noexcept {
@@ -140,7 +146,7 @@ std::string cipher::seal(std::string_view id, std::string_view place, std::strin
   const auto context = new_context();
   int size = 0, last = 0;
   if (!context ||
-      EVP_EncryptInit_ex(context.get(), EVP_aes_256_gcm(), nullptr, with.encryption.data(), drawn.data()) != 1 ||
+      EVP_EncryptInit_ex(context.get(), fetched_aes_gcm(), nullptr, with.encryption.data(), drawn.data()) != 1 ||
       EVP_EncryptUpdate(context.get(), nullptr, &size, bytes(place), static_cast<int>(place.size())) != 1 ||
       EVP_EncryptUpdate(context.get(), to, &size, bytes(plain), static_cast<int>(plain.size())) != 1 ||
       EVP_EncryptFinal_ex(context.get(), to + size, &last) != 1 ||
@@ -162,7 +168,7 @@ error_or<std::string> cipher::open(std::string_view place, std::string_view valu
   const auto context = new_context();
   int size = 0, last = 0;
   if (!context ||
-      EVP_DecryptInit_ex(context.get(), EVP_aes_256_gcm(), nullptr, with.encryption.data(), bytes(nonce)) != 1 ||
+      EVP_DecryptInit_ex(context.get(), fetched_aes_gcm(), nullptr, with.encryption.data(), bytes(nonce)) != 1 ||
       EVP_DecryptUpdate(context.get(), nullptr, &size, bytes(place), static_cast<int>(place.size())) != 1 ||
       EVP_DecryptUpdate(context.get(), to, &size, bytes(body), static_cast<int>(body.size())) != 1 ||
       EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, tag_size, tag.data()) != 1 ||

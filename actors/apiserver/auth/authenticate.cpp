@@ -33,7 +33,7 @@ std::string_view bearer_token(const net::http::request& request) {
 }
 
 api::result<credentials> authenticate(const net::http::request& request, const server_context& context) {
-  auto failure = api::unauthorized();
+  api::status failure; // Of the certificate
   const bool shown = request.peer && request.peer->certificate.presented;
   if (shown) {
     auto found = by_certificate(request.peer->certificate, context);
@@ -43,7 +43,7 @@ api::result<credentials> authenticate(const net::http::request& request, const s
   }
   if (auto token = bearer_token(request); !token.empty()) {
     auto found = context.tokens ? context.tokens->verify(token, {}, context.env->now()) : std::nullopt;
-    if (!found) return api::failure(std::move(failure));
+    if (!found) return api::failure(shown ? std::move(failure) : api::unauthorized());
     auto who = found->who;
     return credentials{std::move(who), std::move(found)};
   }

@@ -71,6 +71,10 @@ mvcc::txn_request transaction(const value_encoder& with, const api::group_resour
                               const std::vector<side_write>& also, const std::string& home) {
   auto key = api::storage_key(type, intent.key);
   mvcc::txn_request txn;
+  if (!home.empty()) {
+    txn.compares.reserve(2);
+    txn.failure.reserve(2);
+  }
   txn.compares.push_back(unchanged(key, intent.expected_revision));
   if (intent.body) {
     txn.success.emplace_back(with.put(type, key, *intent.body));
@@ -389,6 +393,7 @@ task<> committer::await_move(const commitment& c, const caf::error& error) {
   const bool moved = store::reason_of(error) == mvcc::errc::moved;
   if ((!moved && stores_.of(type)) || env_.steady_now() >= c.until) {
     addresses_.invalidate(type);
+    c.op->confirm_result = nullptr; // The write may have happened, so it must not be repeated.
     if (!moved) throw request_error(error);
     throw status_error{api::service_unavailable(type.text() + " is being moved to another shard of the store")};
   }

@@ -160,7 +160,9 @@ task<api::result<object_handle>> object_reader::fetch_for_update(const operation
   const std::int64_t at_least = uses_cache ? 0 : -1;
   auto found = co_await fetch(*op, at_least);
   if (!uses_cache || !found) co_return found;
-  const std::int64_t revision = *found ? (*found)->revision() : 0;
+  // Otherwise, webhooks would see the creation of an object that exists, and a quota could be charged twice.
+  if (!*found) co_return co_await fetch(*op);
+  const std::int64_t revision = (*found)->revision();
   op->confirm_result = [this, revision, weak = std::weak_ptr(op)](reply result) {
     const operation_ptr finished(weak);
     run_task(finished, finish_if_latest(finished, revision, std::move(result)));

@@ -302,7 +302,9 @@ task<> write_pipeline::persist(write_ptr x) {
   intent.namespace_revision = x->current ? 0 : op->namespace_revision;
   const auto revision = co_await commits_.commit(op, intent);
   if (!revision) co_return;
-  op->finish(succeeded(served(*op->type, api::object::make(std::move(*x->body), *revision)), x->current ? 200 : 201));
+  // The reply must be the only owner of the object, so that its encoding is not cached.
+  auto written = served(*op->type, api::object::make(std::move(*x->body), *revision));
+  op->finish(succeeded(std::move(written), x->current ? 200 : 201));
 }
 
 } // namespace troupe::actors::apiserver

@@ -54,6 +54,26 @@ bool takes_request(const api::object& schema, const attributes& request) {
   });
 }
 
+schema_rule with_subjects(schema_rule out) {
+  for (const auto& rule : api::list_at(out.schema->spec(), {"rules"}))
+    for (const auto& subject : api::list_at(rule, {"subjects"})) {
+      if (const auto group = api::string_at(subject, {"group", "name"}); !group.empty())
+        out.groups.push_back(group);
+      else if (const auto name = api::string_at(subject, {"user", "name"}); !name.empty())
+        out.users.push_back(name);
+      else
+        out.namespaces.push_back(api::string_at(subject, {"serviceAccount", "namespace"}));
+    }
+  return out;
+}
+
+/// Rules out most schemas without reading their documents.
+bool may_have_subject(const schema_rule& rule, const authorization::user& who) {
+  return std::ranges::any_of(rule.groups, [&](auto group) { return group == "*" || who.in_group(group); }) ||
+         std::ranges::any_of(rule.users, [&](auto name) { return name == "*" || name == who.name; }) ||
+         std::ranges::any_of(rule.namespaces, [&](auto ns) { return who.name.find(ns) != std::string::npos; });
+}
+
 std::int64_t shares_of(const api::object& declared) {
   return api::int_at(declared.spec(), {"limited", "nominalConcurrencyShares"}) +
          api::int_at(declared.spec(), {"exempt", "nominalConcurrencyShares"});
@@ -104,14 +124,16 @@ void classifier::read(const api::object_table& schemas, const api::object_table&
   for (auto& each : schemas) {
     const auto named = api::string_at(each->spec(), {"priorityLevelConfiguration", "name"});
     if (auto found = std::ranges::find(levels_, named, &level::name); found != levels_.end())
-      rules_.push_back(std::make_shared<const schema_rule>(schema_rule{each, *found}));
+      rules_.push_back(std::make_shared<const schema_rule>(with_subjects({each, *found})));
   }
   std::ranges::stable_sort(rules_, {},
                            [](auto& rule) { return api::int_at(rule->schema->spec(), {"matchingPrecedence"}); });
 }
 
 flow classifier::classify(const attributes& request) const {
-  const auto found = std::ranges::find_if(rules_, [&](auto& rule) { return takes_request(*rule->schema, request); });
+  const auto found = std::ranges::find_if(rules_, [&](auto& rule) {
+    return may_have_subject(*rule, request.who) && takes_request(*rule->schema, request);
+  });
   flow out{found == rules_.end() ? rules_.back() : *found};
   if (out.rule->in.exempt) return out;
   const auto by = api::string_at(out.rule->schema->spec(), {"distinguisherMethod", "type"});

@@ -21,6 +21,8 @@ struct level {
 struct schema_rule {
   api::object_ptr schema;
   level in;
+  /// The subjects of all rules, as views of `schema`. `namespaces` has those of the ServiceAccounts.
+  std::vector<std::string_view> groups{}, users{}, namespaces{};
 };
 
 struct flow {

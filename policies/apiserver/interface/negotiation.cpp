@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
-#include <vector>
 
 namespace troupe::policies::routing {
 
@@ -81,13 +80,16 @@ std::string_view representation::content_type() const noexcept {
 
 api::result<representation> negotiate(std::string_view accept, bool has_table) {
   if (text::trim_blanks(accept).empty()) return representation{};
-  std::vector<clause> clauses;
-  for (auto rest = accept; !rest.empty();)
-    clauses.push_back(parse_clause(take(rest, ',')));
-  std::stable_sort(clauses.begin(), clauses.end(), [](auto& a, auto& b) { return a.quality > b.quality; });
-  for (auto& c : clauses)
-    if (auto r = c.quality > 0 ? accepted(c) : std::nullopt)
-      if (has_table || r->what != representation::shape::table) return *r;
+  representation best;
+  int best_quality = 0;
+  for (auto rest = accept; !rest.empty() && best_quality < clause{}.quality;) {
+    const auto c = parse_clause(take(rest, ','));
+    const auto form = c.quality > best_quality ? accepted(c) : std::nullopt;
+    if (!form || (!has_table && form->what == representation::shape::table)) continue;
+    best = *form;
+    best_quality = c.quality;
+  }
+  if (best_quality > 0) return best;
   return api::failure(
       api::not_acceptable("only the following media types are accepted: application/json, application/yaml, "
                           "application/vnd.kubernetes.protobuf"));

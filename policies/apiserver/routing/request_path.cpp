@@ -8,6 +8,7 @@ namespace {
 
 std::vector<std::string_view> split(std::string_view path) {
   std::vector<std::string_view> out;
+  out.reserve(8);
   while (!path.empty() && path.back() == '/') path.remove_suffix(1);
   if (!path.empty() && path.front() == '/') path.remove_prefix(1);
   while (!path.empty())

@@ -299,6 +299,7 @@ void check_source_of_pod(report& out, const corev1::volume_field& volume, std::s
         out.invalid(name, fmt::format("PVC name \"{}\": {}", claim, why));
     }
     found = true;
+    if (!name.empty() && volume.document().size() == 2) break; // The volume has only its name and this source.
   }
   if (!found) out.required(volume, "must specify a volume type");
 }
