@@ -35,7 +35,8 @@ bool is_supported_crun(std::string_view version_output) {
 bool shares_null_device(const sandbox_config& pod, const container_config& container) {
   return pod.first_user != 0 || std::ranges::any_of(container.mounts, [](const mount_point& mount) {
            const auto source = (std::filesystem::path(mount.host_path) / "").lexically_normal();
-           return source == "/dev/" || source == "/dev/null/";
+           return source == "/dev/" || source == "/dev/null/" ||
+                  (!mount.container_path.empty() && is_at_or_above(mount.container_path, "/dev/null"));
          });
 }
 

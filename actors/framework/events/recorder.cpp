@@ -6,6 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/framework/tunable.hpp"
+#include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::events {
@@ -24,6 +25,17 @@ std::size_t bytes_of(const recorder_state::pending& p) {
 void recorder_state::write_queue::push_back(pending p) { bytes_ += bytes_of(writes_.emplace_back(std::move(p))); }
 
 void recorder_state::write_queue::push_front(pending p) { bytes_ += bytes_of(writes_.emplace_front(std::move(p))); }
+
+bool recorder_state::write_queue::merge(const api::json::object& event) {
+  const auto key = key_of(event);
+  const auto found =
+      std::find_if(writes_.rbegin(), writes_.rend(), [&](const pending& p) { return key_of(p.write.event) == key; });
+  if (found == writes_.rend()) return false;
+  bytes_ -= bytes_of(*found);
+  found->write.event = event;
+  bytes_ += bytes_of(*found);
+  return true;
+}
 
 recorder_state::pending recorder_state::write_queue::take() {
   auto first = std::move(writes_.front());
@@ -49,11 +61,15 @@ void recorder_state::record_audit(const report& r) {
 
 void recorder_state::record(const report& r) {
   if (policies::node::is_audit(r.what)) return record_audit(r);
-  if (waiting.size() >= tunable("events.waiting", config.waiting_max, 2) || waiting.bytes() >= config.waiting_bytes_max)
-    return drop("the queue is full");
+  const std::size_t waiting_max = tunable("events.waiting", config.waiting_max, 2);
+  if (waiting.size() >= waiting_max || waiting.bytes() >= config.waiting_bytes_max) return drop("the queue is full");
   auto write = correlator.observe(r.what, env->now());
   if (!write) return;
-  waiting.push_back({r.who, std::move(*write), 0});
+  if (waiting.empty() && !r.what.warning && config.batch_delay.count() > 0) batch_timer.start(config.batch_delay);
+  // In one batch, a patch could overtake the creation of its Event.
+  const bool is_merged = write->repeat && batch_timer.is_pending() && waiting.merge(write->event);
+  if (!is_merged) waiting.push_back({r.who, std::move(*write), 0});
+  if (r.what.warning || waiting.size() >= std::min(config.in_flight_max, waiting_max / 2)) batch_timer.cancel();
   push();
 }
 
@@ -64,7 +80,7 @@ void recorder_state::push() {
     send(std::move(next));
   }
   while (api && in_flight < tunable("events.in_flight", config.in_flight_max) && !waiting.empty() &&
-         !retry_timer.is_pending()) {
+         !retry_timer.is_pending() && !batch_timer.is_pending()) {
     auto next = waiting.take();
     send(std::move(next));
   }

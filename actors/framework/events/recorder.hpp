@@ -19,6 +19,8 @@ struct recorder_config {
   caf::timespan call_timeout = std::chrono::seconds(5);
   caf::timespan retry_after = std::chrono::seconds(10);
   std::size_t waiting_bytes_max = std::size_t{4} << 20, audit_bytes_max = std::size_t{32} << 20;
+  /// Normal Events wait this long to share a disk sync, so that they do not delay the work that they describe.
+  caf::timespan batch_delay = std::chrono::milliseconds(50);
 };
 
 struct recorder_state {
@@ -38,6 +40,8 @@ struct recorder_state {
   public:
     void push_back(pending p);
     void push_front(pending p);
+    /// Updates the latest waiting write of the same Event. Returns false if there is none.
+    [[nodiscard]] bool merge(const api::json::object& event);
     [[nodiscard]] pending take();
     [[nodiscard]] bool empty() const noexcept { return writes_.empty(); }
     [[nodiscard]] std::size_t size() const noexcept { return writes_.size(); }
@@ -69,6 +73,7 @@ struct recorder_state {
   bool audit_under_way = false;
   std::size_t in_flight = 0;
   std::uint64_t dropped = 0;
+  actor_timer batch_timer{self->core(), "batch", [this] { push(); }};
   actor_timer retry_timer{self->core(), "retry", [this] { push(); }};
 };
 

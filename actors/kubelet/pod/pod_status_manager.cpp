@@ -49,16 +49,21 @@ api::time_point last_image_change(corev1::pod pod, const node::pod_record& recor
 
 void pod_status_manager::report() {
   checkpoint_status();
+  const auto observe = [this] {
+    return share(observed_status{context_.pod, node::pod_status(*context_.pod, context_.record, context_.now())});
+  };
+  shared<observed_status> observed;
   if (const auto& pods_api = context_.ctx->pods_api) {
-    observed_status observed{context_.pod, node::pod_status(*context_.pod, context_.record, context_.now())};
-    actors::notify(pods_api, status_atom::value, share(std::move(observed)));
+    observed = observe();
+    actors::notify(pods_api, status_atom::value, observed);
   }
   if (writing_ || context_.gone) return;
   const auto phase = node::pod_phase(*context_.pod, context_.record);
   const bool ended = phase == "Succeeded" || phase == "Failed";
   settling_ = !ended && wait_to_settle(phase);
   if (settling_) return;
-  const auto document = node::pod_status(*context_.pod, context_.record, context_.now());
+  if (!observed) observed = observe();
+  const auto& document = observed->status;
   auto patch = difference(context_.pod->status(), document);
   const auto content = patch.empty() ? 0 : policies::controllers::change_fingerprint(context_.pod->status(), document);
   if (wait_for_other_writer(!patch.empty() && content == written_ && !context_.record.ending)) return;

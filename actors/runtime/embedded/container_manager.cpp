@@ -19,6 +19,7 @@
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <atomic>
 #include <boost/asio/ip/host_name.hpp>
 #include <cerrno>
 #include <charconv>
@@ -223,9 +224,20 @@ std::string_view runc_fallback_reason() {
   if (files::exists("/sys/fs/cgroup/unified/cgroup.controllers") && !files::exists("/sys/fs/cgroup/cgroup.controllers"))
     return "the host mounts both cgroup v1 and v2";
   if (net::process::in_user_namespace()) return "the node runs in a user namespace";
-  if (net::process::find_program("crun").empty()) return "crun is not installed";
-  static const bool is_supported = oci::is_supported_crun(net::process::run({.argv = {"crun", "--version"}}).out);
-  return is_supported ? "" : "crun does not report version 1.8 or later";
+  const auto crun = net::process::find_program("crun");
+  if (crun.empty()) return "crun is not installed";
+  // Only success is cached, because a failure can be temporary and crun can be upgraded.
+  static std::atomic<bool> is_supported{false};
+  if (is_supported) return "";
+  const auto version = net::process::run({.argv = {crun, "--version"}, .limit = std::chrono::seconds(5)});
+  if (!version.ok()) {
+    spdlog::warn("runtime: crun_version_failed fallback=runc code={} error=\"{}\"", version.code,
+                 version.timed_out ? "timed out" : version.err.substr(0, version.err.find('\n')));
+    return "`crun --version` failed";
+  }
+  if (!oci::is_supported_crun(version.out)) return "crun does not report version 1.8 or later";
+  is_supported = true;
+  return "";
 }
 
 oci::machine_limits machine_limits() {
@@ -405,8 +417,12 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
   const auto& pod = s.status.config;
   auto program = installed_program(pod.handler);
   if (!program) return tl::unexpected(program.error());
-  if (pod.handler.empty() && !oci::shares_null_device(pod, config) && runc_fallback_reason().empty())
-    *program = oci::crun_program;
+  if (!oci::shares_null_device(pod, config)) {
+    if (pod.handler.empty() && runc_fallback_reason().empty()) *program = oci::crun_program;
+  } else if (*program == oci::crun_program) {
+    spdlog::warn("runtime: runc_fallback id={} reason=\"crun would change the owner of /dev/null\"", c.status.id);
+    *program = oci::runc_program;
+  }
   auto directory = where_.container(c.status.id);
   c.status.created_us = now_us();
   c.status.image_id = image->id;

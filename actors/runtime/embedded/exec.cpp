@@ -149,7 +149,7 @@ private:
     if (pid == 0 && --pid_polls_left_ > 0) return expire_after(std::chrono::milliseconds(10));
     if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) {
       const int found = ::getpgid(pid); // Under crun 1.8, the command does not lead its process group.
-      const int group = found > 0 ? found : pid;
+      const int group = found > 0 && found != ::getpgrp() ? found : pid;
       command->signal(SIGKILL);
       // The children of a hook would otherwise continue, and interfere with the next hook.
       net::owned::process::for_each([&] { return members_of_group(group); }, [](auto& each) { each.signal(SIGKILL); });

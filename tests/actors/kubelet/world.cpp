@@ -114,7 +114,7 @@ world::world() {
   keep(config.disk);
   config.sources = sys.spawn(sources, dir);
   keep(config.sources);
-  config.recorder = sys.spawn(events::recorder, env, dir, events::recorder_config{});
+  config.recorder = sys.spawn(events::recorder, env, dir, events::recorder_config{.batch_delay = {}});
   keep(config.recorder);
   run();
 }

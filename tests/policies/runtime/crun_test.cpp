@@ -18,6 +18,9 @@ TEST(crun, must_not_reach_the_null_device_of_the_host) {
   EXPECT_FALSE(shares_null_device(pod, container));
   container.mounts.emplace_back().host_path = "/dev/";
   EXPECT_TRUE(shares_null_device(pod, container));
+  container.mounts.back().host_path = "/link-to-dev";
+  container.mounts.back().container_path = "/dev";
+  EXPECT_TRUE(shares_null_device(pod, container));
   pod.first_user = 65536;
   EXPECT_TRUE(shares_null_device(pod, {}));
 }

@@ -34,7 +34,8 @@ struct recorder_test : testing::Test {
     actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
     run();
   }
-  void start(recorder_config config = {}) {
+  void start(recorder_config config = {}, caf::timespan batch_delay = {}) {
+    config.batch_delay = batch_delay;
     rec = sys.spawn(recorder, env, dir, config);
     run();
   }
@@ -71,6 +72,22 @@ TEST_F(recorder_test, equal_reports_become_one_create_and_one_patch_under_the_re
   EXPECT_EQ(log.calls[0].who.name, "system:node:n1");
   EXPECT_EQ(log.calls[1].what, apiserver::verb::patch);
   EXPECT_EQ(log.calls[1].name, log.calls[0].object->name());
+}
+
+TEST_F(recorder_test, normal_events_are_written_together_after_a_delay_or_with_a_warning) {
+  start({}, 50ms);
+  offer();
+  for (const auto* message : {"a", "b", "a"})
+    report(message);
+  EXPECT_TRUE(log.calls.empty());
+  sched.clock().advance_time(50ms);
+  run();
+  ASSERT_EQ(log.calls.size(), 2u);
+  EXPECT_EQ(api::int_at(log.calls[0].object->body(), {"count"}), 2);
+  report("c");
+  record(rec, apiserver::node("n1"), "kubelet", "n1", *pod, true, "Failed", "d");
+  run();
+  EXPECT_EQ(written(), (std::vector<std::string>{"a", "b", "c", "d"}));
 }
 
 TEST_F(recorder_test, reports_wait_for_an_api_server) {
