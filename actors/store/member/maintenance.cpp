@@ -86,7 +86,7 @@ void log_trimmer::changed(const std::vector<mvcc::event>& events) {
   for (const auto& each : events)
     if (each.type == mvcc::event_type::removal || bytes_since_aging_ > trickle_bytes ||
         each.kv->key.starts_with("/registry/secrets/"))
-      garbage_revision_ = each.kv->mod_revision;
+      garbage_revision_ = each.kv->mod_revision + (each.type == mvcc::event_type::removal ? 1 : 0);
 }
 
 void log_trimmer::mark_flushed() {
@@ -104,7 +104,7 @@ void log_trimmer::flush_and_trim(bool scrubbing) {
   // Deleted versions free their space only when the deletions are on disk.
   constexpr std::chrono::hours garbage_age_max{3};
   const bool is_worthwhile =
-      !spares_disk_ || flushed_compaction_ <= garbage_revision_ || member_.now() >= flushed_at_ + garbage_age_max;
+      !spares_disk_ || flushed_compaction_ < garbage_revision_ || member_.now() >= flushed_at_ + garbage_age_max;
   const bool scrubbed = !scrubbing && kv.compacted() != flushed_compaction_ && is_worthwhile;
   const bool quiet = member_.now() >= idle_since_ + config_.idle_flush;
   const bool aging = member_.now() >= aged_at_ + config_.aging;

@@ -116,7 +116,8 @@ private:
   mvcc::revision flushed_compaction_ = 0; ///< The deletions of compactions up to this revision are on disk.
   std::chrono::nanoseconds idle_since_{0}, aged_at_{0};
   std::chrono::nanoseconds flushed_at_{0};
-  mvcc::revision garbage_revision_ = 0; ///< The last deletion, change of a Secret, or write at a high rate
+  /// The compaction that cleans up after the last deletion, change of a Secret, or write at a high rate.
+  mvcc::revision garbage_revision_ = 1;
   bool trimming_ = false, spares_disk_ = false;
 };
 
