@@ -11,6 +11,7 @@
 #include "net/dns/handover.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/monitor.hpp"
 #include "policies/api/services/backends.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
@@ -244,7 +245,13 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
     running->publish(std::move(index));
     if (std::exchange(first, false)) report(net::dns::end_handover(path, false));
   };
-  out.restore_address = [own = *address] { return net::netlink::add_loopback_address(own); };
+  auto changes = std::make_shared<net::process::fd>(net::netlink::subscribe_to_changes().value_or(net::process::fd()));
+  out.restore_address = [own = *address, changes, is_added = false]() mutable -> error_or<> {
+    if (*changes && !net::netlink::take_changes(changes->number()) && is_added) return {};
+    auto added = net::netlink::add_loopback_address(own);
+    is_added = added.has_value();
+    return added;
+  };
   out.admit = [running](policies::services::dns_clients clients) { running->admit(std::move(clients)); };
   out.shares_sockets = running->shares_sockets();
   out.hand_over = [running, report, how, run_dir = config.run_dir](const policies::services::dns_snapshot& records) {

@@ -1,6 +1,7 @@
 #include "actors/cluster/lifecycle/saved_files.hpp"
 #include "policies/api/json.hpp"
 #include "policies/framework/command_error.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::actors::cluster {
@@ -86,13 +87,21 @@ void guarded_disk::release() {
   entries_.reset();
 }
 
+bool guarded_disk::may_have_changed(const entries& all) {
+  const auto is_unverified = [](const auto& each) { return each.second.content && !each.second.verified_at; };
+  if (watch_.take_changes() || std::ranges::any_of(all, is_unverified)) return true;
+  // The watch does not notice a mount that hides the whole directory.
+  return disk_->stamp(all.begin()->first) != all.begin()->second.verified_at;
+}
+
 void guarded_disk::repair(bool scrub, const std::function<void(const file_damage&)>& repaired) {
   const std::scoped_lock lock(mutex_);
   const auto all = entries_.lock();
-  if (!all) return;
+  if (!all || (!scrub && !may_have_changed(*all))) return;
   const saved_files files{data_dir_, *disk_};
   for (auto& [file, known] : *all) {
     if (!known.content) continue;
+    if (disk_ == &net::certificates::local_disk()) watch_.add(file.string());
     const auto current = disk_->stamp(file);
     if (!scrub && current && current == known.verified_at) continue;
     const bool is_equal = files.content(known.name) == known.content;

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/certificates/files.hpp"
+#include "net/process/file_changes.hpp"
 #include <array>
 #include <functional>
 #include <map>
@@ -84,6 +85,8 @@ private:
 
   [[nodiscard]] std::optional<std::string> remembered(const path& file);
   /// The caller holds `mutex_`.
+  [[nodiscard]] bool may_have_changed(const entries& all);
+  /// The caller holds `mutex_`.
   error_or<> remember(const path& file, std::optional<std::string_view> content, error_or<> written);
 
   net::certificates::disk* disk_;
@@ -93,6 +96,7 @@ private:
   path data_dir_;
   std::weak_ptr<entries> entries_;
   std::uint64_t revision_ = 0;
+  net::process::file_watch watch_; ///< Requires `mutex_`. Only the local disk is watched.
 };
 
 } // namespace troupe::actors::cluster

@@ -37,10 +37,17 @@ public:
   stall_watch(handover_scheduler& threads, flight_recorder& recorder)
       : threads_(threads), recorder_(recorder), cpu_times_(threads.num_workers()) {}
 
+  /// The tracker counts time only for actors in the previous sample, so a longer wait after an empty one is safe.
+  [[nodiscard]] std::chrono::milliseconds delay() const {
+    return inspection::stall_tracker::interval * (is_idle_ ? 2 : 1);
+  }
+
   void check() {
     const auto activity = threads_.activity();
     const bool has_idle_thread = std::ranges::any_of(activity, [](const auto& each) { return each.actor == 0; });
-    const auto found = tracker_.observe(sample(activity), has_idle_thread);
+    const auto busy = sample(activity);
+    is_idle_ = busy.empty();
+    const auto found = tracker_.observe(busy, has_idle_thread);
     if (found.empty() && ongoing_.empty()) return;
     report(found);
     publish();
@@ -146,6 +153,7 @@ private:
   std::vector<std::chrono::nanoseconds> cpu_times_;
   inspection::stall_tracker tracker_;
   std::map<std::uint64_t, episode> ongoing_;
+  bool is_idle_ = false;
 };
 
 void watch_for_stalls(const std::stop_token& stop, handover_scheduler* threads,
@@ -154,7 +162,7 @@ void watch_for_stalls(const std::stop_token& stop, handover_scheduler* threads,
   const auto stopped = stopping.get_future();
   const std::stop_callback on_stop(stop, [&] { stopping.set_value(); });
   stall_watch watch(*threads, *recorder);
-  while (stopped.wait_for(inspection::stall_tracker::interval / speedup) == std::future_status::timeout) {
+  while (stopped.wait_for(watch.delay() / speedup) == std::future_status::timeout) {
     try {
       watch.check();
     } catch (const std::exception& thrown) {

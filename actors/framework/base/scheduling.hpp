@@ -214,7 +214,14 @@ private:
   void run_thread();
   /// Returns null if the thread must exit.
   caf::resumable* await_job(const sleeper& self);
-  void unlock_and_wake(std::unique_lock<std::mutex>& lock);
+  void unlock_and_wake(std::unique_lock<std::mutex>& lock) {
+    if (jobs_.empty() || is_waking_ || sleepers_.empty()) return lock.unlock();
+    const auto next = std::move(sleepers_.back());
+    sleepers_.pop_back();
+    is_waking_ = true;
+    lock.unlock();
+    next->notify_one();
+  }
 
   std::mutex mutex_;
   std::deque<caf::resumable*> jobs_;
@@ -222,6 +229,26 @@ private:
   bool is_waking_ = false;        ///< A thread is about to check `jobs_`, and wakes the next one if necessary.
   bool is_stopped_ = false;
 };
+
+} // namespace troupe::actors
+
+/// Replaces CAF's loop, which names each actor in CAF's unused log. That takes a `dynamic_cast` and locks in each turn.
+template <> inline void caf::scheduler::worker<troupe::actors::handover>::run() {
+  for (auto outcome = resumable::done; outcome != resumable::shutdown_execution_unit;) {
+    auto* const job = policy_.dequeue(this);
+    logger::set_current_actor_system(nullptr); // Spawning an actor sets it again.
+    policy_.before_resume(this, job);
+    outcome = job->resume(this, max_throughput_);
+    policy_.after_resume(this, job);
+    if (outcome == resumable::resume_later)
+      policy_.resume_job_later(this, job);
+    else if (outcome != resumable::shutdown_execution_unit)
+      intrusive_ptr_release(job);
+  }
+  policy_.before_shutdown(this);
+}
+
+namespace troupe::actors {
 
 /// Gives its workers one round at a time. The setting for that would also slow down CAF's network brokers.
 class handover_scheduler final : public caf::scheduler::coordinator<handover> {

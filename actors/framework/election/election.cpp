@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/election/term_gate.hpp"
 #include "policies/framework/invariant.hpp"
@@ -135,6 +136,8 @@ void election_state::rank_candidates() {
 
 void election_state::turn() {
   if (stopping && !group && elector->resigned()) return self->quit();
+  // This is computed before `now`, so that a renewal is never due just before the tick.
+  const auto until_tick = tick_delay(self->clock(), config.rules.renew_period);
   auto now = self->clock().now();
   if (!api) {
     // Without an API server nothing can be written, but a holder must still stop in time.
@@ -146,8 +149,12 @@ void election_state::turn() {
   if (!elector->informed()) report_stuck("the informer has not delivered the Lease");
   rank_candidates();
   auto step = elector->next(now, env->now());
-  if (step.what != election_step::kind::wait) start_task(write(std::move(step)));
-  else arm(step.next);
+  if (step.what == election_step::kind::wait) {
+    arm(step.next);
+  } else {
+    elector->set_renew_period(until_tick);
+    start_task(write(std::move(step)));
+  }
   follow_elector();
 }
 

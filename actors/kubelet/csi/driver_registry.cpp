@@ -20,19 +20,6 @@ constexpr std::chrono::seconds first_limit_check{10}, limit_check_interval{60};
 constexpr std::uint64_t looks_between_entries = 60;
 const apiserver::resource_path csi_nodes_path{"storage.k8s.io", "v1", "csinodes"};
 
-/// The sockets there, each with what changes when somebody else listens. A few files: it takes microseconds.
-std::map<std::string, std::string> sockets_in(const std::string& folder) {
-  std::map<std::string, std::string> out;
-  std::error_code ignored;
-  for (auto& entry : fs::recursive_directory_iterator(folder, ignored)) {
-    if (entry.path().filename().string().starts_with('.')) continue;
-    struct stat s{};
-    if (::stat(entry.path().c_str(), &s) != 0 || !S_ISSOCK(s.st_mode)) continue;
-    out[entry.path().string()] = fmt::format("{}.{}.{}", s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
-  }
-  return out;
-}
-
 } // namespace
 
 task<> run_periodic(caf::local_actor& self, task<> steps, std::string subject) {
@@ -40,8 +27,27 @@ task<> run_periodic(caf::local_actor& self, task<> steps, std::string subject) {
   health::reporter(self).set(health::csi_sync_failed, subject, done ? "" : done.error().message());
 }
 
+/// Returns the identity of each socket by its path.
+std::map<std::string, std::string> driver_registry::list_sockets() {
+  const auto root = config_.home + "/plugins_registry";
+  auto current = net::process::settled_version(root);
+  if (current && current == listed_version_) return listing_;
+  listing_.clear();
+  std::error_code error, ignored;
+  for (const auto& entry : fs::recursive_directory_iterator(root, error)) {
+    // The directory's version does not cover subdirectories or the targets of links.
+    if (entry.is_symlink(ignored) || entry.is_directory(ignored)) current.reset();
+    if (entry.path().filename().string().starts_with('.')) continue;
+    struct stat s{};
+    if (::stat(entry.path().c_str(), &s) != 0 || !S_ISSOCK(s.st_mode)) continue;
+    listing_[entry.path().string()] = fmt::format("{}.{}.{}", s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
+  }
+  listed_version_ = error ? std::nullopt : current;
+  return listing_;
+}
+
 bool driver_registry::scan() {
-  auto there = sockets_in(config_.home + "/plugins_registry");
+  auto there = list_sockets();
   std::vector<std::string> left;
   for (auto& [socket, each] : sockets_) {
     auto found = there.find(socket);

@@ -2,6 +2,7 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/kubelet/csi/mounts.hpp"
 #include "actors/kubelet/steps.hpp"
+#include "net/process/file_changes.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 
 namespace troupe::actors::csi {
@@ -41,6 +42,7 @@ public:
   [[nodiscard]] api::json::object describe() const;
 
 private:
+  std::map<std::string, std::string> list_sockets();
   task<> register_plugin(std::string socket);
   task<> register_driver(std::string socket);
   task<> write_node_objects(driver_ptr d);
@@ -69,6 +71,8 @@ private:
   std::map<std::string, driver_ptr, std::less<>> drivers_;
   std::map<std::string, limit_schedule> limits_; ///< Has the same keys as `drivers_`.
   std::uint64_t scans_ = 0;
+  std::map<std::string, std::string> listing_;
+  std::optional<net::process::file_version> listed_version_; ///< Unset if `listing_` cannot be reused
 };
 
 /// Runs steps that a timer repeats. If they keep failing, `subject` gets a health problem.

@@ -277,7 +277,7 @@ std::optional<plain_check> plain_check::start(const shared<network_check>& check
 }
 
 pollfd plain_check::awaited() const {
-  return {socket_.number(), static_cast<short>(is_sending() ? POLLOUT : POLLIN), 0};
+  return {socket_.number(), static_cast<short>(is_sending() ? POLLOUT : POLLIN | POLLRDHUP), 0};
 }
 
 /// Sending also reports the outcome of the connection attempt, even with no bytes.
@@ -290,22 +290,24 @@ void plain_check::send() {
   is_done_ = sent < 0 || check_->what == network_check::kind::tcp;
 }
 
-void plain_check::receive() {
+void plain_check::receive(bool has_peer_closed) {
   char block[4096];
   ssize_t n = 0;
-  while (received_.size() < answer_max && (n = ::recv(socket_.number(), block, sizeof block, 0)) > 0)
+  while (received_.size() < answer_max && (n = ::recv(socket_.number(), block, sizeof block, 0)) > 0) {
     received_.append(block, static_cast<std::size_t>(n));
+    if (has_peer_closed && static_cast<std::size_t>(n) < sizeof block) break; // Another call would only report the end.
+  }
   is_closed_ = n == 0;
   is_done_ = n >= 0 || errno != EAGAIN;
 }
 
-void plain_check::advance(bool is_ready) {
+void plain_check::advance(int poll_events) {
   const bool is_late = steady::now() >= deadline_;
-  if (is_done_ || (!is_ready && !is_late)) return;
+  if (is_done_ || (poll_events == 0 && !is_late)) return;
   if (is_sending())
     send();
   else
-    receive();
+    receive((poll_events & POLLRDHUP) != 0);
   is_done_ = is_done_ || is_late;
 }
 

@@ -19,7 +19,7 @@ public:
 
   [[nodiscard]] pollfd awaited() const;
   /// Call this when the awaited event has occurred, and periodically to detect the timeout.
-  void advance(bool is_ready);
+  void advance(int poll_events);
   [[nodiscard]] bool is_done() const { return is_done_; }
   /// Returns nothing for a redirect. `carry_out(remainder(), received())` follows it in the remaining time.
   [[nodiscard]] std::optional<check_result> result() const;
@@ -30,7 +30,7 @@ private:
   explicit plain_check(shared<network_check> check) : check_(std::move(check)) {}
   [[nodiscard]] bool is_sending() const { return connect_error_ != 0 || !unsent_.empty(); }
   void send();
-  void receive();
+  void receive(bool has_peer_closed);
 
   shared<network_check> check_;
   std::chrono::steady_clock::time_point deadline_;

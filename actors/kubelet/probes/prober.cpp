@@ -60,8 +60,17 @@ struct socket_prober_state {
     self->defer("poll_checks", [this] { poll_checks(); });
   }
 
-  /// A message cannot interrupt the wait, so it is short. The timeout of a new check starts only after it.
+  /// Responses arrive one by one, and a message for each round would cost more than the round.
   void poll_checks() {
+    constexpr int rounds_max = 32;
+    poll_once();
+    for (int i = 1; i < rounds_max && !open.empty() && self->mailbox().empty(); ++i)
+      poll_once();
+    if (!open.empty()) poll_later();
+  }
+
+  /// A message cannot interrupt the wait, so it is short. The timeout of a new check starts only after it.
+  void poll_once() {
     constexpr int wait_ms = 20;
     std::vector<pollfd> sockets;
     sockets.reserve(open.size());
@@ -71,11 +80,10 @@ struct socket_prober_state {
     const wakeup_batch batch(self->system());
     auto polled = sockets.begin();
     for (auto& each : open)
-      each.check.advance((polled++)->revents != 0);
+      each.check.advance((polled++)->revents);
     for (const auto& each : open)
       if (each.check.is_done()) finish(each);
     open.remove_if([](const open_check& each) { return each.check.is_done(); });
-    if (!open.empty()) poll_later();
   }
 
   void finish(const open_check& done) {

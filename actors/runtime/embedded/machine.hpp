@@ -71,6 +71,8 @@ private:
   layout where_{config_};
   cgroups cgroups_;
   error_or<> cgroup_setup_ = cgroups_.open_top();
+  std::vector<condition> host_conditions_;
+  api::time_point host_checked_at_{};
   exit_watcher exits_{io_};
   container_manager containers_{config_, *env_, cgroups_, exits_, *this};
   sandbox_network network_{config_, *this}; ///< It has threads, so it is destroyed first.

@@ -79,6 +79,8 @@ std::vector<stored_image> image_store::list() const {
   return out;
 }
 
+std::string image_store::index_path() const { return directory_ + index_files.front(); }
+
 bool image_store::has_lost_index() const {
   const auto exists = [&](auto* name) { return files::exists(directory_ + name); };
   const auto readable = [&](auto* name) {

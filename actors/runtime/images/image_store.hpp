@@ -71,6 +71,7 @@ public:
   void clean();
   /// Whether an index exists, and neither of its copies can be read.
   [[nodiscard]] bool has_lost_index() const;
+  [[nodiscard]] std::string index_path() const;
 
   [[nodiscard]] const layer_store& layers() const noexcept { return layers_; }
   /// Directory that the layers' short names are relative to, and the short name of a layer.

@@ -1,6 +1,7 @@
 #include "actors/runtime/images/images.hpp"
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "net/process/file_changes.hpp"
 #include "policies/text/error.hpp"
 
 namespace troupe::actors::runtime {
@@ -10,6 +11,27 @@ namespace {
 template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std::string& lane, Verb verb) {
   return s.in_lane<T>(lane, [verb, store = s.store] { return or_error([&] { return verb(*store); }); });
 }
+
+/// Only one lane uses it, so it needs no lock.
+class image_list_cache {
+public:
+  using list = shared<std::vector<image_info>>;
+
+  error_or<list> read(const image_store& from) {
+    const auto current = net::process::settled_version(from.index_path());
+    if (current && current == version_) return last_;
+    std::vector<image_info> out;
+    for (const auto& each : from.list())
+      out.push_back(each.info());
+    version_ = out.empty() ? std::nullopt : current; // A failed read also returns no images.
+    last_ = share(std::move(out));
+    return last_;
+  }
+
+private:
+  std::optional<net::process::file_version> version_;
+  list last_;
+};
 
 /// Pulls of one image run one after another, so they share their counters.
 std::shared_ptr<pull_state> track_pull(images_state& s, const std::string& image) {
@@ -30,14 +52,8 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
       [=](load_atom, const std::string& path) {
         return in_lane<std::vector<std::string>>(self->state, "load", [=](image_store& s) { return s.load(path); });
       },
-      [=](list_atom) {
-        using list = std::vector<image_info>;
-        return in_lane<shared<list>>(self->state, "read", [](image_store& s) -> error_or<shared<list>> {
-          list out;
-          for (auto& i : s.list())
-            out.push_back(i.info());
-          return share(std::move(out));
-        });
+      [self, cache = std::make_shared<image_list_cache>()](list_atom) {
+        return in_lane<image_list_cache::list>(self->state, "read", [cache](image_store& s) { return cache->read(s); });
       },
       [=](pull_atom, const shared<pull_request>& request) {
         const auto progress = track_pull(self->state, request->image);

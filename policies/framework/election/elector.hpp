@@ -98,6 +98,8 @@ public:
   void written(const api::object_ptr& lease, instant now);
   /// Refused, or nobody knows.
   void failed(instant now);
+  /// Sets the time from the start of the last successful write to the next renewal.
+  void set_renew_period(duration period) noexcept { config_.renew_period = period; }
   /// Ends the term. The next write begins a new one.
   void step_down() noexcept { leading_ = false; }
   /// From now on it only wants to give the Lease back. The owner has ended its work before.
