@@ -41,6 +41,7 @@ struct replica_manager_state {
 
   task<bool> is_current_sole_voter();
   task<> check_files();
+  bool skips_check();
   task<> check_standing(const store_status& own);
   void start_member();
   void stop_member();
@@ -75,6 +76,7 @@ struct replica_manager_state {
   unsigned repairs = 0; ///< Since the last clean scrub
   caf::actor_clock::time_point next_repair{}, next_scrub{};
   std::uint64_t last_commit = 0;
+  std::uint64_t checked_index = 0, idle_rounds = 0; ///< The end of the log, and the rounds since it last moved
 
   actor_timer timer{self->core(), "advance", [this] { start_task(advance()); }};
   bool busy = false, stopping_member = false, exiting = false;
@@ -207,8 +209,17 @@ void replica_manager_state::member_stopped(const caf::down_msg& down) {
   start_task(advance());
 }
 
+/// An idle replica wakes its worker's thread less often. Each write is still followed by a check in the next round.
+bool replica_manager_state::skips_check() {
+  constexpr std::uint64_t rounds_until_idle = 10, rounds_per_idle_check = 3;
+  if (!env->threads() || !*complete || now() >= next_scrub || !files->damage().empty()) return false;
+  const auto index = files->log->last_index().value;
+  idle_rounds = std::exchange(checked_index, index) == index ? idle_rounds + 1 : 0;
+  return idle_rounds > rounds_until_idle && idle_rounds % rounds_per_idle_check != 0;
+}
+
 task<caf::timespan> replica_manager_state::monitor() {
-  co_await check_files();
+  if (!skips_check()) co_await check_files();
   if (!damage.empty()) co_return at_once;
   if (*complete && settings.host.peers.empty()) co_return tick_delay(self->clock(), check_interval);
   const auto member = group->find(node());
