@@ -26,6 +26,8 @@ include(Generated)
 troupe_library(text SOURCES policies/text LINKS troupe_abseil isal OpenSSL::Crypto ZLIB::ZLIB)
 
 set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserver/routing
+  policies/apiserver/admission policies/apiserver/flow_control policies/apiserver/pipeline
+  policies/apiserver/registry/core/pod policies/apiserver/strategy policies/apiserver/validation
   policies/framework/tracing policies/scheduler)
 set(cold_api policies/api/cel policies/api/cli policies/api/devices policies/api/documents policies/api/storage
   policies/scheduler/devices)

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/span_buffer.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/health/reporter.hpp"
@@ -314,7 +315,7 @@ void capacity_monitor_state::schedule() {
                         stored.state.level != capacity::pressure::none;
   const bool awaits_probe = stored.state.follows_disk && free_disk_bytes < 0;
   const int idle_ms = awaits_probe ? 1'000 : 10'000;
-  const std::chrono::milliseconds delay(is_close ? 200 : idle_ms);
+  const auto delay = tick_delay(self->clock(), std::chrono::milliseconds(is_close ? 200 : idle_ms));
   if (timer.is_pending() && now() + delay >= next_tick) return;
   next_tick = now() + delay;
   timer.restart(delay);

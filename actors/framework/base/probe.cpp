@@ -1,4 +1,5 @@
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/base/blocking_actor.hpp"
 #include "actors/framework/base/crash_signal.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/observe.hpp"
@@ -110,7 +111,7 @@ std::vector<actor_row> probe_table::rows() const {
     std::uint64_t handled = p->handled, received = p->received;
     out.push_back({p->id, p->parent, p->self->name(), received > handled ? received - handled : 0, handled, p->busy_ns,
                    p->waiting_ns(now_ns), p->running_ns(now_ns), p->running_type.load(),
-                   p->self->getf(caf::abstract_actor::is_detached_flag)});
+                   is_blocking_actor(*p->self)});
   }
   return out;
 }

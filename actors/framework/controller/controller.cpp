@@ -3,7 +3,9 @@
 #include "actors/framework/controller/steps.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
+
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -211,6 +213,7 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
                          const directory::directory_actor& directory, controller_config config) {
   auto& s = self->state;
   s.what = std::move(what);
+  if (s.what.accepts_batches) informer::accept_batches(*self);
   s.meter.emplace(s.what.name);
   s.env = std::move(env);
   s.config = config;

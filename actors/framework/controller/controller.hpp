@@ -88,6 +88,8 @@ struct binding {
   std::function<void()> on_replace = nullptr;
   /// Set for a controller whose pods must not run twice. It must have its own backoff for pods that fail.
   bool creates_pods_once = false;
+  bool accepts_batches = false; ///< See `informer::accept_batches`.
+
   /// Replaces `member_keys` for a binding that needs timers or roles of its own. The actor calls it once at its start.
   std::function<members_handler(controller_state&)> track_members = nullptr;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }

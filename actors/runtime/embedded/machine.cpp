@@ -58,7 +58,13 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
 }
 
 std::vector<condition> machine::conditions() {
-  auto out = probe_machine(config_);
+  // A host that cannot run pods is checked each time, so that the node becomes Ready soon after the fix.
+  if (std::ranges::any_of(host_conditions_, &condition::fatal) ||
+      std::chrono::abs(env_->now() - host_checked_at_) >= std::chrono::minutes(1)) {
+    host_conditions_ = probe_machine(config_);
+    host_checked_at_ = env_->now();
+  }
+  auto out = host_conditions_;
   network_.report(out);
   if (!cgroup_setup_) cgroup_setup_ = cgroups_.open_top();
   // In the host's root cgroup, the init system may already have enabled the controllers that pods need.
@@ -243,10 +249,11 @@ std::vector<condition> probe_machine(const embedded_config& config) {
   check_programs(config, out);
   if (auto subnet = net::cni::parse_pod_cidrs(config.pod_cidr); !subnet)
     out.push_back({"BadSubnet", subnet.error().message(), true});
-  bool v2 = cgroups().version() == policies::oci::cgroup_version::v2;
+  const cgroups groups;
+  const bool v2 = groups.version() == policies::oci::cgroup_version::v2;
   if (!v2 && !files::exists("/sys/fs/cgroup/memory"))
     out.push_back({"NoCgroups", "no cgroups are mounted at /sys/fs/cgroup", true});
-  if (!cgroups().usable())
+  if (!groups.usable())
     out.push_back({"NoCgroupDelegation",
                    "no cgroup is delegated to this user namespace: limits are not enforced, and usage is not measured",
                    false});

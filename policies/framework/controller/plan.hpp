@@ -80,7 +80,7 @@ struct plan {
 
   [[nodiscard]] bool idle() const noexcept { return batches.empty() && events.empty(); }
   /// Adds a batch of one step.
-  void then(step s) { batches.push_back({std::move(s)}); }
+  void then(step s) { batches.emplace_back().push_back(std::move(s)); }
   /// Adds a batch unless it is empty; a long one in pieces, so that no plan floods the API server.
   void then(batch b);
   /// The sooner of the present and this time counts.
