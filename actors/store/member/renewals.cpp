@@ -75,7 +75,7 @@ bool can_be_in_window(const mvcc::command& command, const std::string& window_ke
 renewal_replica::renewal_replica(replica& member, const store_config& config, watch_table& watches)
     : member_(member), watches_(watches),
       window_key_(std::string(policies::cluster::renewal_window_prefix) + std::to_string(config.shard)),
-      last_index_at_start_(member.fsm().entries_log().last_index()) {}
+      last_entry_at_start_{member.fsm().entries_log().last_term(), member.fsm().entries_log().last_index()} {}
 
 void renewal_replica::load() {
   member_.overlay() = mvcc::overlay();
@@ -91,7 +91,7 @@ mvcc::key_value_ptr renewal_replica::find(const std::string& key) const {
   return found.response.kvs.empty() ? nullptr : found.response.kvs.front();
 }
 
-void renewal_replica::applied(raft::log_index index, const mvcc::command& command, std::vector<mvcc::event>& events) {
+void renewal_replica::applied(raft::entry_id entry, const mvcc::command& command, std::vector<mvcc::event>& events) {
   if (!can_be_in_window(command, window_key_)) {
     if (std::exchange(window_, 0) != 0) member_.overlay() = mvcc::overlay();
     return;
@@ -100,24 +100,25 @@ void renewal_replica::applied(raft::log_index index, const mvcc::command& comman
   const auto& version = *events.front().kv;
   if (version.key == window_key_) {
     window_ = version.mod_revision;
-    is_complete_ = index > last_index_at_start_; // Otherwise, an earlier actor may have acknowledged renewals.
+    // An earlier actor may have acknowledged renewals if it had this entry. A later term can replace its last entries.
+    is_complete_ = entry.index > last_entry_at_start_.index || entry.term > last_entry_at_start_.term;
   } else if (member_.overlay().stored(version)) {
     events.clear();
   }
 }
 
-bool renewal_replica::receive(const mvcc::txn_request& request, const asker& leader) {
+bool renewal_replica::receive(const mvcc::txn_request& request, const asker& leader, const disk_guard& disk) {
   const auto header = renewal_header::of(request);
   if (!header) return false;
   const auto* update = request.success.empty() ? nullptr : std::get_if<mvcc::put_request>(&request.success.front());
   const bool is_next = !member_.stopped() && header->term == member_.fsm().term() && window_ != 0 && is_complete_ &&
                        header->window == window_ && header->revision == member_.revision() + 1;
-  const auto previous = is_next && update && update->value ? find(update->key) : nullptr;
+  const auto previous = is_next && !disk.needs_syncs() && update && update->value ? find(update->key) : nullptr;
   if (previous) renew(previous, update->value);
   if (previous || !update)
     leader.deliver(share(mvcc::txn_response()));
   else
-    leader.deliver(make_error(errc::unavailable, "the member is not in the leader's renewal window"));
+    leader.deliver(make_error(errc::unavailable, "the member has missed a renewal, or its disk is slow"));
   return true;
 }
 
@@ -308,15 +309,20 @@ bool renewal_leader::may_inherit_window() const {
   return false;
 }
 
-/// Assumes the worst: all reserved revisions were used, and each Lease was renewed a moment ago.
+/// Each Lease gets a revision after the reserved ones, because a cache may have a version that this member lacks.
 void renewal_leader::recover() {
   if (const auto stored = local_.find(local_.window_key())) {
     const auto record = policies::cluster::decode_renewal_window(*stored->value);
     std::vector<mvcc::command> commands{skip_revisions_to(stored->mod_revision + record.revisions)};
-    for (const auto& key : record.keys)
-      if (const auto lease = local_.find(key))
-        if (auto value = policies::cluster::renewed_lease(*lease->value, env_.now()))
-          commands.push_back(put_in_window(local_.window_key(), key, mvcc::make_bytes(std::move(*value))));
+    const bool has_acknowledged_renewals = local_.window() == stored->mod_revision && !local_.is_stale();
+    for (const auto& key : record.keys) {
+      const auto lease = local_.find(key);
+      if (!lease) continue;
+      if (has_acknowledged_renewals && policies::cluster::is_host_lease(key))
+        commands.push_back(put_in_window(local_.window_key(), key, lease->value));
+      else if (auto value = policies::cluster::renewed_lease(*lease->value, env_.now()))
+        commands.push_back(put_in_window(local_.window_key(), key, mvcc::make_bytes(std::move(*value))));
+    }
     commands.push_back(end_of_window(local_.window_key()));
     if (!propose(commands)) return;
     spdlog::info("store: renewals_recovered shard={} leases={}", config_.shard, record.keys.size());

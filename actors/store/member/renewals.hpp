@@ -15,9 +15,10 @@ public:
   /// Reads the window of a state that was opened or installed.
   void load();
   /// Removes the events that were already published from memory.
-  void applied(raft::log_index index, const mvcc::command& command, std::vector<mvcc::event>& events);
+  void applied(raft::entry_id entry, const mvcc::command& command, std::vector<mvcc::event>& events);
   /// Returns false if the request is an ordinary transaction instead of a message from `renewal_leader`.
-  [[nodiscard]] bool receive(const mvcc::txn_request& request, const asker& leader);
+  /// While `disk` needs syncs, renewals are rejected, so that the leader writes them to the log.
+  [[nodiscard]] bool receive(const mvcc::txn_request& request, const asker& leader, const disk_guard& disk);
   /// Applies and publishes a renewal, and returns the new version.
   mvcc::key_value_ptr renew(const mvcc::key_value_ptr& previous, mvcc::bytes value);
   /// Returns the newest version or null. A failed read stops the member.
@@ -33,7 +34,7 @@ private:
   replica& member_;
   watch_table& watches_;
   std::string window_key_;
-  raft::log_index last_index_at_start_;
+  raft::entry_id last_entry_at_start_;
   mvcc::revision window_ = 0;
   bool is_complete_ = false;
 };

@@ -60,7 +60,7 @@ bool shard::must_forward(origin from) {
 
 void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin from) {
   if (!request) return caller.deliver(make_error(errc::invalid_argument, "the request is empty"));
-  if (from == origin::peer && renewed_.receive(*request, caller)) return;
+  if (from == origin::peer && renewed_.receive(*request, caller, disk_)) return;
   if (auto ok = check(*request, config_.operations_max); !ok) return caller.deliver(to_error(ok.error()));
   if (must_forward(from)) return forwarder_.forward(std::move(caller), request);
   if (!member_.stopped() && member_.is_leader()) {
@@ -173,7 +173,7 @@ bool shard::apply(const raft::entries& committed) {
     invariant(out.events.empty() || (result && out.events.back().kv->mod_revision == kv.current()),
               "only a successful command changes keys, and it does so at the newest revision");
     if (renewed_.window() == 0) trimmer_.changed(out.events);
-    renewed_.applied(entry.index, *command, out.events);
+    renewed_.applied(entry.id(), *command, out.events);
     if (tracing::is_active())
       for (const auto& each : out.events)
         tracing::note_cause(event_key(each));

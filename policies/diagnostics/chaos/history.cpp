@@ -42,6 +42,7 @@ std::string store_history::told(std::uint64_t who, const change& c) {
     if (!is_reserved || !same(renewals_.try_emplace(c.at, c).first->second, c))
       return fmt::format("member {} reused revision {} for {}", who, c.at, c.key);
     const auto* durable = this->before(c.key, c.at);
+    if (durable && durable->value && *durable->value == *c.value) return {}; // A recovery can keep the content.
     if (durable && durable->value && cluster::plain_renewal(*durable->value, *c.value)) return {};
     return fmt::format("revision {} of {} is in a renewal window, but is not a plain renewal", c.at, c.key);
   }

@@ -51,8 +51,11 @@ void elector::know(const api::object_ptr& lease, std::int64_t revision, instant 
 
 void elector::observed(const api::object_ptr& lease, std::int64_t revision, instant now) {
   if (known_ && revision <= revision_) return;
+  const auto last_renewal = record_.renewed;
   know(lease, revision, now);
   if (!lease || term_of(lease->body()) != term_) leading_ = false;
+  // A new leader of the store rewrites the Lease, which does not show that its holder is alive.
+  if (record_.renewed == last_renewal) return;
   auto gone = gone_.find(record_.holder);
   if (gone == gone_.end() || now <= gone->second.at + config_.settle) return;
   if (gone->second.doubted) gone_.erase(gone);

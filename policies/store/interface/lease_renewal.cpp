@@ -1,6 +1,7 @@
 #include "policies/store/interface/lease_renewal.hpp"
 #include "policies/api/document_text.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/framework/election/term.hpp"
 #include <algorithm>
 
 namespace troupe::policies::cluster {
@@ -56,6 +57,15 @@ std::optional<std::chrono::seconds> plain_renewal(std::string_view before, std::
   const std::int64_t duration = api::int_at(new_lease.get_object(), {"spec", "leaseDurationSeconds"});
   if (duration <= 0 || old_lease != new_lease) return std::nullopt;
   return std::chrono::seconds(std::min(duration, seconds_max));
+}
+
+bool is_host_lease(std::string_view key) {
+  if (!key.starts_with(lease_objects_prefix)) return false;
+  key.remove_prefix(lease_objects_prefix.size());
+  const auto slash = key.find('/');
+  if (slash == std::string_view::npos) return false;
+  const api::object_key lease{std::string(key.substr(0, slash)), std::string(key.substr(slash + 1))};
+  return lease.ns == "kube-node-lease" || election::elected_by(lease) != nullptr;
 }
 
 std::optional<std::string> renewed_lease(std::string_view stored, api::time_point now) {

@@ -29,6 +29,10 @@ struct renewal_window {
 /// never qualify.
 [[nodiscard]] std::optional<std::chrono::seconds> plain_renewal(std::string_view before, std::string_view after);
 
+/// Whether the key is the Lease of a node or of an elected component. A recovery avoids renewing these, because that
+/// would delay the reaction to a failed host. Their holders never rely on a renewal that was not acknowledged.
+[[nodiscard]] bool is_host_lease(std::string_view key);
+
 /// Returns the stored Lease as if its holder had just renewed it, or nothing if it has no holder.
 [[nodiscard]] std::optional<std::string> renewed_lease(std::string_view stored, api::time_point now);
 

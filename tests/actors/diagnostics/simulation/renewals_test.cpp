@@ -1,5 +1,6 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "tests/support/problems.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::simulation {
@@ -10,7 +11,8 @@ using namespace std::chrono_literals;
 /// An idle cluster in which an operator holds a Lease.
 class renewing_cluster {
 public:
-  explicit renewing_cluster(std::uint32_t size) : hosts({.seed = size, .shape = {size, 0}}) {
+  explicit renewing_cluster(std::uint32_t size, const char* lease_namespace = "default")
+      : hosts({.seed = size, .shape = {size, 0}}), namespace_(lease_namespace) {
     hosts.pass(15s);
     const api::json::object spec{{"holderIdentity", "a"}, {"leaseDurationSeconds", 15}, {"renewTime", time_text()}};
     lease = send(1, apiserver::create(apiserver::admin(), leases_, manifest("operator", spec))).object;
@@ -38,7 +40,7 @@ public:
   }
   object_handle read(std::uint64_t node) {
     for (int attempt = 0; attempt < 200; ++attempt, hosts.pass(100ms)) {
-      const auto response = send(node, apiserver::get(apiserver::admin(), leases_, {"default", "operator"}));
+      const auto response = send(node, apiserver::get(apiserver::admin(), leases_, {namespace_, "operator"}));
       if (response.code == 200) return response.object;
     }
     throw std::runtime_error("the Lease cannot be read");
@@ -56,10 +58,10 @@ public:
   object_handle lease;
 
 private:
-  static api::json::object manifest(const char* name, const api::json::object& spec) {
+  [[nodiscard]] api::json::object manifest(const char* name, const api::json::object& spec) const {
     return {{"apiVersion", "coordination.k8s.io/v1"},
             {"kind", "Lease"},
-            {"metadata", {{"name", name}, {"namespace", "default"}}},
+            {"metadata", {{"name", name}, {"namespace", namespace_}}},
             {"spec", spec}};
   }
   [[nodiscard]] std::string time_text() const { return api::format_micro_time(hosts.at(1)->env()->now()); }
@@ -74,6 +76,7 @@ private:
     return *response;
   }
 
+  std::string namespace_;
   apiserver::resource_path leases_{"coordination.k8s.io", "v1", "leases"};
 };
 
@@ -94,6 +97,26 @@ TEST(lease_renewals, stay_out_of_the_log_and_keep_their_revision_after_another_w
     idle.fail_power(1, size);
     EXPECT_EQ(api::string_at(idle.read(1)->spec(), {"holderIdentity"}), "b");
   }
+}
+
+TEST(lease_renewals, a_surviving_member_does_not_renew_the_lease_of_a_node) {
+  renewing_cluster idle(3, "kube-node-lease");
+  ASSERT_TRUE(idle.lease);
+  idle.renew(15);
+  ASSERT_TRUE(idle.is_only_in_memory());
+  idle.hosts.crash(1, /*silent=*/true); // The founder leads the store.
+  idle.hosts.pass(5s);
+  const auto recovered = idle.read(2);
+  EXPECT_GT(recovered->revision(), idle.lease->revision());
+  EXPECT_EQ(api::string_at(recovered->spec(), {"renewTime"}), api::string_at(idle.lease->spec(), {"renewTime"}));
+}
+
+TEST(lease_renewals, keep_testing_the_slow_disk_of_a_follower) {
+  renewing_cluster idle(3);
+  idle.hosts.set_limits(3, {.sync_time = 500ms});
+  EXPECT_EQ(idle.create_another().code, 201);
+  idle.hosts.pass(60s);
+  EXPECT_TRUE(lists_problem(idle.hosts.at(3)->system(), "DiskSlow"));
 }
 
 TEST(lease_renewals, never_move_back_after_a_power_failure) {

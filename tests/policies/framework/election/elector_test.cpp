@@ -225,7 +225,7 @@ TEST(elector, takes_over_soon_from_a_process_that_ended) {
   e.process_gone("n2", zero + 1s);
   EXPECT_EQ(e.next(zero + 1s, wall).next, zero + 1500ms);
   // What the process wrote last may come after the news of its end.
-  see(e, w, {"n2", 15, wall, wall, 0}, zero + 1100ms);
+  see(e, w, {"n2", 15, wall, wall + 1100ms, 0}, zero + 1100ms);
   EXPECT_EQ(e.next(zero + 1499ms, wall).what, kind::wait);
   EXPECT_EQ(act(e, w, zero + 1500ms), kind::update);
   EXPECT_TRUE(e.leading());
@@ -237,8 +237,8 @@ TEST(elector, leaves_the_lease_to_a_holder_that_shows_signs_of_life) {
   elector e(config_of("n1"));
   see(e, w, {"n2", 15, wall, wall, 0}, zero);
   e.process_gone("n2", zero + 1s);
-  see(e, w, {"n2", 15, wall, wall, 0}, zero + 1250ms);
-  see(e, w, {"n2", 15, wall, wall, 0}, zero + 1500ms);
+  see(e, w, {"n2", 15, wall, wall + 1250ms, 0}, zero + 1250ms);
+  see(e, w, {"n2", 15, wall, wall + 1500ms, 0}, zero + 1500ms);
   EXPECT_EQ(e.next(zero + 3s, wall).what, kind::wait);
   EXPECT_EQ(e.next(zero + 3s, wall).next, zero + 1500ms + 15s);
 }
@@ -249,9 +249,31 @@ TEST(elector, a_last_write_that_comes_late_costs_no_more_than_the_hand_over) {
   elector e(config_of("n1"));
   see(e, w, {"n2", 15, wall, wall, 0}, zero);
   e.process_gone("n2", zero + 1s);
-  see(e, w, {"n2", 15, wall, wall, 0}, zero + 1160ms);
+  see(e, w, {"n2", 15, wall, wall + 1160ms, 0}, zero + 1160ms);
   EXPECT_EQ(act(e, w, zero + 1659ms), kind::wait);
   EXPECT_EQ(act(e, w, zero + 1660ms), kind::update);
+}
+
+TEST(elector, a_rewrite_without_a_renewal_does_not_delay_the_takeover) {
+  world w;
+  elector e(config_of("n1"));
+  see(e, w, {"n2", 15, wall, wall, 0}, zero);
+  e.process_gone("n2", zero + 1s);
+  see(e, w, {"n2", 15, wall, wall, 0}, zero + 1200ms);
+  see(e, w, {"n2", 15, wall, wall, 0}, zero + 1400ms);
+  EXPECT_EQ(act(e, w, zero + 1500ms), kind::update);
+}
+
+TEST(elector, keeps_its_term_after_a_conflict_with_a_rewrite) {
+  world w;
+  auto e = leader(w, zero);
+  const std::string term = e.term();
+  ASSERT_EQ(e.next(zero + 5s, wall).what, kind::update);
+  see(e, w, w.record(), zero + 5s);
+  e.failed(zero + 5s);
+  EXPECT_EQ(act(e, w, zero + 5005ms), kind::update);
+  EXPECT_TRUE(e.leading());
+  EXPECT_EQ(e.term(), term);
 }
 
 TEST(elector, waits_for_a_process_that_came_back) {

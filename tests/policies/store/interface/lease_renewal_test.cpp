@@ -24,6 +24,14 @@ TEST(lease_renewal, recovery_changes_a_held_lease_even_if_the_clock_is_behind) {
   EXPECT_FALSE(renewed_lease(stored_lease("10", ""), api::time_point()));
 }
 
+TEST(lease_renewal, only_nodes_and_elected_components_have_host_leases) {
+  const std::string prefix(lease_objects_prefix);
+  for (const auto* name : {"kube-node-lease/a", "kube-system/kube-scheduler"})
+    EXPECT_TRUE(is_host_lease(prefix + name)) << name;
+  for (const auto* name : {"", "kube-node-lease", "kube-system/operator", "default/kube-scheduler"})
+    EXPECT_FALSE(is_host_lease(prefix + name)) << name;
+}
+
 TEST(lease_renewal, a_malformed_window_reserves_the_most_revisions) {
   const renewal_window window{7, {"a", "b", "c"}};
   const auto stored = encode_renewal_window(window);
