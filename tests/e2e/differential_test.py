@@ -27,6 +27,8 @@ CGROUP_FILES = """memory.limit_in_bytes cpu.shares cpu.cfs_quota_us cpu.cfs_peri
     devices.list pids.max memory.max cpu.max cpu.weight""".split()
 # These contain addresses and the name of the node.
 CLUSTER_FILES = (b"/etc/hosts", b"/etc/resolv.conf")
+# Both sides must use the same OCI runtime. The embedded runtime would prefer crun, which mounts /proc paths with other flags.
+RUNTIME_CLASS = {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": "differential"}, "handler": "runc"}
 
 
 def waiting_program(folder):
@@ -170,7 +172,7 @@ def compare_batch(embedded, reference, seeds, program):
     for seed in seeds:
         source, image = random.Random(seed), f"example.test/differential:{seed}"
         config = image_config(source)
-        specs[f"seed-{seed}"] = pod_spec(source, image, config)
+        specs[f"seed-{seed}"] = pod_spec(source, image, config) | {"runtimeClassName": "differential"}
         security = specs[f"seed-{seed}"]["containers"][0]["securityContext"]
         if config["User"].partition(":")[0] not in ("", "root", "0") and not {"runAsUser", "runAsGroup"} & {*security}:
             user_from_image.append(f"seed-{seed}")
@@ -194,6 +196,8 @@ def compare_batch(embedded, reference, seeds, program):
 
 def test_containers_match_containerd(k):
     def compare(reference, _):
+        for client in (k, reference):
+            client.apply(RUNTIME_CLASS)
         with k.folder() as folder:
             program = waiting_program(folder)
         differences = []

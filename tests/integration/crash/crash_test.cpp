@@ -35,9 +35,10 @@ sleep 86399 >/dev/null 2>&1 &
 
 /// Everything that a pod can leak, and the bystanders. A leaked network namespace keeps its veth. The link to the pause
 /// binary is left out, because the node replaces it before each use and a kill can leave it missing.
+/// Only the content of runc's directory is listed, because a node that prefers crun creates it on first use.
 constexpr const char* host_inventory = R"(
 cd /run/node
-find . \( -name rootfs -o -name pins -o -path ./run/pause \) -prune -o -print | sort
+find . \( -name rootfs -o -name pins -o -path ./run/pause \) -prune -o ! -path ./run/runc -print | sort
 cut -d' ' -f5 /proc/self/mountinfo | sort
 find /sys/fs/cgroup/kubepods-$1 /sys/fs/cgroup/*/kubepods-$1 -type d 2>/dev/null | sort
 ps -e -o stat=,pid=,ppid=,comm= | awk -v self=$$ '$1 !~ /^Z/ && $2 != self && $3 != self { print $2, $4 }'
