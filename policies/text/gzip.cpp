@@ -92,6 +92,21 @@ std::string gzip_writer::write(std::string_view part, bool last) {
   return out;
 }
 
+void gzip_writer::append(std::string& out, const gzip_segment& segment) {
+  out += segment.blocks;
+  crc_ = static_cast<std::uint32_t>(crc32_combine(crc_, segment.crc, segment.plain_bytes));
+  size_ += segment.plain_bytes;
+}
+
+gzip_segment gzip_writer::make_segment(std::string& storage, std::string_view plain) {
+  gzip_writer writer;
+  writer.started_ = true;
+  const auto start = storage.size();
+  storage += writer.write(plain, false);
+  storage.shrink_to_fit();
+  return {std::string_view(storage).substr(start), writer.crc_, writer.size_};
+}
+
 std::string gzip(std::string_view plain) { return gzip_writer().write(plain, true); }
 
 std::optional<std::string> gunzip(std::string_view packed, std::size_t bytes_max) {

@@ -48,18 +48,22 @@ private:
   [[nodiscard]] bool reserve_for(std::span<const object_handle> batch);
   void set_reserved(std::size_t bytes);
   task<> step(std::span<const object_handle> batch);
-  void encode(const std::vector<object_handle>& objects);
+  void measure(const std::vector<object_handle>& objects, bool is_run);
+  void encode(const std::vector<object_handle>& objects, bool is_run);
+  void append_run(const std::vector<object_handle>& objects);
   void send_part(bool last);
   void fail(const api::status& error);
 
   std::shared_ptr<list_response> response_;
   std::optional<text::gzip_writer> gzip_;
-  std::string part_;
+  std::string compressed_, part_; ///< Unsent output, in this order.
   std::size_t measured_ = 0, measured_bytes_ = 0, encoded_ = 0, encoded_bytes_ = 0; ///< Items and their size.
   std::size_t reserved_ = 0;
   std::pair<std::size_t, std::size_t> last_progress_; ///< Parts and unsent bytes at the last check.
   caf::timespan stalled_{};
   bool busy_ = false;
+  bool uses_runs_ = false;     ///< See `list_encoder::compress_run`.
+  bool measures_runs_ = false; ///< The runs also provide the length of a protobuf list.
 };
 
 list_session_actor::behavior_type list_session(list_session_state::self_pointer self,

@@ -3,6 +3,7 @@
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/registry.hpp"
+#include <array>
 #include <bit>
 #include <fmt/format.h>
 
@@ -37,6 +38,20 @@ void append_cached_json(std::string& out, const api::object& item, bool with_kin
     out.append(1, '{').append(*text, text->find(R"(,"metadata":)") + 1);
   else
     api::append_document(out, item.body(), false);
+}
+
+/// The string holds the key and then the compressed bytes, so both count toward the limit of cached encodings.
+struct compressed_run : std::string {
+  std::weak_ptr<const api::object> first; ///< Distinguishes stores whose UIDs and revisions are the same.
+  text::gzip_segment segment;
+};
+
+/// The slots hold only `compressed_run`s. A run replaces any other run that has the same slot.
+std::shared_ptr<api::encoding_slot> run_slot(std::size_t hash) {
+  using table = std::array<api::encoding_slot, 4096>;
+  // Threads may still encode while the process exits.
+  static const auto& slots = *new std::shared_ptr<table>(std::make_shared<table>());
+  return {slots, &(*slots)[hash % slots->size()]};
 }
 
 } // namespace
@@ -78,8 +93,10 @@ std::string list_encoder::head(std::size_t item_bytes) const {
                      list_kind_.api_version(), api::json::serialize(metadata_));
 }
 
-void list_encoder::append(std::string& out, const api::object& item) {
-  const bool cached = encodes_stored_objects() && is_cacheable(item);
+void list_encoder::append(std::string& out, const api::object& item) { append_item(out, item, true); }
+
+void list_encoder::append_item(std::string& out, const api::object& item, bool use_cache) {
+  const bool cached = use_cache && encodes_stored_objects() && is_cacheable(item);
   if (list_type_ && cached) return schema::wire_writer(out).bytes(items_field, *cached_message(item, *item_type_));
   if (list_type_) return schema::append_message_field(out, items_field, item.body(), *item_type_);
   if (has_items_) out += ',';
@@ -93,6 +110,43 @@ void list_encoder::append(std::string& out, const api::object& item) {
   case representation::shape::partial_metadata:
     return api::append_partial_metadata(out, api::object_or_empty(item.body(), {"metadata"}), meta_version());
   }
+}
+
+std::shared_ptr<const text::gzip_segment> list_encoder::compress_run(std::string& out,
+                                                                     std::span<const api::object_ptr> items) {
+  constexpr std::size_t plain_bytes_min = 64 << 10;
+  auto key = fmt::format("{} {} {} {} {}", list_kind_.api_version(), list_kind_.kind, is_protobuf(), has_items_,
+                         items.front()->uid());
+  const auto slot = run_slot(std::hash<std::string>{}(key));
+  std::size_t text_bytes = 0;
+  key.append(fmt::format_int(items.size()).c_str()).push_back(' ');
+  for (const auto& item : items) {
+    // An address can be reused, and one transaction can give several objects the same revision.
+    const std::array<std::uint64_t, 3> identity{reinterpret_cast<std::uintptr_t>(item.get()),
+                                                static_cast<std::uint64_t>(item->revision()),
+                                                std::hash<std::string_view>{}(item->uid())};
+    key.append(reinterpret_cast<const char*>(identity.data()), sizeof identity);
+    text_bytes += item->text_bytes();
+  }
+  const auto cached = std::static_pointer_cast<const compressed_run>(slot->load());
+  if (cached && cached->starts_with(key) && cached->first.lock() == items.front()) {
+    has_items_ = !is_protobuf();
+    return {cached, &cached->segment};
+  }
+  const auto start = out.size();
+  out.reserve(start + text_bytes);
+  // The encodings of single objects are worth their memory only in a run that changes, or if `measure` made them.
+  for (const auto& item : items)
+    append_item(out, *item, cached || (is_protobuf() && known_size(*item) > 0));
+  if (out.size() - start < plain_bytes_min) return nullptr;
+  const auto run = std::make_shared<compressed_run>();
+  run->assign(key);
+  run->first = items.front();
+  run->segment = text::gzip_writer::make_segment(*run, std::string_view(out).substr(start));
+  out.resize(start);
+  api::clear_encoding(*slot);
+  if (run->segment.compresses_well()) api::admit_encoding(slot, run);
+  return {run, &run->segment};
 }
 
 std::string list_encoder::tail() const { return list_type_ ? schema::envelope_tail() : "]}\n"; }

@@ -3,6 +3,8 @@
 #include "policies/api/schema/descriptor.hpp"
 #include "policies/apiserver/interface/negotiation.hpp"
 #include "policies/apiserver/printing/table.hpp"
+#include "policies/text/gzip.hpp"
+#include <span>
 #include <string>
 
 namespace troupe::policies::routing {
@@ -26,7 +28,15 @@ public:
   void append(std::string& out, const api::object& item);
   [[nodiscard]] std::string tail() const;
 
+  /// Returns a run of consecutive stored objects in compressed form. Later lists reuse it while all its objects are
+  /// unchanged. A run that is too short to compress by itself is appended to `out` instead, and the result is null.
+  /// Do not use this for tables, whose cells depend on the time.
+  [[nodiscard]] std::shared_ptr<const text::gzip_segment> compress_run(std::string& out,
+                                                                       std::span<const api::object_ptr> items);
+  [[nodiscard]] representation::shape shape() const noexcept { return form_.what; }
+
 private:
+  void append_item(std::string& out, const api::object& item, bool use_cache);
   [[nodiscard]] bool encodes_stored_objects() const;
   [[nodiscard]] std::string_view meta_version() const { return form_.beta ? "v1beta1" : "v1"; }
 

@@ -51,6 +51,36 @@ TEST(list_encoder, items_make_the_same_bytes_as_the_whole_list) {
       }
 }
 
+TEST(list_encoder, reuses_a_compressed_run_only_for_the_same_objects_and_form) {
+  const auto type = registry::hold(registry::shared_builtin(), "", "v1", "configmaps");
+  const auto item = [](std::int64_t revision) {
+    return api::object::make({{"metadata", json::object{{"name", std::string(40'000, 'x')}}}}, revision);
+  };
+  std::vector items{item(1), item(2), item(3)};
+  const auto checked_run = [&](representation form) {
+    list_encoder encoder(*type, form, {}), reference(*type, form, {});
+    std::string rest, expected;
+    auto run = encoder.compress_run(rest, items);
+    EXPECT_FALSE(encoder.compress_run(rest, std::span(items).first(1)));
+    for (const auto& each : items)
+      reference.append(expected, *each);
+    reference.append(expected, *items.front());
+    text::gzip_writer writer;
+    auto packed = writer.write("head", false);
+    writer.append(packed, *run);
+    packed += writer.write(rest, true);
+    EXPECT_TRUE(text::gunzip(packed, 1 << 20) == "head" + expected);
+    return run;
+  };
+  for (const auto bytes : {representation::encoding::json, representation::encoding::protobuf})
+    for (const auto shape : {representation::shape::object, representation::shape::partial_metadata}) {
+      const auto first = checked_run({bytes, shape});
+      EXPECT_EQ(checked_run({bytes, shape}), first);
+      items.back() = item(items.back()->revision() + 1);
+      EXPECT_NE(checked_run({bytes, shape}), first);
+    }
+}
+
 TEST(list_encoder, has_protobuf_for_every_built_in_list) {
   for (const auto& type : registry::builtin().all()) {
     if (!type.verbs.has(schema::verb::list)) continue;
