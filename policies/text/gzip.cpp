@@ -44,6 +44,7 @@ void gzip_writer::compress(std::string& out, std::string_view slice) {
   const auto memory = std::make_unique_for_overwrite<deflate_memory>();
   auto& z = memory->stream;
   isal_deflate_stateless_init(&z);
+  z.hist_bits = 0; // This selects the largest window. ISA-L 2.30 leaves the field uninitialized.
   z.level = 1;
   z.level_buf = memory->tables;
   z.level_buf_size = sizeof memory->tables;
