@@ -217,6 +217,8 @@ error_or<result> attach_to_bridge(const bridge_network& network, const attachmen
   const auto name = fmt::format("veth{:08x}", api::fnv1a(to.id) & 0xffffffff);
   or_throw(netlink::make_bridge_port(name, bridge.index, to.interface, to.netns, network.mtu));
   tune_interface("ipv6", name, "accept_ra", "0");
+  // A bridge port needs no link-local address, which would add routes, packets and notifications for each pod.
+  tune_interface("ipv6", name, "addr_gen_mode", "1");
   netlink::link inner;
   or_throw(netlink::in_network(to.netns, [&] { inner = configure_pod_interface(to.interface, addresses); }));
   const auto outer = running_link(name);

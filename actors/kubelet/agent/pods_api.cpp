@@ -2,6 +2,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/timers.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/devices/socket_server.hpp"
@@ -12,6 +13,8 @@
 #include <atomic>
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
+#include <map>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 
@@ -101,6 +104,7 @@ struct pods_api_state {
   void serve(const pods_api_call& call) {
     --*queued;
     if (!is_synced) return call.fail(code::failed_precondition, "the kubelet has not loaded its pods yet");
+    apply_statuses();
     switch (call.method) {
     case verb::list:
       return call.respond(encode_pods_response(pods.list()));
@@ -135,6 +139,19 @@ struct pods_api_state {
     watches.emplace_back(call.events)->send(encode_pod_events(initial));
   }
 
+  /// Applying a status copies the pod, and a starting pod has many. Without a watch, only the latest one is needed.
+  void observe(const shared<observed_status>& observed) {
+    unapplied.insert_or_assign(std::string(observed->pod->uid()), observed);
+    if (!watches.empty()) return apply_statuses();
+    const tracing::scope untraced({}, "apply_statuses");
+    apply_timer.start(std::chrono::seconds(1)); // This releases the memory.
+  }
+
+  void apply_statuses() {
+    for (const auto& [uid, observed] : std::exchange(unapplied, {}))
+      broadcast(pods.observe(observed->pod, observed->status));
+  }
+
   void broadcast(const std::vector<local_pods::event>& changes) {
     remove_closed_watches();
     if (watches.empty() || changes.empty()) return;
@@ -149,6 +166,8 @@ struct pods_api_state {
 
   self_pointer self;
   local_pods pods;
+  std::map<std::string, shared<observed_status>> unapplied; ///< By pod UID
+  actor_timer apply_timer{self->core(), "apply_statuses", [this] { apply_statuses(); }};
   bool is_synced = false;
   std::shared_ptr<std::atomic<std::size_t>> queued = std::make_shared<std::atomic<std::size_t>>(0);
   std::vector<std::shared_ptr<socket_server::stream>> watches;
@@ -164,10 +183,9 @@ pods_api_inside::behavior_type serve_pods_api(pods_api_state::self_pointer self,
       [&state](list_atom, const shared<pod_list>& all) {
         state.is_synced = true;
         state.broadcast(state.pods.replace(*all));
+        std::erase_if(state.unapplied, [&](const auto& each) { return !state.pods.find(each.first); });
       },
-      [&state](status_atom, const shared<observed_status>& observed) {
-        state.broadcast(state.pods.observe(observed->pod, observed->status));
-      },
+      [&state](status_atom, const shared<observed_status>& observed) { state.observe(observed); },
       [&state](call_atom, const shared<pods_api_call>& call) { state.serve(*call); },
   };
 }

@@ -103,10 +103,23 @@ bool pod_status_manager::wait_to_settle(std::string_view phase) {
   const bool first = context_.view().status().container_statuses().empty() && phase == "Pending";
   auto until = first_seen_ + settle;
   if (!first || context_.now() >= until) until = last_image_change(*context_.pod, context_.record) + settle;
-  if (context_.now() >= until) return false;
+  api::duration delay = until - context_.now();
+  if (!first && phase == "Pending") delay = std::max(delay, sandbox_report_delay());
+  if (delay <= api::duration::zero()) return false;
   const tracing::scope untraced({}, "status_settled"); // The timer usually finds nothing to do.
-  settle_timer_.start(std::min(until - context_.now(), settle));
+  settle_timer_.start(std::min(delay, settle));
   return true;
+}
+
+/// A pod that had to wait for its sandbox already shows ContainerCreating. Its containers usually follow in a moment,
+/// so one write can report both.
+api::duration pod_status_manager::sandbox_report_delay() {
+  constexpr std::chrono::milliseconds delay_max{500};
+  const bool is_reported = api::is_condition_true(context_.view().status().conditions(), "PodReadyToStartContainers");
+  if (!context_.record.sandbox_ready || is_reported) return {};
+  const auto now = context_.steady_now();
+  if (!sandbox_report_due_) sandbox_report_due_ = now + delay_max;
+  return *sandbox_report_due_ - now;
 }
 
 void pod_status_manager::on_settle_timer() const {

@@ -3,6 +3,7 @@
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <functional>
+#include <optional>
 
 namespace troupe::actors::kubelet {
 
@@ -23,6 +24,7 @@ public:
 
 private:
   [[nodiscard]] bool wait_to_settle(std::string_view phase);
+  [[nodiscard]] api::duration sandbox_report_delay();
   [[nodiscard]] bool wait_for_other_writer(bool is_repeat);
   [[nodiscard]] shared<apiserver::call> patch_call(api::json::object patch) const;
   /// `milestone` is recorded after a successful write, unless it is null.
@@ -44,6 +46,7 @@ private:
   bool has_conflict_ = false;
   bool writing_ = false;
   bool settling_ = false;
+  std::optional<api::time_point> sandbox_report_due_; ///< On the steady clock.
 };
 
 } // namespace troupe::actors::kubelet

@@ -316,6 +316,28 @@ TEST_F(pod_life, a_failed_sandbox_is_an_event_and_is_tried_again) {
   EXPECT_EQ(phase(), "Running");
 }
 
+TEST_F(pod_life, a_late_sandbox_shares_a_status_write_with_its_containers) {
+  start();
+  rt.run_error = "no addresses left";
+  create_pod();
+  advance(2s);
+  const auto writes = cluster.count(apiserver::verb::patch, "pods", "status");
+  advance(4s);
+  EXPECT_EQ(phase(), "Running");
+  EXPECT_EQ(cluster.count(apiserver::verb::patch, "pods", "status"), writes + 1);
+}
+
+TEST_F(pod_life, a_late_sandbox_is_reported_during_a_slow_pull) {
+  start();
+  rt.run_error = "no addresses left";
+  rt.images.clear();
+  rt.slow_pulls.insert("busybox");
+  create_pod();
+  advance(8s);
+  EXPECT_EQ(phase(), "Pending");
+  EXPECT_EQ(condition("PodReadyToStartContainers"), "True");
+}
+
 TEST_F(pod_life, a_container_that_cannot_be_created_waits_with_the_runtimes_text) {
   start();
   rt.create_error = "no such device";
