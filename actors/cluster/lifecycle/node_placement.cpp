@@ -22,6 +22,9 @@ task<error_or<>> prepare_placement(node_context context, const cluster_config& c
   if (wanted.worker && !current.worker && needs_root(wanted) && !context.host.is_root())
     co_return failure("the kubelet needs root: start this node with sudo, or remove the kubelet from it");
   if (has_credentials_for(wanted, disk)) co_return error_or<>();
+  // Every new cluster gets here. An exception would page in 1 MiB of unwind tables.
+  if (api_servers(current, false, disk).empty())
+    co_return failure("cannot get the credentials for its components: no API server is known");
   try {
     co_await fetch_credentials(context, current);
   } catch (const command_error& error) {
