@@ -17,6 +17,7 @@
 #include <chrono>
 #include <cstring>
 #include <fmt/format.h>
+#include <netinet/tcp.h>
 #include <set>
 #include <sys/socket.h>
 #include <utility>
@@ -262,6 +263,9 @@ std::optional<plain_check> plain_check::start(const shared<network_check>& check
   if (check->what == network_check::kind::http)
     out.unsent_ = http1_request(first_path(*check), request_headers(*check, ""));
   out.socket_ = net::process::fd(::socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  // On a client, this option sends the last packet of the handshake together with the request.
+  if (const int enabled = 1; out.socket_ && !out.unsent_.empty())
+    ::setsockopt(out.socket_.number(), IPPROTO_TCP, TCP_DEFER_ACCEPT, &enabled, sizeof enabled);
   const auto* address = is_v4 ? reinterpret_cast<sockaddr*>(&v4) : reinterpret_cast<sockaddr*>(&v6);
   if (!out.socket_ ||
       (::connect(out.socket_.number(), address, is_v4 ? sizeof v4 : sizeof v6) != 0 && errno != EINPROGRESS)) {
