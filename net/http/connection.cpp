@@ -22,7 +22,7 @@ constexpr std::size_t low_water = 64 * 1024;
 /// Pieces up to this size are copied together, so that they share a TLS record.
 constexpr std::size_t copy_max = 1024;
 /// What one step may write on one connection before others get their turn.
-constexpr std::size_t burst_max = 128 * 1024;
+constexpr std::size_t burst_max = 256 * 1024;
 /// TLS does not make larger records.
 constexpr std::size_t record_max = 16 * 1024;
 /// How often a closing connection checks whether the peer has received everything.
@@ -33,7 +33,7 @@ constexpr std::string_view plain_to_tls =
 /// Reads of one step on a closing connection before others get their turn.
 constexpr int linger_reads_max = 16;
 
-/// Lets the kernel combine the TLS records of one burst into large segments. A failure only costs time.
+/// Lets the kernel combine the writes of one burst into large segments. A failure only costs time.
 class tcp_cork {
 public:
   explicit tcp_cork(asio::ip::tcp::socket& socket) : socket_(socket) { set(1); }
@@ -195,9 +195,9 @@ void connection::send(std::shared_ptr<const std::string> bytes) {
 
 std::string_view connection::next_output() {
   const auto first = out_[head_].view().substr(offset_);
-  const auto unit = channel_->secure() ? record_max : io_.output().size();
+  const auto unit = io_.output().size();
   if (first.size() >= unit || head_ + 1 == out_.size()) return first;
-  auto into = io_.output().first(unit);
+  auto into = io_.output();
   std::size_t size = 0;
   for (auto at = head_; at < out_.size() && size < unit; ++at) {
     const auto piece = at == head_ ? first : out_[at].view();
@@ -263,7 +263,7 @@ void connection::flush() {
   for (std::optional<tcp_cork> cork;;) {
     if (queued_ < low_water && phase_ == phase::open) driver_->fill();
     if (phase_ == phase::over || queued_ == 0) break;
-    if (!cork && queued_ > 2 * record_max) cork.emplace(socket_);
+    if (!cork && queued_ > io_.output().size()) cork.emplace(socket_);
     const auto old = queued_;
     if (!write_some()) return;
     written += old > queued_ ? old - queued_ : 0;

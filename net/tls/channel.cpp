@@ -1,6 +1,7 @@
 #include "net/tls/channel.hpp"
 #include "net/tls/openssl.hpp"
 #include "policies/text/ip.hpp"
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
@@ -32,6 +33,55 @@ void clear_earlier_errors() {
   errno = 0;
 }
 
+/// The records of one large write, which share a system call. It is attached to the BIO until they are sent.
+struct record_batch {
+  static constexpr std::size_t plain_max = 64 << 10;
+  std::string unsent;
+  std::size_t plain_bytes = 0; ///< Encrypted, but not yet reported as written
+  bool is_open = true;
+};
+
+record_batch* batch_of(BIO* bio) { return static_cast<record_batch*>(BIO_get_app_data(bio)); }
+
+void drop_batch(BIO* bio) {
+  const std::unique_ptr<record_batch> batch(batch_of(bio));
+  if (batch) BIO_set_app_data(bio, nullptr);
+}
+
+/// Returns the result of `SSL_write_ex`. After a success, the BIO has a batch.
+int encrypt_batch(SSL* ssl, std::string_view bytes) {
+  auto* const bio = SSL_get_rbio(ssl);
+  auto created = std::make_unique<record_batch>();
+  // The BIO must not throw, so this covers the overhead of the smallest records that a peer can negotiate.
+  created->unsent.reserve(bytes.size() + bytes.size() / 8);
+  if (BIO_set_app_data(bio, created.get()) != 1) throw std::bad_alloc();
+  auto* const batch = created.release();
+  SSL_clear_mode(ssl, SSL_MODE_ENABLE_PARTIAL_WRITE);
+  const auto result = SSL_write_ex(ssl, bytes.data(), bytes.size(), &batch->plain_bytes);
+  SSL_set_mode(ssl, SSL_MODE_ENABLE_PARTIAL_WRITE);
+  batch->is_open = false;
+  if (result != 1) drop_batch(bio);
+  return result;
+}
+
+/// Reports no progress until the kernel has the whole batch, so a caller never waits with bytes left here.
+outcome send_batch(BIO* bio, int socket, std::size_t offered, std::string& reason) {
+  auto& batch = *batch_of(bio);
+  while (!batch.unsent.empty()) {
+    const auto n = ::send(socket, batch.unsent.data(), batch.unsent.size(), MSG_NOSIGNAL);
+    if (n < 0 && (errno == EAGAIN || errno == EINTR)) return {progress::want_write};
+    if (n < 0) {
+      reason = std::strerror(errno);
+      return {progress::failed};
+    }
+    batch.unsent.erase(0, static_cast<std::size_t>(n));
+  }
+  const auto reported = std::min(offered, batch.plain_bytes);
+  batch.plain_bytes -= reported;
+  if (batch.plain_bytes == 0) drop_batch(bio);
+  return {progress::done, reported};
+}
+
 } // namespace
 
 channel::channel(int descriptor) noexcept : descriptor_(descriptor) {}
@@ -56,7 +106,10 @@ channel::channel(int descriptor, const context& settings, role side, const std::
   else SSL_set1_host(ssl_, peer_name.c_str());
 }
 
-channel::~channel() { SSL_free(ssl_); }
+channel::~channel() {
+  if (ssl_ != nullptr) drop_batch(SSL_get_rbio(ssl_));
+  SSL_free(ssl_);
+}
 
 progress channel::translate(int result) {
   switch (SSL_get_error(ssl_, result)) {
@@ -108,6 +161,12 @@ outcome channel::write(std::string_view bytes) {
     return {progress::failed};
   }
   clear_earlier_errors();
+  auto* const bio = SSL_get_rbio(ssl_);
+  if (bytes.size() > SSL3_RT_MAX_PLAIN_LENGTH && !batch_of(bio) && SSL_is_init_finished(ssl_)) {
+    const auto encrypted = encrypt_batch(ssl_, bytes.substr(0, record_batch::plain_max));
+    if (encrypted != 1) return {translate(encrypted)};
+  }
+  if (batch_of(bio)) return send_batch(bio, descriptor_, bytes.size(), error_);
   std::size_t n = 0;
   const auto result = SSL_write_ex(ssl_, bytes.data(), bytes.size(), &n);
   if (result == 1) return {progress::done, n};
@@ -183,6 +242,12 @@ int read(BIO* bio, char* into, int size) {
 
 int write(BIO* bio, const char* from, int size) {
   BIO_clear_retry_flags(bio);
+  if (auto* const batch = batch_of(bio)) {
+    // An alert must not overtake the batch.
+    if (!batch->is_open) return BIO_set_retry_write(bio), -1;
+    batch->unsent.append(from, static_cast<std::size_t>(size));
+    return size;
+  }
   const auto n = ::send(descriptor(bio), from, static_cast<std::size_t>(size), MSG_NOSIGNAL);
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) BIO_set_retry_write(bio);
   return static_cast<int>(n);

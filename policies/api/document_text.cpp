@@ -1,6 +1,7 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/text/appender.hpp"
+#include "policies/text/byte_scan.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <array>
@@ -90,7 +91,20 @@ template <class Word> [[gnu::always_inline]] inline bool copy_plain_words(char* 
   out += '"';
 }
 
+/// Tests 64 bytes at a time. Most long strings are base64, which needs no escapes.
+[[gnu::noinline]] void append_long_string(text::appender& out, std::string_view string) {
+  const auto plain = text::groups_before(string, [](auto block) {
+    const auto bytes = std::bit_cast<byte_block>(block);
+    return (bytes < ' ') | (bytes == '"') | (bytes == '\\');
+  });
+  char* const to = out.reserve(string.size() + 2);
+  *to = '"';
+  out.commit(std::copy_n(string.data(), plain, to + 1));
+  append_escaped_rest(out, string.substr(plain));
+}
+
 void append_string(text::appender& out, std::string_view string) {
+  if (string.size() >= 1024) return append_long_string(out, string);
   char* const to = out.reserve(string.size() + 2);
   const auto plain = copy_plain_prefix(to + 1, string);
   to[0] = to[plain + 1] = '"';

@@ -7,6 +7,24 @@
 
 namespace troupe::text {
 
+/// Returns the length of the leading 64-byte groups in which `stops` is never true. See `bytes_before`.
+template <class Predicate>
+[[nodiscard, gnu::noinline]] std::size_t groups_before(std::string_view input, Predicate stops) noexcept {
+  using block [[gnu::vector_size(16)]] = unsigned char;
+  const auto test = [&](std::size_t offset) {
+    block bytes;
+    std::memcpy(&bytes, input.data() + offset, sizeof bytes);
+    return std::bit_cast<block>(stops(bytes));
+  };
+  std::size_t at = 0;
+  for (; at + 64 <= input.size(); at += 64) {
+    const auto [low, high] =
+        std::bit_cast<std::array<std::uint64_t, 2>>(test(at) | test(at + 16) | test(at + 32) | test(at + 48));
+    if ((low | high) != 0) break;
+  }
+  return at;
+}
+
 /// Returns the number of bytes before the first one for which `stops` is true. It tests 16 bytes at a time: `stops` is
 /// called with an unsigned byte or a vector of them, so it must combine comparisons with `|` and `&`.
 template <class Predicate> [[nodiscard]] std::size_t bytes_before(std::string_view input, Predicate stops) noexcept {
@@ -18,6 +36,8 @@ template <class Predicate> [[nodiscard]] std::size_t bytes_before(std::string_vi
     std::memcpy(&bytes, input.data() + at, sizeof bytes);
     const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2>>(stops(bytes));
     if ((low | high) != 0) return at + (low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
+    if (constexpr std::size_t long_run = 128; at == long_run)
+      at += groups_before({input.data() + at + sizeof(block), input.size() - at - sizeof(block)}, stops);
   }
   while (at < input.size() && !stops(static_cast<unsigned char>(input[at])))
     ++at;

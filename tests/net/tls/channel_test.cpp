@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <openssl/pem.h>
+#include <random>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -196,6 +197,34 @@ TEST(channel, programs_of_one_kind_prove_themselves_to_each_other) {
   pair by_client(context::mutual(forged).value(), a, ""), by_server(a, context::mutual(forged).value(), "");
   EXPECT_FALSE(by_client.shake());
   EXPECT_FALSE(by_server.shake());
+}
+
+TEST(channel, writes_several_records_at_once_and_keeps_their_order_on_a_full_socket) {
+  pair both(ours().serving(), ours().asking(), "localhost");
+  ASSERT_TRUE(both.shake());
+  std::string input, received, into(16 << 10, '\0');
+  while (input.size() < (8U << 20)) input += std::to_string(input.size());
+  std::size_t sent = both.server->write(input).bytes, offered = 0, stalls = 0;
+  ASSERT_EQ(sent, 64U << 10);
+  std::minstd_rand random(1);
+  while (received.size() < input.size()) {
+    offered += 1 + random() % 30'000; // A retry offers more, so it can turn a single record into a batch.
+    if (sent < input.size()) {
+      const auto wrote = both.server->write(std::string_view(input).substr(sent, offered));
+      sent += wrote.bytes;
+      if (wrote.state == progress::done) {
+        offered = 0;
+        continue;
+      }
+      ASSERT_EQ(wrote.state, progress::want_write);
+      ++stalls;
+    }
+    const auto got = both.client->read(into);
+    ASSERT_EQ(got.state, progress::done) << both.client->error();
+    received.append(into, 0, got.bytes);
+  }
+  EXPECT_GT(stalls, 0U);
+  EXPECT_TRUE(received == input);
 }
 
 TEST(channel, plain_sockets_behave_alike) {

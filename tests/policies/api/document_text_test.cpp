@@ -36,7 +36,7 @@ TEST(document_text, escapes_and_repairs_bytes_at_any_position) {
                                      "é",  "日本", "😀", "\xff", "\xe6\x97", "\x80"};
   std::mt19937 random(1);
   for (int round = 0; round < 20'000; ++round) {
-    std::string value(random() % 70, 'a'), out;
+    std::string value(random() % (round % 20 == 0 ? 3000 : 70), 'a'), out;
     for (auto count = random() % 4; count > 0; --count)
       value.insert(random() % (value.size() + 1), pieces[random() % std::size(pieces)]);
     append_json(out, json::value(value));
