@@ -4,10 +4,11 @@
 #include "storage/engine/wal_check.hpp"
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
+#include <memory>
 #include <rocksdb/convenience.h>
 #include <sys/stat.h>
 #include <system_error>
@@ -29,13 +30,15 @@ failure access_error(const live_file& file, int number) {
 }
 
 result<void> compare_checksum(const live_file& file) {
-  std::ifstream in(file.path, std::ios::binary);
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(std::fopen(file.path.c_str(), "re"), std::fclose);
   if (!in) return access_error(file, errno);
+  // Even with relatime, the first read after each append would write the inode. Only the file's owner can avoid that.
+  ::fcntl(::fileno(in.get()), F_SETFL, O_NOATIME);
   std::string buffer(64 << 10, '\0');
   std::uint32_t checksum = 0;
   for (auto left = file.bytes; left > 0; left -= buffer.size()) {
     buffer.resize(std::min<std::uint64_t>(left, buffer.size()));
-    if (!in.read(buffer.data(), std::ssize(buffer))) return damage_of(file, "cannot be read to its end");
+    if (std::fread(buffer.data(), buffer.size(), 1, in.get()) != 1) return damage_of(file, "cannot be read to its end");
     checksum = crc32c(buffer, checksum);
   }
   if (checksum != file.checksum) return damage_of(file, "has a wrong checksum");

@@ -56,8 +56,12 @@ mvcc::revision history_compactor::target() {
   return std::max(expired, current - static_cast<mvcc::revision>(config_.history_revisions_max));
 }
 
-void history_compactor::compact(bool is_idle) {
-  const auto interval = config_.compact_interval * (is_idle ? 3 : 1); // An idle shard syncs only for this entry.
+void history_compactor::compact_while_idle(bool is_urgent) {
+  constexpr std::chrono::seconds delay_max = std::chrono::minutes(15);
+  compact_every(is_urgent ? 3 * config_.compact_interval : delay_max);
+}
+
+void history_compactor::compact_every(std::chrono::seconds interval) {
   const auto revision = target();
   if (revision <= member_.kv().compacted() || member_.now() < compacted_at_ + interval) return;
   if (proposals_.propose_internal(mvcc::compact_request{revision})) compacted_at_ = member_.now();
@@ -85,8 +89,10 @@ void log_trimmer::changed(const std::vector<mvcc::event>& events) {
   constexpr std::uint64_t trickle_bytes = 32 << 10;
   for (const auto& each : events)
     if (each.type == mvcc::event_type::removal || bytes_since_aging_ > trickle_bytes ||
-        each.kv->key.starts_with("/registry/secrets/"))
+        each.kv->key.starts_with("/registry/secrets/")) {
+      garbage_at_ = member_.now();
       garbage_revision_ = each.kv->mod_revision + (each.type == mvcc::event_type::removal ? 1 : 0);
+    }
 }
 
 void log_trimmer::mark_flushed() {
@@ -96,16 +102,21 @@ void log_trimmer::mark_flushed() {
 }
 
 void log_trimmer::flush_and_trim(bool scrubbing) {
-  constexpr std::uint64_t idle_flush_bytes = 256 << 10;
   auto& kv = member_.kv();
   const auto applied = kv.applied_index();
   if (std::exchange(index_at_last_tick_, applied) != applied) idle_since_ = member_.now();
   const bool required = applied - flushed_index_ >= config_.flush_entries || unflushed_bytes_ >= config_.flush_bytes;
   // Deleted versions free their space only when the deletions are on disk.
-  constexpr std::chrono::hours garbage_age_max{3};
+  constexpr std::chrono::hours garbage_age_max{12};
   const bool is_worthwhile =
       !spares_disk_ || flushed_compaction_ < garbage_revision_ || member_.now() >= flushed_at_ + garbage_age_max;
-  const bool scrubbed = !scrubbing && kv.compacted() != flushed_compaction_ && is_worthwhile;
+  // The journal has the unflushed entries, and each flush of a small database rewrites all of it.
+  const std::uint64_t idle_flush_bytes = is_worthwhile ? 256 << 10 : 1 << 20;
+  // The history of a burst expires in several compactions. One flush after the last of them is enough.
+  const bool expects_more =
+      spares_disk_ && has_uncompacted_garbage() &&
+      std::chrono::abs(member_.now() - garbage_at_ - config_.history_window) < config_.history_window / 5;
+  const bool scrubbed = !scrubbing && !expects_more && kv.compacted() != flushed_compaction_ && is_worthwhile;
   const bool quiet = member_.now() >= idle_since_ + config_.idle_flush;
   const bool aging = member_.now() >= aged_at_ + config_.aging;
   constexpr std::uint64_t light_load_bytes = 4 << 20;

@@ -49,7 +49,9 @@ public:
       : member_(member), config_(config), proposals_(proposals) {}
 
   /// The leader proposes a compaction when one is due.
-  void compact(bool is_idle);
+  void compact() { compact_every(config_.compact_interval); }
+  /// An idle shard would sync only for this entry, so it prefers to wait for the next write.
+  void compact_while_idle(bool is_urgent);
   /// Every member deletes some of the compacted versions in each tick.
   void scrub();
   [[nodiscard]] bool scrubbing() const { return scrubbing_; }
@@ -61,6 +63,7 @@ private:
     mvcc::revision newest;
   };
   [[nodiscard]] mvcc::revision target();
+  void compact_every(std::chrono::seconds interval);
 
   replica& member_;
   const store_config& config_;
@@ -82,6 +85,7 @@ public:
   void changed(const std::vector<mvcc::event>& events);
   /// From now on, compactions that free little space rarely cause a flush.
   void spare_disk() { spares_disk_ = true; }
+  [[nodiscard]] bool has_uncompacted_garbage() const { return member_.kv().compacted() < garbage_revision_; }
   void flush_and_trim(bool scrubbing);
   void trimmed(const trim_done& done);
   /// Records that all applied entries are on disk, or on their way there.
@@ -115,9 +119,10 @@ private:
   std::uint64_t index_at_last_tick_ = 0;
   mvcc::revision flushed_compaction_ = 0; ///< The deletions of compactions up to this revision are on disk.
   std::chrono::nanoseconds idle_since_{0}, aged_at_{0};
-  std::chrono::nanoseconds flushed_at_{0};
-  /// The compaction that cleans up after the last deletion, change of a Secret, or write at a high rate.
-  mvcc::revision garbage_revision_ = 1;
+  std::chrono::nanoseconds flushed_at_{0}, garbage_at_{0};
+  /// The compaction that cleans up after the last deletion, change of a Secret, or write at a high rate. The history
+  /// from before a restart may contain any of these.
+  mvcc::revision garbage_revision_ = member_.kv().current();
   bool trimming_ = false, spares_disk_ = false;
 };
 

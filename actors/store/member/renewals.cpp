@@ -13,6 +13,8 @@ using policies::cluster::lease_objects_prefix;
 constexpr std::size_t window_keys_max = 256;
 constexpr caf::timespan renewal_ack_timeout = std::chrono::milliseconds(250);
 constexpr std::chrono::seconds window_retry_delay{10};
+constexpr std::string_view node_objects_prefix = "/registry/nodes/";
+constexpr std::chrono::seconds node_report_spacing{5}; ///< More frequent reports count as activity.
 
 /// A message to another member. It travels as a transaction whose compares have no keys, which releases without
 /// windows reject as invalid. Without a put, it only tests for support.
@@ -139,6 +141,9 @@ renewal_leader::verdict renewal_leader::write(const mvcc::txn_request& request, 
   if (previous && previous->lease == 0 && previous->mod_revision == request.compares.front().number)
     duration = policies::cluster::plain_renewal(*previous->value, *change->value);
   if (!duration) {
+    if (phase_ == phase::open && change && change->key.starts_with(node_objects_prefix) &&
+        member_.now() >= std::exchange(last_node_report_, member_.now()) + node_report_spacing)
+      return verdict::node_report;
     last_write_ = member_.now();
     if (!request.compares.empty()) expiries_.erase(request.compares.front().keys.key);
     return verdict::other_write;

@@ -46,10 +46,12 @@ public:
                  const disk_guard& disk, renewal_replica& local)
       : member_(member), config_(config), env_(env), peers_(peers), disk_(disk), local_(local) {}
 
-  enum class verdict : std::uint8_t { handled, durable_renewal, other_write };
+  /// A `node_report` is an isolated write of a Node. Kubelets send one every five minutes, even in an idle cluster.
+  enum class verdict : std::uint8_t { handled, durable_renewal, node_report, other_write };
   /// Unless the result is `handled`, the transaction must go through the log.
   [[nodiscard]] verdict write(const mvcc::txn_request& request, const asker& caller);
-  /// Opens a window if the shard is idle and healthy. Call it after proposing a renewal, so that both share a sync.
+  /// Opens a window if the shard is idle and healthy. Call it after proposing a renewal or a Node report, so that both
+  /// share a sync.
   void try_open();
   /// Proposes the window's last renewals and its end. No other write may be proposed unless this returns true.
   bool close();
@@ -100,7 +102,7 @@ private:
   std::map<std::string, std::chrono::nanoseconds, std::less<>> expiries_; ///< Of the Leases that are being renewed
   std::map<mvcc::revision, pending_renewal> pending_;
   std::set<std::uint64_t> capable_peers_;
-  std::chrono::nanoseconds last_write_{0}, retry_at_{0}, next_probe_{0};
+  std::chrono::nanoseconds last_write_{0}, last_node_report_{0}, retry_at_{0}, next_probe_{0};
 };
 
 } // namespace troupe::actors::store

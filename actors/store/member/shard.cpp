@@ -228,7 +228,10 @@ void shard::maintain() {
   if (renewed_.window() != 0) trimmer_.spare_disk();
   if (member_.is_leader()) {
     leases_.expire();
-    compactor_.compact(/*is_idle=*/renewed_.window() != 0);
+    if (renewed_.window() == 0)
+      compactor_.compact();
+    else
+      compactor_.compact_while_idle(trimmer_.has_uncompacted_garbage());
   }
   if (!disk_.is_busy()) compactor_.scrub();
   if (member_.stopped()) return;

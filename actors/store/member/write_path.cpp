@@ -88,7 +88,8 @@ void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin
   if (!id) return caller.deliver(std::move(id.error()));
   tracer_.proposed(*id);
   proposals_.track(*id, std::move(caller));
-  if (verdict == renewal_leader::verdict::durable_renewal) renewals_.try_open();
+  if (verdict == renewal_leader::verdict::node_report) compactor_.compact(); // The entries share one sync.
+  if (verdict != renewal_leader::verdict::other_write) renewals_.try_open();
 }
 
 /// One turn. An entry passes through it twice: to be sent and persisted, and to be applied once a quorum has it.

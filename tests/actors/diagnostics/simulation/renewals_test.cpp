@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 /// An idle cluster in which an operator holds a Lease.
 class renewing_cluster {
 public:
-  explicit renewing_cluster(std::uint32_t size, const char* lease_namespace = "default")
-      : hosts({.seed = size, .shape = {size, 0}}), namespace_(lease_namespace) {
+  explicit renewing_cluster(std::uint32_t size, const char* lease_namespace = "default", std::uint32_t workers = 0)
+      : hosts({.seed = size, .shape = {size, workers}}), namespace_(lease_namespace) {
     hosts.pass(15s);
     const api::json::object spec{{"holderIdentity", "a"}, {"leaseDurationSeconds", 15}, {"renewTime", time_text()}};
     lease = send(1, apiserver::create(apiserver::admin(), leases_, manifest("operator", spec))).object;
@@ -22,10 +22,10 @@ public:
   void renew(std::uint64_t times) {
     for (std::uint64_t i = 0; i < times; ++i) {
       hosts.pass(2s);
-      const auto response = update(1 + i % hosts.size(), lease, "a");
+      const auto response = update(1 + i % hosts.masters().size(), lease, "a");
       ASSERT_EQ(response.code, 200);
       lease = response.object;
-      for (std::uint64_t node = 1; node <= hosts.size(); ++node)
+      for (const auto node : hosts.masters())
         EXPECT_EQ(read(node)->revision(), lease->revision());
     }
   }
@@ -37,6 +37,15 @@ public:
   }
   apiserver::reply create_another() {
     return send(1, apiserver::create(apiserver::admin(), leases_, manifest("other", {})));
+  }
+  apiserver::reply annotate_node(const char* value) {
+    const apiserver::resource_path nodes{"", "v1", "nodes"};
+    auto found = send(1, apiserver::get(apiserver::admin(), nodes, {"", hosts.name(hosts.size())}));
+    if (found.code != 200) return found;
+    auto body = found.object->body();
+    auto& annotations = body["metadata"].as_object()["annotations"];
+    (annotations.is_object() ? annotations.as_object() : annotations.emplace_object())["report"] = value;
+    return send(1, apiserver::update(apiserver::admin(), nodes, std::move(body)));
   }
   object_handle read(std::uint64_t node) {
     for (int attempt = 0; attempt < 200; ++attempt, hosts.pass(100ms)) {
@@ -96,6 +105,27 @@ TEST(lease_renewals, stay_out_of_the_log_and_keep_their_revision_after_another_w
     EXPECT_EQ(idle.update(1, idle.lease, "b").code, 200);
     idle.fail_power(1, size);
     EXPECT_EQ(api::string_at(idle.read(1)->spec(), {"holderIdentity"}), "b");
+  }
+}
+
+TEST(lease_renewals, a_node_report_shares_its_sync_with_the_next_window_and_the_compaction) {
+  for (const auto size : {1U, 3U}) {
+    renewing_cluster idle(size, "default", /*workers=*/1);
+    ASSERT_TRUE(idle.lease);
+    idle.renew(60); // The burst of the start is forgotten after two minutes.
+    const auto first = idle.annotate_node("first");
+    ASSERT_EQ(first.code, 200);
+    idle.hosts.pass(100ms);
+    const auto last_index = idle.hosts.files(size)->log->last_index().value;
+    idle.renew(25); // This is longer than the history is kept.
+    EXPECT_EQ(idle.hosts.files(size)->log->last_index().value, last_index);
+
+    const auto second = idle.annotate_node("second");
+    ASSERT_EQ(second.code, 200);
+    idle.renew(1);
+    EXPECT_TRUE(idle.hosts.files(size)->state->compacted() >= first.object->revision());
+    idle.fail_power(1, size);
+    EXPECT_GT(idle.read(1)->revision(), idle.lease->revision());
   }
 }
 
