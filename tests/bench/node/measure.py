@@ -3,6 +3,10 @@
 The systems take turns, each run on a new isolated host. The programs of Kubernetes must be on PATH.
 A ratio is the median of Kubernetes divided by the median of Troupe.
 
+Disk writes are rare, so they need the much longer run of --disk-only. They do not depend on a quiet CPU, so all of its
+nodes run at the same time. Each Kubernetes node needs about 1 GiB of memory.
+
+  python3 tests/bench/node/measure.py --disk-only
   python3 tests/bench/node/measure.py -o json > results.json
   python3 tests/bench/node/measure.py --runtime runc --start-only
   python3 tests/bench/node/measure.py --system troupe --runs 1
@@ -20,8 +24,8 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from systems import IMAGE_PORT, MAX_PODS, ROOT, Json, Node, missing_peer_programs, new_node, wait_until
-from usage import pss_mebibytes, read_counters, sync_disk
+from systems import IMAGE_PORT, MAX_PODS, ROOT, HostFailure, Json, Node, missing_peer_programs, new_node, wait_until
+from usage import Counters, pss_mebibytes, read_counters, sync_disk
 
 SYSTEMS = ("troupe", "kubernetes")
 PODS = "/api/v1/namespaces/default/pods"
@@ -44,12 +48,9 @@ def deployment_seconds(node: Node, name: str, replicas: int) -> float:
 def idle_rows(node: Node, options: argparse.Namespace) -> Rows:
     progress(f"  Settling for {options.settle_seconds} s, then idle for {options.idle_seconds} s")
     time.sleep(options.settle_seconds)
-    sync_disk(node.host)
     before = read_counters(node.host)
     time.sleep(options.idle_seconds)
     after = read_counters(node.host)
-    sync_disk(node.host)  # Data that is still in the page cache counts as written, but this flush does not count.
-    written = read_counters(node.host).written_bytes - before.written_bytes
     seconds = after.seconds - before.seconds
     memory = pss_mebibytes(node.host)
     progress("  PSS in MiB: " + ", ".join(f"{name} {amount:.1f}" for name, amount in memory.items()))
@@ -57,8 +58,6 @@ def idle_rows(node: Node, options: argparse.Namespace) -> Rows:
     yield "Idle CPU, % of a core", (after.cpu_seconds - before.cpu_seconds) / seconds * 100
     yield "Idle wakeups per second", (after.wakeups_by_thread - before.wakeups_by_thread).total() / seconds
     yield "Threads", len(after.wakeups_by_thread)
-    yield "Written to disk per idle day, MB", written / seconds * 86400 / 1e6
-    yield "Disk flushes per idle minute", (after.flushes - before.flushes) / seconds * 60
 
 
 def ready_container(pod: Json) -> str | None:
@@ -92,7 +91,7 @@ def reboot_seconds(node: Node) -> float:
     return time.monotonic() - start
 
 
-def all_rows(node: Node, options: argparse.Namespace) -> Rows:
+def start_rows(node: Node, options: argparse.Namespace) -> Rows:
     start = time.monotonic()
     node.start(options.image_archive)
     node.deploy("first", 1)
@@ -100,6 +99,10 @@ def all_rows(node: Node, options: argparse.Namespace) -> Rows:
     singles = [deployment_seconds(node, f"single-{number}", 1) for number in range(SINGLE_DEPLOYMENTS)]
     yield "One more Deployment until ready, ms", statistics.median(singles) * 1000
     node.deploy("probed", options.pods - SINGLE_DEPLOYMENTS - 1, PROBES)
+
+
+def all_rows(node: Node, options: argparse.Namespace) -> Rows:
+    yield from start_rows(node, options)
     if not options.start_only:
         yield from idle_rows(node, options)
     yield f"Reboot until {options.pods} pods are ready, s", reboot_seconds(node)
@@ -114,6 +117,55 @@ def measure(system: str, options: argparse.Namespace) -> Results:
             progress(f"  {name}: {value:.2f}")
             results[name] = value
     return results
+
+
+def measure_in_turns(systems: list[str], options: argparse.Namespace) -> dict[str, list[Results]]:
+    """The systems never overlap: they would share pages, and the kubelet would monitor Troupe's cgroups."""
+    runs: dict[str, list[Results]] = {system: [] for system in systems}
+    for run in range(options.runs):
+        for system in systems:
+            progress(f"Run {run + 1} of {options.runs}: {system}")
+            runs[system].append(measure(system, options))
+    return runs
+
+
+def synced_counters(node: Node) -> Counters:
+    sync_disk(node.host)
+    return read_counters(node.host)
+
+
+def disk_results(node: Node, started: Counters, settled: Counters) -> Results:
+    flushes = read_counters(node.host).flushes - settled.flushes
+    end = synced_counters(node)  # Data that is still in the page cache counts as written, but this flush does not count.
+    seconds = end.seconds - settled.seconds
+    if not all(map(ready_container, node.request("GET", PODS)["items"])):
+        raise HostFailure("some pods are no longer ready, so the node was not idle; reduce --runs")
+    return {
+        "Written to disk per idle day, MB": (end.written_bytes - settled.written_bytes) / seconds * 86400 / 1e6,
+        "Disk flushes per idle minute": flushes / seconds * 60,
+        # For Troupe, this includes a backup and a rewrite of the database. Both recur about twice a day.
+        "Written to disk while settling, MB": (settled.written_bytes - started.written_bytes) / 1e6,
+    }
+
+
+def measure_disks(systems: list[str], options: argparse.Namespace) -> dict[str, list[Results]]:
+    runs: dict[str, list[Results]] = {system: [] for system in systems}
+    names = systems * options.runs
+    with contextlib.ExitStack() as stack:
+        nodes, started = [], []
+        for system in names:
+            progress(f"Starting node {len(nodes) + 1} of {len(names)}: {system}")
+            node = stack.enter_context(new_node(system, options.troupe, options.runtime))
+            list(start_rows(node, options))
+            nodes.append(node)
+            started.append(synced_counters(node))
+        progress(f"Settling for {options.settle_seconds} s, then idle for {options.idle_seconds} s")
+        time.sleep(options.settle_seconds)
+        settled = [synced_counters(node) for node in nodes]
+        time.sleep(options.idle_seconds)
+        for system, results in zip(names, map(disk_results, nodes, started, settled), strict=True):
+            runs[system].append(results)
+    return runs
 
 
 def summarize(runs: dict[str, list[Results]]) -> list[Json]:
@@ -140,16 +192,21 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--image-archive", metavar="FILE", help="Output of tools/sample/make-image (default: a new one)")
     parser.add_argument("--system", choices=SYSTEMS, help="The only system to measure")
     parser.add_argument("--runtime", choices=("crun", "runc"), default="crun", help="OCI runtime of both systems (default: crun)")
-    parser.add_argument("--start-only", action="store_true", help="Skip the idle measurements")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--start-only", action="store_true", help="Skip the idle measurements")
+    mode.add_argument("--disk-only", action="store_true", help="Measure the disk writes of idle nodes")
+    parser.add_argument("--settle-seconds", type=int, metavar="N", help="Time before idling (default: 20; --disk-only: 480)")
+    parser.add_argument("--idle-seconds", type=int, metavar="N", help="Measured idle time (default: 60; --disk-only: 1800)")
     for flag, default, meaning in (
         ("--runs", 3, "Number of runs for the medians"),
-        ("--settle-seconds", 20, "Time before the idle measurements"),
-        ("--idle-seconds", 60, "Duration of the idle measurements"),
         ("--pods", 30, "Number of pods while idle and at the reboot; all but six have probes"),
         ("--burst", 100, "Number of pods that start at once"),
     ):
         parser.add_argument(flag, type=int, default=default, metavar="N", help=f"{meaning} (default: {default})")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
+    # Both systems compact their history and report the Node's status every five minutes.
+    settle_seconds, idle_seconds = (480, 1800) if parser.parse_args().disk_only else (20, 60)
+    parser.set_defaults(settle_seconds=settle_seconds, idle_seconds=idle_seconds)
     options = parser.parse_args()
     if min(options.runs, options.settle_seconds, options.idle_seconds, options.burst) < 1:
         parser.error("--runs, --settle-seconds, --idle-seconds and --burst must be at least 1")
@@ -168,16 +225,12 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> None:
     options = parse_options()
-    runs: dict[str, list[Results]] = {system: [] for system in SYSTEMS if options.system in (None, system)}
+    systems = [system for system in SYSTEMS if options.system in (None, system)]
     with tempfile.TemporaryDirectory(prefix="troupe-bench-") as directory:
         if not options.image_archive:
             options.image_archive = f"{directory}/web.tar"
             subprocess.check_output([ROOT / "tools/sample/make-image", options.image_archive])
-        for run in range(options.runs):
-            # The systems never overlap: they would share pages, and the kubelet would monitor Troupe's cgroups.
-            for system, results in runs.items():
-                progress(f"Run {run + 1} of {options.runs}: {system}")
-                results.append(measure(system, options))
+        runs = measure_disks(systems, options) if options.disk_only else measure_in_turns(systems, options)
     rows = summarize(runs)
     if options.output == "json":
         print(json.dumps({"runtime": options.runtime, "rows": rows, "runs": runs}, indent=2))
