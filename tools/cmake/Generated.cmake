@@ -60,13 +60,13 @@ target_compile_options(grpc_stubs PRIVATE -w -O0)
 add_custom_target(generated_includes)
 add_dependencies(generated_includes grpc_headers)
 
-# Compiles a C file with the options that follow `macro`. The macro names a file with the bytes of the binary, for
-# `user` to include.
+# Compiles a C file without a C library. The macro names a file with the bytes of the binary, for `user` to include.
 function(troupe_embed_program name source user macro)
   set(bytes ${generated}/${name}_program.inc)
   add_custom_command(OUTPUT ${bytes}
-    COMMAND ${CMAKE_C_COMPILER} -Os -fno-stack-protector -fno-asynchronous-unwind-tables -fuse-ld=bfd
-            -Wl,--build-id=none -s -o ${name}.bin -I${CMAKE_SOURCE_DIR} ${ARGN} ${CMAKE_SOURCE_DIR}/${source}
+    COMMAND ${CMAKE_C_COMPILER} -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
+            -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none -s -o ${name}.bin
+            -I${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/${source}
     COMMAND ${CMAKE_COMMAND} -DFROM=${name}.bin -DTO=${bytes} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake
     DEPENDS ${source} net/process/system_call.h ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
   add_custom_target(${name}_program DEPENDS ${bytes})
@@ -74,15 +74,8 @@ function(troupe_embed_program name source user macro)
   set_source_files_properties(${user} PROPERTIES
     COMPILE_DEFINITIONS "${macro}=\"${bytes}\"" OBJECT_DEPENDS ${bytes} SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
-set(without_libc -nostdlib -static -ffreestanding -fno-pie -no-pie)
-troupe_embed_program(pause actors/runtime/embedded/pause.c actors/runtime/embedded/pause.cpp TROUPE_PAUSE_PROGRAM
-  ${without_libc})
-troupe_embed_program(probe tools/doctor/probe.c tools/doctor/examine_pod_traffic.cpp TROUPE_PROBE_PROGRAM
-  ${without_libc})
-set(journal_stub actors/runtime/embedded/journal_stub)
-troupe_embed_program(journal_stub ${journal_stub}.c ${journal_stub}.cpp TROUPE_JOURNAL_STUB
-  -shared -fPIC -nostartfiles -Wl,-z,relro,-z,now,-soname,libsystemd.so.0
-  -Wl,--version-script=${CMAKE_SOURCE_DIR}/${journal_stub}.map)
+troupe_embed_program(pause actors/runtime/embedded/pause.c actors/runtime/embedded/pause.cpp TROUPE_PAUSE_PROGRAM)
+troupe_embed_program(probe tools/doctor/probe.c tools/doctor/examine_pod_traffic.cpp TROUPE_PROBE_PROGRAM)
 
 # The dashboard's pages.
 find_program(NPM_PROGRAM npm)

@@ -8,15 +8,12 @@
 #include "policies/runtime/slice.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
-#include <thread>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -36,20 +33,6 @@ std::vector<int> pids_in(const std::string& procs_file) {
     at = end + 1;
   }
   return out;
-}
-
-/// Moves the main thread into the cgroup that it is already in. A thread that moves itself skips the kernel's lock.
-void reenter_own_cgroup(const std::string& hierarchy) {
-  constexpr std::string_view controller = ":pids:";
-  const auto memberships = files::read("/proc/self/cgroup").value_or("");
-  const auto at = memberships.find(controller);
-  if (at == std::string::npos) return;
-  auto rest = std::string_view(memberships).substr(at + controller.size());
-  const auto tasks = fmt::format("{}{}/tasks", hierarchy, text::take_until(rest, '\n'));
-  // In a cgroup namespace with the host's mount, the path names another cgroup.
-  if (std::ranges::count(pids_in(tasks), ::getpid()) == 0) return;
-  // After a failure, the OCI runtime waits for the grace period itself.
-  (void)files::put(tasks, fmt::to_string(::getpid()));
 }
 
 } // namespace
@@ -165,20 +148,6 @@ error_or<> cgroups::make(const std::string& path, const oci::resources& limits) 
   for (auto& w : oci::limit_writes(version_, supported(limits)))
     if (auto done = files::put(file(w.controller, path, w.file), w.value); !done) return done;
   return {};
-}
-
-void cgroups::prepare_migration() const {
-  static std::atomic<bool> is_pending{false};
-  if (!usable_ || version_ != oci::cgroup_version::v1 || is_pending.exchange(true)) return;
-  try {
-    std::thread([hierarchy = mount_ + "/pids"] {
-      reenter_own_cgroup(hierarchy);
-      is_pending = false;
-    }).detach();
-  } catch (const std::system_error& error) {
-    is_pending = false;
-    spdlog::warn("runtime: thread_not_started error=\"{}\"", error.what());
-  }
 }
 
 error_or<> cgroups::enter(const std::string& path, int pid) const {

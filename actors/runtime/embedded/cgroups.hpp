@@ -46,9 +46,6 @@ public:
   [[nodiscard]] error_or<> open_top() const;
   /// Makes a group in every hierarchy and sets its limits.
   [[nodiscard]] error_or<> make(const std::string& path, const policies::oci::resources& limits) const;
-  /// With cgroup v1, the OCI runtime moves a container into its cgroups. The kernel delays the first move after a pause
-  /// by an RCU grace period of 10 to 20 ms. This starts that period in the background, so that it overlaps other work.
-  void prepare_migration() const;
   /// Puts a process into the group.
   [[nodiscard]] error_or<> enter(const std::string& path, int pid) const;
   [[nodiscard]] bool exists(const owned_cgroup& group) const;

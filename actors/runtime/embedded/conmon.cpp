@@ -1,5 +1,4 @@
 #include "actors/runtime/embedded/conmon.hpp"
-#include "actors/runtime/embedded/journal_stub.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/layout.hpp"
 #include "net/process/poll.hpp"
@@ -82,15 +81,13 @@ error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
   net::process::fd in(pipes[0]), out(pipes[1]);
   constexpr int sync_target = 3;
   // Without G_SLICE, GLib before 2.76 reserves memory for each size of block.
-  net::process::launch conmon{.argv = arguments(what, *log_path),
-                              .env = {"PATH=" + net::process::search_path(), "G_SLICE=always-malloc",
-                                      fmt::format("_OCI_SYNCPIPE={}", sync_target)},
-                              .files = {{out.number(), sync_target}},
-                              // After an OOM kill, conmon creates the file "oom" in its working directory.
-                              .directory = what.bundle,
-                              .mask = container_mask};
-  preload_journal_stub(conmon);
-  auto started = net::process::start(conmon);
+  auto started = net::process::start({.argv = arguments(what, *log_path),
+                                      .env = {"PATH=" + net::process::search_path(), "G_SLICE=always-malloc",
+                                              fmt::format("_OCI_SYNCPIPE={}", sync_target)},
+                                      .files = {{out.number(), sync_target}},
+                                      // When the kernel kills for lack of memory it leaves a file "oom" where it is.
+                                      .directory = what.bundle,
+                                      .mask = container_mask});
   out.reset();
   if (!started) return tl::unexpected(started.error());
   // It forks at once: the one started here only writes the pid of the one that stays.

@@ -486,7 +486,6 @@ error_or<container_record> container_manager::start(const container_record& c) {
   };
   if (!files::exists(bundle + "/config.json")) return failure("container " + status.id + " is not prepared");
   auto program = program_of(where_, status.id);
-  cgroups_.prepare_migration();
   auto pid = start_conmon({.id = status.id,
                            .name = status.config.name,
                            .bundle = bundle,

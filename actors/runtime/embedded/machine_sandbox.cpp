@@ -122,7 +122,6 @@ error_or<sandbox_record> machine::make_sandbox(sandbox_record s) {
     if (!config.log_directory.empty())
       if (auto done = host_logs(where_.data).prepare_pod(config.log_directory); !done) return done;
     if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return done;
-    cgroups_.prepare_migration();
     netlink::namespace_request spaces{.hostname = config.hostname, .sysctls = config.sysctls};
     if (!config.host_network) spaces.net = where_.network_namespace(s.status.id);
     if (!config.host_network) spaces.uts = directory + "/uts";

@@ -1,6 +1,4 @@
 #include "machine_fixture.hpp"
-#include "actors/runtime/embedded/conmon.hpp"
-#include "actors/runtime/interface/files.hpp"
 #include "net/netlink/link.hpp"
 #include "policies/proxy/interface/overlay.hpp"
 #include <filesystem>
@@ -26,16 +24,6 @@ TEST_F(pod_test, a_container_runs_writes_its_log_and_leaves_its_exit_code) {
   EXPECT_NE(log.find(" stdout F hello\n"), std::string::npos) << log;
   EXPECT_NE(log.find(" stderr F oops\n"), std::string::npos) << log;
   EXPECT_NE(log.find(" stdout F p1\n"), std::string::npos) << log;
-  tell(runtime.pods, remove_atom::value, sandbox_id{s->id});
-}
-
-TEST_F(pod_test, conmon_runs_without_libsystemd) {
-  auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
-  const auto id = start(s->id, container("a", {"sleep", "100"}));
-  const auto conmon = conmon_pid(fmt::format("{}/c/{}", config.run_dir, id));
-  const auto maps = files::read(fmt::format("/proc/{}/maps", conmon)).value_or("");
-  EXPECT_NE(maps.find("conmon"), std::string::npos) << maps;
-  EXPECT_EQ(maps.find("libsystemd"), std::string::npos) << maps;
   tell(runtime.pods, remove_atom::value, sandbox_id{s->id});
 }
 
