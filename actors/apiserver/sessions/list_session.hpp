@@ -56,7 +56,7 @@ private:
 
   std::shared_ptr<list_response> response_;
   std::optional<text::gzip_writer> gzip_;
-  std::string compressed_, part_; ///< Unsent output, in this order.
+  std::string compressed_, part_;                                                   ///< Unsent output, in this order.
   std::size_t measured_ = 0, measured_bytes_ = 0, encoded_ = 0, encoded_bytes_ = 0; ///< Items and their size.
   std::size_t reserved_ = 0;
   std::pair<std::size_t, std::size_t> last_progress_; ///< Parts and unsent bytes at the last check.

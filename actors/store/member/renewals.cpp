@@ -95,7 +95,7 @@ mvcc::key_value_ptr renewal_replica::find(const std::string& key) const {
 
 void renewal_replica::applied(raft::entry_id entry, const mvcc::command& command, std::vector<mvcc::event>& events) {
   if (!can_be_in_window(command, window_key_)) {
-    if (std::exchange(window_, 0) != 0) member_.overlay() = mvcc::overlay();
+    if (std::exchange(window_, 0) != 0) member_.overlay().close();
     return;
   }
   if (events.empty()) return;
