@@ -187,6 +187,9 @@ task<pod_prober::check_outcome> pod_prober::run_check(node::check action, std::s
       const auto result = co_await context_.cri().with_timeout(request_timeout).exec(run_id, exec->command, limit);
       out.success = result.exit_code == 0 && !result.timed_out;
       if (!out.success) out.output = result.out + result.err;
+      // A CRI runtime fails the call if it cannot start the command. The embedded runtime reports that as output.
+      out.errored = !exec->command.empty() && out.output.starts_with("OCI runtime exec failed: ") &&
+                    out.output.find(fmt::format("exec: \"{}\"", exec->command.front())) != std::string::npos;
       if (result.timed_out) out.output = fmt::format("command \"{}\" timed out", fmt::join(exec->command, " "));
     } else if (std::holds_alternative<std::monostate>(action)) {
       out.success = true;

@@ -1,5 +1,6 @@
 #include "actors/kubelet/probes/http_fetch.hpp"
 #include "actors/kubelet/probes/check_connection.hpp"
+#include "net/http/h1_body.hpp"
 #include "net/rpc/wire.hpp"
 #include "policies/api/release.hpp"
 #include "policies/kubelet/pod/probe.hpp"
@@ -34,25 +35,51 @@ constexpr int redirects_max = 10;
 struct answer {
   int code = 0;
   std::string location, body;
+  bool is_complete = false; ///< There is no need to wait until the server closes the connection.
 };
 
-/// Status, Location and the begin of the body; code 0 if it is not HTTP.
-answer parse(std::string_view text) {
-  answer a;
-  auto end = text.find("\r\n\r\n");
-  if (!text.starts_with("HTTP/1.") || text.size() < 12 || end == std::string_view::npos) return a;
-  std::from_chars(text.data() + 9, text.data() + 12, a.code);
-  a.body = text::first_bytes(text.substr(end + 4), shown_max);
-  auto head = text.substr(0, end);
-  for (std::size_t at = head.find("\r\n"); at != std::string_view::npos; at = head.find("\r\n", at)) {
-    at += 2;
-    auto line = head.substr(at, head.find("\r\n", at) - at);
-    if (text::lower(line.substr(0, 9)) != "location:") continue;
-    auto value = line.substr(9);
-    value.remove_prefix(std::min(value.find_first_not_of(' '), value.size()));
-    a.location = value;
+/// Removes a response head from `input`. The code is 0 if it is unfinished or not HTTP. Unlike `h1::parse_response`,
+/// this accepts lines that end in a bare LF, as the kubelet does.
+answer take_probe_head(std::string_view& input, net::http::h1::body_reader& body) {
+  using net::http::h1::body_reader;
+  using net::http::h1::framing;
+  const auto status = text::take_until(input, '\n');
+  if (!status.starts_with("HTTP/1.") || status.size() < 12) return {};
+  answer out;
+  out.code = text::leading_number<int>(status.substr(9, 3));
+  std::optional<std::uint64_t> length;
+  bool is_chunked = false;
+  for (;;) {
+    if (input.find('\n') == std::string_view::npos) return {};
+    auto line = text::take_until(input, '\n');
+    if (line.empty() || line == "\r") break;
+    const auto name = text::take_until(line, ':');
+    const auto value = text::trim(line);
+    if (text::iequals(name, "location")) out.location = value;
+    if (text::iequals(name, "content-length")) length = text::parse_integer<std::uint64_t>(value);
+    if (text::iequals(name, "transfer-encoding")) is_chunked = text::iequals(value, "chunked");
   }
-  return a;
+  const auto declared = is_chunked ? framing::chunked : length ? framing::length : framing::until_close;
+  const bool has_body = out.code >= 200 && out.code != 204 && out.code != 304;
+  body = body_reader(has_body ? declared : framing::none, length.value_or(0));
+  return out;
+}
+
+/// Skips informational responses, and keeps only the start of the body.
+answer parse(std::string_view input) {
+  using net::http::h1::body_reader;
+  body_reader body;
+  auto out = take_probe_head(input, body);
+  while (out.code / 100 == 1 && out.code != 101)
+    out = take_probe_head(input, body);
+  while (out.code != 0 && !out.is_complete) {
+    const auto piece = body.feed(input);
+    if (piece && piece->state == body_reader::state::more) break;
+    if (piece) out.body += piece->data;
+    out.is_complete = !piece || piece->state == body_reader::state::done || out.body.size() >= shown_max;
+  }
+  out.body.resize(text::first_bytes(out.body, shown_max).size());
+  return out;
 }
 
 header_list request_headers(const network_check& c, const std::string& referer) {
@@ -93,7 +120,7 @@ error_or<answer> get_http1(connection& wire, const std::string& path, const head
   std::string text;
   char block[4096];
   int n = 0;
-  while (text.size() < answer_max && (n = wire.read(block, sizeof block)) > 0)
+  while (text.size() < answer_max && !parse(text).is_complete && (n = wire.read(block, sizeof block)) > 0)
     text.append(block, static_cast<std::size_t>(n));
   return http1_response(text, n == 0);
 }
@@ -297,17 +324,22 @@ void plain_check::send() {
 void plain_check::receive(bool has_peer_closed) {
   char block[4096];
   ssize_t n = 0;
+  const auto size_before = received_.size();
   while (received_.size() < answer_max && (n = ::recv(socket_.number(), block, sizeof block, 0)) > 0) {
     received_.append(block, static_cast<std::size_t>(n));
     if (has_peer_closed && static_cast<std::size_t>(n) < sizeof block) break; // Another call would only report the end.
   }
   is_closed_ = n == 0;
-  is_done_ = n >= 0 || errno != EAGAIN;
+  is_done_ = n >= 0 || errno != EAGAIN || (received_.size() > size_before && parse(received_).is_complete);
 }
 
 void plain_check::advance(int poll_events) {
-  const bool is_late = steady::now() >= deadline_;
-  if (is_done_ || (poll_events == 0 && !is_late)) return;
+  const auto now = steady::now();
+  const auto started = deadline_ - std::chrono::microseconds(check_->timeout_us);
+  const bool is_late = now >= deadline_;
+  // A response below the low-water mark causes no event if the server keeps the connection open.
+  const bool may_have_response = !is_sending() && now - started >= std::chrono::milliseconds(20);
+  if (is_done_ || (poll_events == 0 && !is_late && !may_have_response)) return;
   if (is_sending())
     send();
   else

@@ -118,8 +118,9 @@ bool event_correlator::combined(const std::string& key, const std::string& messa
 
 std::optional<event_write> event_correlator::observe(const event& e, api::time_point now) {
   if (is_audit(e)) return event_write{false, event_document(e, name_of(e, now, ++written_), e.message, now, now, 1)};
-  auto object = object_key_of(e);
-  auto kind = object + '\n' + (e.warning ? "Warning" : "Normal") + '\n' + e.reason;
+  // Each type has its own rate limit, so the starts of many containers do not hide their warnings.
+  const auto object = object_key_of(e) + '\n' + (e.warning ? "Warning" : "Normal");
+  const auto kind = object + '\n' + e.reason;
   bool many = combined(kind, e.message, now);
   auto message = many ? "(combined from similar events): " + e.message : e.message;
   auto& record = seen_.at(many ? kind : kind + '\n' + e.about.field_path + '\n' + e.message);

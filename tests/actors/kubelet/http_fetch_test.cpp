@@ -175,6 +175,27 @@ TEST(http_fetch, the_prober_starts_a_thread_only_for_a_redirect) {
   self->send_exit(prober, caf::exit_reason::user_shutdown);
 }
 
+TEST(http_fetch, a_complete_response_ends_the_check_while_the_connection_stays_open) {
+  const std::string_view responses[] = {
+    "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", "HTTP/1.1 200 OK\ncontent-length:2\n\nok",
+    "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n",
+    "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  for (const auto response : responses) {
+    const listener server("", 0);
+    auto check = plain_check::start(share(get(server.port)));
+    ASSERT_TRUE(check);
+    const net::process::fd accepted(::accept(server.fd, nullptr, nullptr));
+    ASSERT_GT(::send(accepted.number(), response.data(), response.size(), MSG_NOSIGNAL), 0);
+    for (int round = 0; round < 500 && !check->is_done(); ++round) {
+      auto awaited = check->awaited();
+      ::poll(&awaited, 1, 10);
+      check->advance(awaited.revents);
+    }
+    EXPECT_TRUE(check->is_done()) << response;
+    EXPECT_EQ(check->result().value_or(check_result{}).output, "ok") << response;
+  }
+}
+
 TEST(http_fetch, hanging_checks_do_not_delay_others) {
   caf::actor_system_config config;
   caf::actor_system system(config);

@@ -72,6 +72,16 @@ TEST_F(pod_probe, a_failing_liveness_probe_restarts_the_container) {
   EXPECT_EQ(api::int_at(status_of(), {"lastState", "terminated", "exitCode"}), 143);
 }
 
+TEST_F(pod_probe, a_liveness_probe_whose_command_is_missing_does_not_restart_the_container) {
+  start();
+  rt.exec_results["curl"] = {1, false, "", "OCI runtime exec failed: exec: \"curl\": executable file not found"};
+  create_pod(R"({"containers":[{"name":"app","image":"busybox","imagePullPolicy":"IfNotPresent",
+    "livenessProbe":{"exec":{"command":["curl"]},"periodSeconds":1,"failureThreshold":1}}]})");
+  advance(3s);
+  EXPECT_TRUE(saw_event("Unhealthy: Liveness probe errored"));
+  EXPECT_EQ(rt.count("stop"), 0);
+}
+
 TEST_F(pod_probe, until_the_startup_probe_succeeds_nothing_else_is_probed) {
   start();
   rt.exec_results["up"] = {1, false, "", ""};

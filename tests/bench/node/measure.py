@@ -152,7 +152,8 @@ def measure_disks(systems: list[str], options: argparse.Namespace) -> dict[str, 
     runs: dict[str, list[Results]] = {system: [] for system in systems}
     names = systems * options.runs
     with contextlib.ExitStack() as stack:
-        nodes, started = [], []
+        nodes: list[Node] = []
+        started: list[Counters] = []
         for system in names:
             progress(f"Starting node {len(nodes) + 1} of {len(names)}: {system}")
             node = stack.enter_context(new_node(system, options.troupe, options.runtime))

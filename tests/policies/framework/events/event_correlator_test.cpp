@@ -76,6 +76,9 @@ TEST(event_correlator, an_object_that_spams_gets_25_events_and_one_more_every_fi
   int passed = 0;
   for (int i = 0; i < 40; ++i) passed += c.observe(pulled("same"), start).has_value();
   EXPECT_EQ(passed, 25);
+  auto warning = pulled("same");
+  warning.warning = true;
+  EXPECT_TRUE(c.observe(warning, start));
   EXPECT_TRUE(c.observe(pulled("same", "other"), start));
   EXPECT_FALSE(c.observe(pulled("same"), start + 4min));
   EXPECT_TRUE(c.observe(pulled("same"), start + 5min));
