@@ -78,7 +78,7 @@ TEST_F(pod_probe, a_liveness_probe_whose_command_is_missing_does_not_restart_the
   create_pod(R"({"containers":[{"name":"app","image":"busybox","imagePullPolicy":"IfNotPresent",
     "livenessProbe":{"exec":{"command":["curl"]},"periodSeconds":1,"failureThreshold":1}}]})");
   advance(3s);
-  EXPECT_TRUE(saw_event("Unhealthy: Liveness probe errored"));
+  EXPECT_TRUE(saw_event("Unhealthy: Liveness probe errored: " + rt.exec_results["curl"].err));
   EXPECT_EQ(rt.count("stop"), 0);
 }
 
