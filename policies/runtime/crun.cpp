@@ -20,6 +20,14 @@ bool needs_default_home(const api::json::object& spec, std::string_view passwd) 
                               [](const auto& variable) { return variable.starts_with("HOME="); });
 }
 
+/// crun ignores the file system's own options for the type "cgroup". A privileged container would then clear options
+/// such as nsdelegate for the whole host. `spec_mounts` puts them after "rw", and only on cgroup v2.
+void keep_cgroup_options(api::json::value& mount) {
+  if (api::string_at(mount, {"type"}) != "cgroup") return;
+  const auto options = api::strings_at(mount, {"options"});
+  if (!options.empty() && options.back() != "rw" && options.back() != "ro") mount.at("type") = "cgroup2";
+}
+
 } // namespace
 
 bool is_crun(std::string_view program) { return program == "crun" || program.ends_with("/crun"); }
@@ -42,6 +50,8 @@ bool shares_null_device(const sandbox_config& pod, const container_config& conta
 
 void adapt_to_crun(api::json::object& spec, std::string_view passwd, const mount_restrictions& restrictions_of) {
   if (needs_default_home(spec, passwd)) spec.at("process").at("env").as_array().emplace_back("HOME=/");
+  for (auto& mount : spec.at("mounts").as_array())
+    keep_cgroup_options(mount);
   // crun remounts writable bind mounts too, which clears the flags that they inherit from their source.
   for (auto& mount : spec.at("mounts").as_array()) {
     const auto options = api::strings_at(mount, {"options"});

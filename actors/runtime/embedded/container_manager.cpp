@@ -229,7 +229,7 @@ std::string_view runc_fallback_reason() {
   // Only success is cached, because a failure can be temporary and crun can be upgraded.
   static std::atomic<bool> is_supported{false};
   if (is_supported) return "";
-  const auto version = net::process::run({.argv = {crun, "--version"}, .limit = std::chrono::seconds(5)});
+  const auto version = net::process::run({.argv = {crun, "--version"}, .limit = std::chrono::seconds(30)});
   if (!version.ok()) {
     spdlog::warn("runtime: crun_version_failed fallback=runc code={} error=\"{}\"", version.code,
                  version.timed_out ? "timed out" : version.err.substr(0, version.err.find('\n')));

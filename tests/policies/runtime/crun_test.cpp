@@ -1,4 +1,5 @@
 #include "policies/runtime/crun.hpp"
+#include "policies/runtime/mounts.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::oci {
@@ -38,6 +39,19 @@ TEST(crun, gets_the_home_and_the_mount_flags_that_runc_implies) {
   const auto& mounts = spec.at("mounts").as_array();
   EXPECT_EQ(api::json::serialize(mounts[0].at("options")), R"(["rbind","rw","nodev"])");
   EXPECT_EQ(api::json::serialize(mounts[1].at("options")), "[]");
+}
+
+TEST(crun, keeps_the_cgroup_options_of_the_host) {
+  const auto mounts_cgroup2 = [](const std::vector<std::string>& host_options) {
+    container_config container;
+    container.secure.privileged = true;
+    auto spec = api::parse_or_empty(R"({"process":{"env":[]}})");
+    spec["mounts"] = spec_mounts(container, sandbox_files(), host_options);
+    adapt_to_crun(spec, "", [](const std::string&) { return std::vector<std::string>(); });
+    return api::json::serialize(spec).find(R"("type":"cgroup2")") != std::string::npos;
+  };
+  EXPECT_TRUE(mounts_cgroup2({"nsdelegate"}));
+  EXPECT_FALSE(mounts_cgroup2({}));
 }
 
 TEST(crun, errors_about_the_command_read_like_those_of_runc) {
