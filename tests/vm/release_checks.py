@@ -71,6 +71,18 @@ def check_apparmor(m: Machine) -> None:
     m.run("troupe kubectl delete pod confined unconfined")
 
 
+def check_cgroup_options(m: Machine) -> None:
+    """A privileged container mounts the cgroup file system in the host's namespace, which can reset the host's options."""
+    options = "findmnt -no OPTIONS /sys/fs/cgroup"
+    before = m.run(options)
+    expect("nsdelegate" in before, f"systemd did not set nsdelegate: {before}")
+    m.run("troupe kubectl run privileged --privileged --image docker.io/library/troupe-sample:1")
+    m.run(f"troupe kubectl wait --for=condition=Ready pod/privileged --timeout={WAIT_SECONDS}s")
+    after = m.run(options)
+    expect(after == before, f"the options changed from {before} to {after}")
+    m.run("troupe kubectl delete pod privileged")
+
+
 def upgrade_bundle(m: Machine, home: str) -> None:
     """Upgrades the bundle in `home` to a tarball that differs only in its checksum."""
     tarball = bytearray((m.share / "troupe.tar.gz").read_bytes())
@@ -104,6 +116,7 @@ TARBALL: Checks = {
     "start": check_start,
     **from_script(TARBALL_EXAMPLES, SCRIPT_CHECKS),
     "apparmor": check_apparmor,
+    "cgroup_options": check_cgroup_options,
     "upgrade": check_upgrade,
     "reboot": check_reboot,
     **from_script(TARBALL_EXAMPLES, ["survived"]),
