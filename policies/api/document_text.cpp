@@ -40,7 +40,7 @@ using byte_block [[gnu::vector_size(16)]] = signed char;
 template <class Word> [[gnu::always_inline]] inline bool copy_plain_words(char* to, std::string_view from) {
   const auto last = from.size() - sizeof(Word);
   Word head = 0, tail = 0;
-  std::memcpy(&head, from.data(), sizeof head);
+  std::memcpy(&head, &from.front(), sizeof head);
   std::memcpy(&tail, from.data() + last, sizeof tail);
   std::memcpy(to, &head, sizeof head);
   std::memcpy(to + last, &tail, sizeof tail);
@@ -99,7 +99,7 @@ template <class Word> [[gnu::always_inline]] inline bool copy_plain_words(char* 
   });
   char* const to = out.reserve(string.size() + 2);
   *to = '"';
-  out.commit(std::copy_n(string.data(), plain, to + 1));
+  out.commit(std::copy_n(string.begin(), plain, to + 1));
   append_escaped_rest(out, string.substr(plain));
 }
 
