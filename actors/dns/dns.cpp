@@ -1,6 +1,7 @@
 #include "actors/dns/dns.hpp"
 #include "actors/dns/standby.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
@@ -10,6 +11,7 @@
 #include "net/dns/handover.hpp"
 #include "net/dns/loopback_address.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/monitor.hpp"
 #include "policies/api/services/backends.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
@@ -162,7 +164,7 @@ void dns_state::open() {
     spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, result.error());
     unavailable.set("ListenFailed", fmt::format("the cluster DNS cannot use {}: {}", config.address, result.error()));
   }
-  if (!result || server.restore_address) listen_timer.start(config.retry);
+  if (!result || server.restore_address) listen_timer.start(tick_delay(self->clock(), config.retry));
 }
 
 /// Queries go to a server only when it or its standby has records. Until then, the previous report stays.
@@ -243,7 +245,13 @@ error_or<running_server> start_server(const dns_config& config, std::uint64_t se
     running->publish(std::move(index));
     if (std::exchange(first, false)) report(net::dns::end_handover(path, false));
   };
-  out.restore_address = [own = *address] { return net::netlink::add_loopback_address(own); };
+  auto changes = std::make_shared<net::process::fd>(net::netlink::subscribe_to_changes().value_or(net::process::fd()));
+  out.restore_address = [own = *address, changes, is_added = false]() mutable -> error_or<> {
+    if (*changes && !net::netlink::take_changes(changes->number()) && is_added) return {};
+    auto added = net::netlink::add_loopback_address(own);
+    is_added = added.has_value();
+    return added;
+  };
   out.admit = [running](policies::services::dns_clients clients) { running->admit(std::move(clients)); };
   out.shares_sockets = running->shares_sockets();
   out.hand_over = [running, report, how, run_dir = config.run_dir](const policies::services::dns_snapshot& records) {

@@ -44,6 +44,7 @@ void gzip_writer::compress(std::string& out, std::string_view slice) {
   const auto memory = std::make_unique_for_overwrite<deflate_memory>();
   auto& z = memory->stream;
   isal_deflate_stateless_init(&z);
+  z.hist_bits = 0; // This selects the largest window. ISA-L 2.30 leaves the field uninitialized.
   z.level = 1;
   z.level_buf = memory->tables;
   z.level_buf_size = sizeof memory->tables;
@@ -64,6 +65,11 @@ void gzip_writer::compress(std::string& out, std::string_view slice) {
 
 std::string gzip_writer::write(std::string_view part, bool last) {
   std::string out;
+  // Base64 has no quotes or spaces. A response that is mostly base64, such as a large Secret, starts with a sample.
+  if (!started_ && part.size() > 2 * sample_bytes) {
+    const auto middle = part.substr(part.size() / 2, sample_bytes);
+    compresses_well_ = middle.find('"') != middle.npos || middle.find(' ') != middle.npos;
+  }
   if (!compresses_well_) out.reserve(part.size() + 1024);
   if (!started_) out.append("\x1f\x8b\x08\0\0\0\0\0\x04\xff", 10);
   started_ = true;
@@ -85,6 +91,21 @@ std::string gzip_writer::write(std::string_view part, bool last) {
   append_little_endian(out, crc_, 4);
   append_little_endian(out, size_, 4);
   return out;
+}
+
+void gzip_writer::append(std::string& out, const gzip_segment& segment) {
+  out += segment.blocks;
+  crc_ = static_cast<std::uint32_t>(crc32_combine(crc_, segment.crc, segment.plain_bytes));
+  size_ += segment.plain_bytes;
+}
+
+gzip_segment gzip_writer::make_segment(std::string& storage, std::string_view plain) {
+  gzip_writer writer;
+  writer.started_ = true;
+  const auto start = storage.size();
+  storage += writer.write(plain, false);
+  storage.shrink_to_fit();
+  return {std::string_view(storage).substr(start), writer.crc_, writer.size_};
 }
 
 std::string gzip(std::string_view plain) { return gzip_writer().write(plain, true); }

@@ -71,6 +71,10 @@ mvcc::txn_request transaction(const value_encoder& with, const api::group_resour
                               const std::vector<side_write>& also, const std::string& home) {
   auto key = api::storage_key(type, intent.key);
   mvcc::txn_request txn;
+  if (!home.empty()) {
+    txn.compares.reserve(2);
+    txn.failure.reserve(2);
+  }
   txn.compares.push_back(unchanged(key, intent.expected_revision));
   if (intent.body) {
     txn.success.emplace_back(with.put(type, key, *intent.body));
@@ -331,6 +335,7 @@ std::optional<mvcc::compare> committer::same_definition(const operation& op, con
 /// Reads the sender of the store's response, so no `co_await` may come between that response and this call.
 void committer::on_success(const commitment& c, std::int64_t revision) {
   invariant(revision > c.intent.expected_revision, "a commit increases the revision of its object");
+  c.op->confirm_result = nullptr; // The store has compared the revision.
   const auto* member = env_.self()->current_sender().get();
   const bool remote = member && member->node() != env_.self()->node();
   note_commit(*env_.config().env, *c.op, c.intent, revision, remote ? member : nullptr);
@@ -388,6 +393,7 @@ task<> committer::await_move(const commitment& c, const caf::error& error) {
   const bool moved = store::reason_of(error) == mvcc::errc::moved;
   if ((!moved && stores_.of(type)) || env_.steady_now() >= c.until) {
     addresses_.invalidate(type);
+    c.op->confirm_result = nullptr; // The write may have happened, so it must not be repeated.
     if (!moved) throw request_error(error);
     throw status_error{api::service_unavailable(type.text() + " is being moved to another shard of the store")};
   }

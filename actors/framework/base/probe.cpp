@@ -1,4 +1,5 @@
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/base/blocking_actor.hpp"
 #include "actors/framework/base/crash_signal.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/observe.hpp"
@@ -66,8 +67,8 @@ const char* message_label(const caf::type_erased_tuple& content) {
   std::uint64_t hash = 0;
   for (std::size_t i = 0; i < size; ++i) {
     const auto [number, type] = content.type(i);
-    if (size == 1 && number == 0 && type && *type == typeid(scheduled_call))
-      return content.get_as<scheduled_call>(0).name;
+    // Comparing the objects would compare their names. The type has one object, because no shared library uses it.
+    if (size == 1 && type == &typeid(scheduled_call)) return content.get_as<scheduled_call>(0).name;
     if (number == caf::type_nr<caf::atom_value>::value)
       hash ^= static_cast<std::uint64_t>(content.get_as<caf::atom_value>(i));
     else
@@ -110,7 +111,7 @@ std::vector<actor_row> probe_table::rows() const {
     std::uint64_t handled = p->handled, received = p->received;
     out.push_back({p->id, p->parent, p->self->name(), received > handled ? received - handled : 0, handled, p->busy_ns,
                    p->waiting_ns(now_ns), p->running_ns(now_ns), p->running_type.load(),
-                   p->self->getf(caf::abstract_actor::is_detached_flag)});
+                   is_blocking_actor(*p->self)});
   }
   return out;
 }

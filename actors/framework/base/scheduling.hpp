@@ -12,6 +12,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -157,6 +158,98 @@ private:
   }
 };
 
+/// The scheduler's clock. CAF's clock wakes its thread whenever a timer is set or canceled. This one wakes it only for
+/// a new earliest timer. It never delays a timer. `coordinator::clock` requires this base class.
+class coalescing_clock final : public caf::detail::thread_safe_actor_clock {
+public:
+  void start(caf::actor_system& system);
+  void stop();
+  [[nodiscard]] bool is_coalescing();
+
+  void set_ordinary_timeout(time_point due, caf::abstract_actor* self, caf::atom_value type, std::uint64_t id) override;
+  void set_multi_timeout(time_point due, caf::abstract_actor* self, caf::atom_value type, std::uint64_t id) override;
+  void set_request_timeout(time_point due, caf::abstract_actor* self, caf::message_id id) override;
+  void schedule_message(time_point due, caf::strong_actor_ptr to, caf::mailbox_element_ptr mail) override;
+  void schedule_message(time_point due, caf::group to, caf::strong_actor_ptr from, caf::message body) override;
+  void cancel_ordinary_timeout(caf::abstract_actor* self, caf::atom_value type) override;
+  void cancel_request_timeout(caf::abstract_actor* self, caf::message_id id) override;
+  void cancel_timeouts(caf::abstract_actor* self) override;
+  void cancel_all() override;
+
+private:
+  /// A process with more timers is never idle, and firing them together would delay its requests.
+  static constexpr std::size_t coalesced_max = 4'096;
+
+  template <class Insert> void add(time_point due, Insert insert);
+  /// Returns false after `stop`.
+  bool await_due();
+  /// Returns null if no timer is due.
+  unique_delayed_event_ptr take_due();
+  void fire_batch();
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  time_point sleeps_until_ = time_point::min(); ///< The minimum while the thread is awake
+  bool is_stopped_ = false;
+  std::thread thread_;
+};
+
+/// Runs each blocking actor that has messages on a separate thread. Only the pool's threads start new ones, because a
+/// thread inherits the namespaces, root directory and signal mask of its creator. So one thread is always spare.
+class blocking_pool final : public caf::execution_unit {
+public:
+  using execution_unit::execution_unit;
+
+  void start();
+  /// The actor system waits for the threads, which finish the queued work first.
+  void stop();
+  void exec_later(caf::resumable* job) override;
+
+private:
+  using sleeper = std::shared_ptr<std::condition_variable>;
+  /// This is longer than the period of most periodic work.
+  static constexpr std::chrono::seconds idle_timeout{20};
+
+  void add_thread();
+  void run_thread();
+  /// Returns null if the thread must exit.
+  caf::resumable* await_job(const sleeper& self);
+  void unlock_and_wake(std::unique_lock<std::mutex>& lock) {
+    if (jobs_.empty() || is_waking_ || sleepers_.empty()) return lock.unlock();
+    const auto next = std::move(sleepers_.back());
+    sleepers_.pop_back();
+    is_waking_ = true;
+    lock.unlock();
+    next->notify_one();
+  }
+
+  std::mutex mutex_;
+  std::deque<caf::resumable*> jobs_;
+  std::vector<sleeper> sleepers_; ///< The last one wakes first, so that surplus threads time out.
+  bool is_waking_ = false;        ///< A thread is about to check `jobs_`, and wakes the next one if necessary.
+  bool is_stopped_ = false;
+};
+
+} // namespace troupe::actors
+
+/// Replaces CAF's loop, which names each actor in CAF's unused log. That takes a `dynamic_cast` and locks in each turn.
+template <> inline void caf::scheduler::worker<troupe::actors::handover>::run() {
+  for (auto outcome = resumable::done; outcome != resumable::shutdown_execution_unit;) {
+    auto* const job = policy_.dequeue(this);
+    logger::set_current_actor_system(nullptr); // Spawning an actor sets it again.
+    policy_.before_resume(this, job);
+    outcome = job->resume(this, max_throughput_);
+    policy_.after_resume(this, job);
+    if (outcome == resumable::resume_later)
+      policy_.resume_job_later(this, job);
+    else if (outcome != resumable::shutdown_execution_unit)
+      intrusive_ptr_release(job);
+  }
+  policy_.before_shutdown(this);
+}
+
+namespace troupe::actors {
+
 /// Gives its workers one round at a time. The setting for that would also slow down CAF's network brokers.
 class handover_scheduler final : public caf::scheduler::coordinator<handover> {
 public:
@@ -178,6 +271,25 @@ public:
     }
     return out;
   }
+  [[nodiscard]] blocking_pool& blocking() { return blocking_; }
+  void enqueue(caf::resumable* job) override;
+
+private:
+  void start() override {
+    blocking_.start();
+    timers_.start(system());
+    coordinator::start();
+    coordinator::clock().cancel_dispatch_loop(); // This ends the thread of the unused clock.
+  }
+  void stop() override {
+    coordinator::stop();
+    timers_.stop();
+    blocking_.stop();
+  }
+  coalescing_clock& clock() noexcept override { return timers_; }
+
+  coalescing_clock timers_;
+  blocking_pool blocking_{&system()};
 };
 
 inline void use_handover_scheduler(caf::actor_system_config& config, std::size_t threads) {

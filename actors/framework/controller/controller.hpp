@@ -13,6 +13,7 @@
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/framework/controller/start_bursts.hpp"
 #include "policies/framework/controller/unconfirmed_pods.hpp"
 #include "policies/framework/queueing/work_queue.hpp"
 #include <functional>
@@ -87,6 +88,8 @@ struct binding {
   std::function<void()> on_replace = nullptr;
   /// Set for a controller whose pods must not run twice. It must have its own backoff for pods that fail.
   bool creates_pods_once = false;
+  bool accepts_batches = false; ///< See `informer::accept_batches`.
+
   /// Replaces `member_keys` for a binding that needs timers or roles of its own. The actor calls it once at its start.
   std::function<members_handler(controller_state&)> track_members = nullptr;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
@@ -206,6 +209,7 @@ struct controller_state {
   std::optional<policies::queueing::instant> armed; ///< when the queue's timer fires
   bool pumping = false;                             ///< keys are being taken from the queue
   bool continuing = false;                          ///< a message to go on with the queue is under way
+  controllers::start_bursts bursts;
 };
 
 /// `controller(self, binding, environment, directory, config)`: level-driven; works off a deduplicating queue of keys,

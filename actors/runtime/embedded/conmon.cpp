@@ -80,8 +80,9 @@ error_or<std::uint32_t> start_conmon(const conmon_launch& what) {
   if (::pipe2(pipes, O_CLOEXEC) != 0) return files::errno_failure("pipe");
   net::process::fd in(pipes[0]), out(pipes[1]);
   constexpr int sync_target = 3;
+  // Without G_SLICE, GLib before 2.76 reserves memory for each size of block.
   auto started = net::process::start({.argv = arguments(what, *log_path),
-                                      .env = {"PATH=" + net::process::search_path(),
+                                      .env = {"PATH=" + net::process::search_path(), "G_SLICE=always-malloc",
                                               fmt::format("_OCI_SYNCPIPE={}", sync_target)},
                                       .files = {{out.number(), sync_target}},
                                       // When the kernel kills for lack of memory it leaves a file "oom" where it is.

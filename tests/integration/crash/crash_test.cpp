@@ -35,9 +35,10 @@ sleep 86399 >/dev/null 2>&1 &
 
 /// Everything that a pod can leak, and the bystanders. A leaked network namespace keeps its veth. The link to the pause
 /// binary is left out, because the node replaces it before each use and a kill can leave it missing.
+/// Only the content of runc's directory is listed, because a node that prefers crun creates it on first use.
 constexpr const char* host_inventory = R"(
 cd /run/node
-find . \( -name rootfs -o -name pins -o -path ./run/pause \) -prune -o -print | sort
+find . \( -name rootfs -o -name pins -o -path ./run/pause \) -prune -o ! -path ./run/runc -print | sort
 cut -d' ' -f5 /proc/self/mountinfo | sort
 find /sys/fs/cgroup/kubepods-$1 /sys/fs/cgroup/*/kubepods-$1 -type d 2>/dev/null | sort
 ps -e -o stat=,pid=,ppid=,comm= | awk -v self=$$ '$1 !~ /^Z/ && $2 != self && $3 != self { print $2, $4 }'
@@ -195,12 +196,12 @@ TEST_F(runtime_crash, a_kill_leaves_a_pvc_directory_complete_or_absent_and_a_ret
 TEST_F(runtime_crash, a_lost_or_truncated_state_file_leaks_nothing_and_harms_no_bystander) {
   // In the patterns, $S and $C are the IDs of the sandbox and the container.
   std::vector<std::string> damages{"truncate -s 9 run/s/$S/state.json", "rm run/c/$C/state.json",
-                                   "rm run/runc/$C/state.json",
+                                   "rm run/*run*/$C/stat*",
                                    "truncate -s 9 run/boot_id data/images/index.json run/ipam/*/10.*"};
   if (is_nightly())
     for (auto* file :
          {"run/boot_id", "run/s/$S/state.json", "run/s/$S/hostname", "run/s/$S/resolv.conf", "run/c/$C/state.json",
-          "run/c/$C/config.json", "run/c/$C/pid", "run/c/$C/conmon.pid", "run/runc/$C/state.json", "run/ipam/*/10.*",
+          "run/c/$C/config.json", "run/c/$C/pid", "run/c/$C/conmon.pid", "run/*run*/$C/stat*", "run/ipam/*/10.*",
           "run/ipam/*/last_reserved_ip.0", "data/images/index.json", "data/images/index.backup.json"})
       for (auto* command : {"rm", "truncate -s 0", "truncate -s 2"})
         damages.push_back(fmt::format("{} {}", command, file));

@@ -7,6 +7,7 @@
 #include <caf/send.hpp>
 #include <future>
 #include <gtest/gtest.h>
+#include <latch>
 
 namespace troupe::actors {
 namespace {
@@ -39,6 +40,41 @@ TEST(scheduling, two_who_keep_waking_each_other_do_not_keep_the_only_worker) {
   for (int i = 0; i < 100; ++i)
     self->request(third, 10s, i).receive([&](int x) { EXPECT_EQ(x, i + 1); }, [](caf::error&) { FAIL(); });
   for (auto& each : {one, other, third}) caf::anon_send_exit(each, caf::exit_reason::kill);
+}
+
+TEST(scheduling, timers_fire_in_order_and_a_pending_one_does_not_delay_the_shutdown) {
+  settings cfg(1);
+  std::vector<int> fired;
+  {
+    caf::actor_system sys{cfg};
+    sys.spawn([&fired](stateful<player_state>* self) {
+      self->after("never", 1h, [&fired] { fired.push_back(0); });
+      for (const int number : {1, 2, 3})
+        self->after("note", number * 1ms, [&fired, number] { fired.push_back(number); });
+      self->after("quit", 5ms, [self] { self->quit(); });
+      return caf::behavior{[](int) {}};
+    });
+  }
+  EXPECT_EQ(fired, (std::vector{1, 2, 3}));
+}
+
+TEST(scheduling, blocking_actors_share_threads_but_never_wait_for_each_other) {
+  constexpr int many = 40;
+  std::latch all_running(many);
+  settings cfg(1);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor self{sys};
+  std::vector<caf::actor> all(many);
+  for (auto& each : all) {
+    each = sys.spawn<caf::detached>([&](stateful<player_state>*) {
+      return caf::behavior{[](int x) { return x; }, [&](run_atom) { all_running.arrive_and_wait(); }};
+    });
+    self->request(each, 10s, 1).receive([](int) {}, [](caf::error&) { FAIL(); });
+  }
+  EXPECT_LT(sys.detached_actors(), all.size());
+  for (const auto& each : all)
+    actors::notify(each, run_atom::value);
+  all_running.wait();
 }
 
 /// Wakes another, and gets more mail before its handler ends.
