@@ -1,5 +1,6 @@
 #include "policies/runtime/cdi.hpp"
 #include "policies/runtime/mounts.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -135,6 +136,17 @@ error_or<> add_edits(json::object& spec, const json::value* edits, const device_
 }
 
 } // namespace
+
+std::vector<std::string> requested_cdi_devices(const container_config& container) {
+  std::vector<std::string> out;
+  const auto add_once = [&](std::string_view name) {
+    if (std::ranges::count(out, name) == 0) out.emplace_back(name);
+  };
+  std::ranges::for_each(container.cdi_devices, add_once);
+  for (const auto& [key, names] : container.annotations)
+    if (key.starts_with("cdi.k8s.io/")) std::ranges::for_each(text::split(names, ','), add_once);
+  return out;
+}
 
 error_or<> add_cdi(json::object& spec, const std::vector<std::string>& names, std::span<const json::value> descriptions,
                    const device_finder& find) {

@@ -75,21 +75,24 @@ error_or<oci::device_node> device_at(const oci::device& d) {
                           .gid = s.st_gid};
 }
 
-/// All device nodes below /dev, for privileged containers.
-std::vector<oci::device_node> all_devices() {
-  std::vector<oci::device_node> out;
+/// Returns the device, or all devices below it if it is a directory. As in containerd, links in a directory are
+/// skipped.
+error_or<std::vector<oci::device_node>> devices_at(const oci::device& given) {
   std::error_code ec;
-  for (std::filesystem::recursive_directory_iterator it("/dev", ec), end; !ec && it != end; it.increment(ec)) {
-    auto path = it->path().string();
-    // What the container gets as file systems of its own.
-    if (path == "/dev/pts" || path == "/dev/shm" || path == "/dev/mqueue") {
-      it.disable_recursion_pending();
-      continue;
-    }
-    if (it->is_symlink(ec) || path == "/dev/console" || path == "/dev/ptmx") continue;
-    if (it->is_character_file(ec) || it->is_block_file(ec))
-      if (auto d = device_at({path, path, "rwm"})) out.push_back(std::move(*d));
+  if (!fs::is_directory(given.host_path, ec))
+    return device_at(given).map([](const oci::device_node& node) { return std::vector{node}; });
+  const fs::path target = given.container_path.empty() ? given.host_path : given.container_path;
+  std::vector<oci::device_node> out;
+  for (fs::directory_iterator it(given.host_path, ec), end; !ec && it != end; it.increment(ec)) {
+    const auto name = it->path().filename();
+    // The container has its own instances of these.
+    if (name == "pts" || name == "shm" || name == "mqueue" || name == "console" || name == "ptmx") continue;
+    if (std::error_code removed; it->is_symlink(removed)) continue;
+    // Other files, unplugged devices and directories that a user namespace cannot read are not errors.
+    if (const auto below = devices_at({it->path().string(), (target / name).string(), given.permissions}))
+      out.insert(out.end(), below->begin(), below->end());
   }
+  if (ec) return failure(fmt::format("cannot list the devices in {}: {}", given.host_path, ec.message()));
   return out;
 }
 
@@ -392,12 +395,15 @@ error_or<oci::spec_input> container_manager::spec_input(const sandbox_record& s,
     if (!profile) return tl::unexpected(profile.error());
     in.seccomp = std::move(*profile);
   }
-  if (secure.privileged) in.devices = all_devices();
-  for (auto& d : c.status.config.devices) {
-    auto node = device_at(d);
-    if (!node) return tl::unexpected(node.error());
-    std::erase_if(in.devices, [&](auto& other) { return other.path == node->path; });
-    in.devices.push_back(std::move(*node));
+  auto devices = c.status.config.devices;
+  if (secure.privileged) devices.insert(devices.begin(), oci::device{"/dev", "/dev", "rwm"});
+  for (const auto& each : devices) {
+    const auto nodes = devices_at(each);
+    if (!nodes) return tl::unexpected(nodes.error());
+    for (const auto& node : *nodes) {
+      std::erase_if(in.devices, [&](const auto& other) { return other.path == node.path; });
+      in.devices.push_back(node);
+    }
   }
   return in;
 }
@@ -411,6 +417,7 @@ std::string program_of(const layout& where, const std::string& container) {
 
 error_or<container_record> container_manager::create(const sandbox_record& s, container_record c) {
   auto& config = c.status.config;
+  config.cdi_devices = oci::requested_cdi_devices(config);
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
   if (!image) return failure(fmt::format("image \"{}\": not found", ref));

@@ -27,6 +27,16 @@ TEST_F(pod_test, a_container_runs_writes_its_log_and_leaves_its_exit_code) {
   tell(runtime.pods, remove_atom::value, sandbox_id{s->id});
 }
 
+TEST_F(pod_test, a_directory_gives_its_devices_but_not_its_links_or_files) {
+  const auto devices = directory + "/snd";
+  shell(
+      fmt::format("mkdir -p {0}/sub && cd {0} && mknod sub/card c 1 5 && ln -s sub/card link && touch file", devices));
+  auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
+  auto c = container("a", {"sh", "-ec", "cd /dev/given; test -c sub/card; test ! -e link; test ! -e file"});
+  c.devices.push_back({devices, "/dev/given", "rw"});
+  EXPECT_EQ(wait_for_exit(start(s->id, c)).exit_code, 0);
+}
+
 TEST_F(pod_test, a_container_that_eats_too_much_memory_is_reported_as_killed_for_it) {
   auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
   auto c = container("a", {"sh", "-c", "x=x; while :; do x=$x$x; done"});

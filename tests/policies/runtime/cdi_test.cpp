@@ -67,5 +67,13 @@ TEST(cdi, nodes_may_describe_themselves_and_mounts_do_not_hide_volumes) {
   EXPECT_EQ(spec["mounts"].as_array().size(), 3U);
 }
 
+TEST(cdi_annotations, add_each_device_once) {
+  container_config container;
+  container.cdi_devices = {"a.io/gpu=1"};
+  container.annotations = {
+      {"cdi.k8s.io/a", "a.io/gpu=0,a.io/gpu=1"}, {"cdi.k8s.io/b", "b.io/nic=x"}, {"other.cdi.k8s.io/c", "c.io/disk=0"}};
+  EXPECT_EQ(requested_cdi_devices(container), (std::vector<std::string>{"a.io/gpu=1", "a.io/gpu=0", "b.io/nic=x"}));
+}
+
 } // namespace
 } // namespace troupe::policies::oci

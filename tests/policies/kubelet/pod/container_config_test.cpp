@@ -86,6 +86,13 @@ TEST(container_config, seccomp_profiles_are_named_as_the_runtime_takes_them) {
       "localhostProfile must be set if seccompProfile type is Localhost.");
 }
 
+TEST(container_config, pod_annotations_cannot_name_cdi_devices) {
+  const auto pod = api::json::parse(R"({"metadata": {"annotations": {"cdi.k8s.io/a": "a.io/gpu=0"}},
+    "spec": {"containers": [{"name": "app"}]}})")
+                       .as_object();
+  EXPECT_FALSE(container_config_of(pod, container_named(pod, "app"), {}).value().annotations.contains("cdi.k8s.io/a"));
+}
+
 TEST(container_config, limits) {
   auto pod = make_pod(R"({"initContainers":[{"name":"i","resources":{"limits":{"cpu":"3","memory":"1Mi"}}}],
     "containers":[{"name":"app","resources":{"limits":{"cpu":"1","memory":"4Mi"},"requests":{"cpu":"500m"}}},
