@@ -72,6 +72,12 @@ def test_agents_find_volumes_and_sockets_in_the_standard_directory(c):
         k.run("delete", "pod", "nested", "--timeout=60s")
         shell(host, "test -e /run/tree/sub/disk/f")
 
+        install = """mkdir -p /v/seccomp/team; echo '{"defaultAction": "SCMP_ACT_ALLOW"}' >/v/seccomp/team/a.json"""
+        k.run("exec", "agent", "--", "sh", "-ec", install)
+        k.apply(pod("confined", securityContext={"seccompProfile": {"type": "Localhost", "localhostProfile": "team/a.json"}}))
+        k.ready("confined")
+        k.run("exec", "agent", "--", "rm", "-r", "/v/seccomp")
+
         home = f"{KUBELET}/plugins/test"
         shell(host, f"mkdir {home}")
         program = pathlib.Path(c.troupe).parent / "tests/support/csi/troupe_csi_driver"

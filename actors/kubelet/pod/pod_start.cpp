@@ -14,11 +14,14 @@
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/kubelet/pod/pod_volumes.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/environment.hpp"
 #include "policies/kubelet/pod/resize.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
+#include <array>
+#include <filesystem>
 #include <fmt/format.h>
 #include <optional>
 
@@ -160,6 +163,7 @@ private:
     const auto sources = co_await services_.sources.read();
     const auto image = co_await services_.images.ensure(name_, sources);
     co_await resolve_inputs(sources);
+    co_await find_seccomp_profile();
     add_node_settings(image);
     cancellable_ = false; // The remaining steps check `still_wanted` themselves.
     const auto id = co_await create();
@@ -184,6 +188,23 @@ private:
     inputs_.devices = checked(node::volume_devices(spec(), claims));
     co_await resolve_mounts(places);
     add_devices(inputs_, devices);
+  }
+
+  /// The standard directory is searched and not bind-mounted, because it can have profiles before the node starts.
+  task<> find_seccomp_profile() {
+    inputs_.seccomp_dir = config_.seccomp_dir;
+    const std::string file(node::effective_seccomp_profile(*context_.pod, spec()).localhost_profile().value_or(""));
+    if (file.empty() || !config_.disk) co_return;
+    const std::array<std::string, 2> directories{config_.seccomp_dir,
+                                                 fmt::format("{}/seccomp", standard_directory_path)};
+    for (const auto& directory : directories) {
+      const std::filesystem::path path = fmt::format("{}/{}", directory, file);
+      const auto parent = path.parent_path().string();
+      const auto names = co_await context_.files().list(parent);
+      if (std::ranges::count(names, path.filename().string()) == 0) continue;
+      inputs_.seccomp_dir = directory;
+      co_return;
+    }
   }
 
   task<> resolve_environment(const shared<found_objects>& sources, const std::vector<node::volume_place>& places) {
@@ -275,7 +296,6 @@ private:
     inputs_.image_user = image.user;
     inputs_.image_user_name = image.user_name;
     inputs_.memory = node::memory_of(config_.facts);
-    inputs_.seccomp_dir = config_.seccomp_dir;
     inputs_.seccomp_default = config_.seccomp_default;
     if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *context_.pod, name_, attempt_);
     if (const auto name = corev1::ephemeral_container(spec().document()).target_container_name(); !name.empty())

@@ -50,8 +50,7 @@ oci::security security_of(corev1::pod pod, corev1::container container) {
 
 /// Kubernetes' fieldSeccompProfile.
 error_or<std::string> seccomp_of(corev1::pod pod, corev1::container container, const container_inputs& in) {
-  const auto profile =
-      first_set(container.security_context().seccomp_profile(), pod.spec().security_context().seccomp_profile());
+  const auto profile = effective_seccomp_profile(pod, container);
   const auto type = profile.type();
   if (type == "RuntimeDefault" || (type.empty() && in.seccomp_default)) return std::string("RuntimeDefault");
   if (type != "Localhost") return std::string("Unconfined");
@@ -126,6 +125,10 @@ template <class Amount> std::int64_t pod_limit(corev1::pod pod, Amount amount_in
 std::optional<std::int64_t> volume_group(corev1::pod pod) {
   auto group = pod.spec().security_context().fs_group().value_or(-1);
   return group < 0 ? std::nullopt : std::optional(group);
+}
+
+corev1::seccomp_profile effective_seccomp_profile(corev1::pod pod, corev1::container container) {
+  return first_set(container.security_context().seccomp_profile(), pod.spec().security_context().seccomp_profile());
 }
 
 std::string termination_message_path(corev1::container container) {

@@ -42,6 +42,9 @@ struct container_inputs {
 /// Of the whole pod: limits only where every container has one.
 [[nodiscard]] oci::resources pod_limits(corev1::pod pod);
 
+/// Returns the container's profile, or else the pod's.
+[[nodiscard]] corev1::seccomp_profile effective_seccomp_profile(corev1::pod pod, corev1::container container);
+
 /// The path in the container at which its termination message lies.
 [[nodiscard]] std::string termination_message_path(corev1::container container);
 
