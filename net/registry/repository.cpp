@@ -6,6 +6,7 @@
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/registry_response.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdlib>
@@ -127,17 +128,30 @@ bool shares_credentials(const http::url& owner, const http::url& to) {
   return owner.port == to.port || (to.tls && !owner.tls && owner.port == 80 && to.port == 443);
 }
 
-std::optional<http::url> token_url(const oci::challenge& bearer, const std::string& repository) {
-  auto to = http::parse_url(bearer.detail("realm"));
-  if (!to) return to;
+std::string token_scope(const oci::challenge& bearer, const std::string& repository) {
+  const auto scope = bearer.detail("scope");
+  return scope.empty() ? fmt::format("repository:{}:pull", repository) : scope;
+}
+
+curl::request refresh_request(const http::url& realm, const oci::challenge& bearer, const std::string& repository,
+                              const std::string& identity_token) {
+  curl::request out{.method = "POST", .url = realm};
+  out.fields.add("Content-Type", "application/x-www-form-urlencoded");
+  out.body = std::make_shared<const std::string>(
+      fmt::format("client_id=troupe&grant_type=refresh_token&refresh_token={}&scope={}&service={}",
+                  http::percent_encode(identity_token), http::percent_encode(token_scope(bearer, repository)),
+                  http::percent_encode(bearer.detail("service"))));
+  return out;
+}
+
+http::url token_url(http::url to, const oci::challenge& bearer, const std::string& repository) {
   const auto add = [&](std::string_view name, const std::string& value) {
     if (value.empty()) return;
-    to->target += fmt::format("{}{}={}", to->target.find('?') == std::string::npos ? "?" : "&", name,
-                              http::percent_encode(value));
+    to.target +=
+        fmt::format("{}{}={}", to.target.find('?') == std::string::npos ? "?" : "&", name, http::percent_encode(value));
   };
   add("service", bearer.detail("service"));
-  auto scope = bearer.detail("scope");
-  if (scope.empty()) scope = fmt::format("repository:{}:pull", repository);
+  const auto scope = token_scope(bearer, repository);
   // Several scopes in one challenge are several parameters.
   for (std::size_t begin = 0; begin < scope.size();) {
     const auto end = std::min(scope.find(' ', begin), scope.size());
@@ -192,8 +206,8 @@ answer<repository::reply> repository::send(server& at, const curl::request& what
   limited.connect_timeout = at.is.settings.dial_timeout;
   auto head = out.link->send(std::move(limited));
   if (!head) {
-    auto text = fmt::format("failed to do request: {} \"{}\": {}", what.method == "HEAD" ? "Head" : "Get", out.url,
-                            head.error().message);
+    const auto method = what.method.substr(0, 1) + text::lower(what.method.substr(1));
+    auto text = fmt::format("failed to do request: {} \"{}\": {}", method, out.url, head.error().message);
     return tl::unexpected(failure{kind::unreachable, std::move(text), 0, head.error().what});
   }
   out.head = std::move(*head);
@@ -249,28 +263,37 @@ answer<void> repository::follow(reply redirect, http::url& to, int& redirects) {
   return {};
 }
 
+/// After a redirect to another origin, the request has no headers and no body, because these contain the credentials.
+answer<std::string> repository::request_token(server& at, const curl::request& first) {
+  const auto send_to = [&](const http::url& to) {
+    auto request = shares_credentials(first.url, to) ? first : curl::request();
+    request.url = to;
+    return send(at, request);
+  };
+  auto to = first.url;
+  auto got = send_to(to);
+  for (int redirects = 0; got && curl::is_redirect(got->head.status);)
+    got = follow(std::move(*got), to, redirects).and_then([&] { return send_to(to); });
+  if (!got) return tl::unexpected(got.error());
+  if (got->head.status == 200) return read_whole(std::move(*got));
+  const auto rejection = unexpected_status(first.method, std::move(*got));
+  return refuse(rejection.what == kind::busy ? kind::busy : kind::denied, rejection.text);
+}
+
 answer<std::string> repository::fetch_token(server& at, const oci::challenge& bearer, const login& who) {
-  const auto realm = token_url(bearer, image_.repository);
+  const auto realm = http::parse_url(bearer.detail("realm"));
   if (!realm)
     return refuse(kind::denied, fmt::format("failed to authorize: invalid realm \"{}\"", bearer.detail("realm")));
   const bool known = !who.user.empty() || !who.password.empty();
   if (known && !at.is.own_login) introduced_ = true;
   const auto frame = fmt::format("failed to authorize: failed to fetch {} token: ", known ? "oauth" : "anonymous");
-  const auto send_to = [&](const http::url& to) {
-    curl::request what{.url = to};
-    if (known && shares_credentials(*realm, to)) what.fields.add("Authorization", basic_authorization(who));
-    return send(at, what);
-  };
-  auto to = *realm;
-  auto got = send_to(to);
-  for (int redirects = 0; got && curl::is_redirect(got->head.status);)
-    got = follow(std::move(*got), to, redirects).and_then([&] { return send_to(to); });
-  if (!got) return refuse(got.error().what, frame + got.error().text);
-  if (got->head.status != 200) {
-    auto why = unexpected_status("GET", std::move(*got));
-    return refuse(why.what == kind::busy ? why.what : kind::denied, frame + why.text);
-  }
-  auto text = read_whole(std::move(*got));
+  curl::request basic{.url = token_url(*realm, bearer, image_.repository)};
+  if (known) basic.fields.add("Authorization", basic_authorization(who));
+  const bool refreshes = known && who.user.empty();
+  auto text = request_token(at, refreshes ? refresh_request(*realm, bearer, image_.repository, who.password) : basic);
+  // A server without OAuth 2 may accept the token as a password.
+  if (refreshes && !text && text.error().what == kind::denied)
+    if (auto second = request_token(at, basic)) text = std::move(second);
   if (!text) return refuse(text.error().what, frame + text.error().text);
   auto document = api::parse_or_null(*text);
   if (auto* object = document.if_object())

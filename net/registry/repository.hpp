@@ -16,6 +16,7 @@
 
 namespace troupe::net::registry {
 
+/// A password without a user is an identity token, which OAuth 2 calls a refresh token.
 struct login {
   std::string user, password; ///< Both are empty for an anonymous client.
 };
@@ -101,6 +102,7 @@ private:
   answer<reply> send(server& at, const curl::request& what);
   answer<void> follow(reply redirect, http::url& to, int& redirects);
   answer<void> authorize(server& at, const http::url& to, reply challenge, const std::string& used, bool last_try);
+  answer<std::string> request_token(server& at, const curl::request& first);
   answer<std::string> fetch_token(server& at, const policies::oci::challenge& bearer, const login& who);
   answer<std::string> read_whole(reply from);
   std::string discard(reply unwanted);

@@ -35,6 +35,7 @@ error_or<std::optional<image_info>> pull_image(net::cri::client& client, const r
   for (std::size_t i = 0; i < wanted.secrets.size(); ++i) {
     r.mutable_auth()->set_username(wanted.secrets[i].user);
     r.mutable_auth()->set_password(wanted.secrets[i].password);
+    r.mutable_auth()->set_identity_token(wanted.secrets[i].user.empty() ? wanted.secrets[i].password : std::string());
     auto done = attempt();
     if (!done) continue;
     if (auto& image = *done) image->opened_by = static_cast<std::int32_t>(i);

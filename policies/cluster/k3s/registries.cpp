@@ -72,19 +72,22 @@ std::string hosts_file(view document, const std::string& registry, bool mirrors_
 void add_registry_config(const std::string& host, view config, registry_files& out) {
   const auto path = "configs " + host;
   check_mapping(config, path, {"auth", "tls"}, out);
-  check_mapping(config["auth"], path + " auth", {"username", "password", "auth"}, out);
+  check_mapping(config["auth"], path + " auth", {"username", "password", "auth", "identity_token"}, out);
   check_mapping(config["tls"], path + " tls", {"ca_file", "cert_file", "key_file", "insecure_skip_verify"}, out);
   for (const auto* key : {"tls.ca_file", "tls.cert_file", "tls.key_file"})
     if (config[key] != "") out.certificates.push_back(config[key].text());
   const auto login = fmt::format("{}:{}", config["auth.username"], config["auth.password"]);
   const auto encoded = login == ":" ? config["auth.auth"].text() : kubectl::encode_base64(login);
-  if (encoded.empty()) return;
+  json::object entry;
+  if (!encoded.empty()) entry["auth"] = encoded;
+  if (config["auth.identity_token"] != "") entry["identitytoken"] = config["auth.identity_token"].text();
+  if (entry.empty()) return;
   if (host == "*")
     out.skipped.push_back({.source = path + " auth", .note = "name each registry that should get this login"});
-  else if (config["auth.username"] != "" && config["auth.password"] == "")
+  else if (config["auth.username"] != "" && config["auth.password"] == "" && !entry.contains("identitytoken"))
     out.skipped.push_back({.source = path + " auth", .note = "it has no password; quote one that starts with # or !"});
   else
-    out.auths[host == "registry-1.docker.io" ? "docker.io" : host] = json::object{{"auth", encoded}};
+    out.auths[host == "registry-1.docker.io" ? "docker.io" : host] = std::move(entry);
 }
 
 void check_mirror(const std::string& registry, view mirror, registry_files& out) {

@@ -67,7 +67,10 @@ std::vector<registry_login> parse_logins(std::string_view json, login_file form)
       // Docker fills its files up with zero bytes.
       login.password.erase(std::min(login.password.find('\0'), login.password.size()));
     }
-    if (!login.user.empty() || !login.password.empty()) out.push_back(std::move(login));
+    // With an identity token, `docker login` stores a user name without a password, which is not a usable login.
+    const std::string token(api::string_at(entry.value(), {"identitytoken"}));
+    if (!login.password.empty() || (!login.user.empty() && token.empty())) out.push_back(login);
+    if (!token.empty()) out.push_back({login.place, "", token});
   }
   return out;
 }

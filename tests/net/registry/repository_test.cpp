@@ -61,6 +61,20 @@ TEST_F(repository_test, tokens_are_fetched_and_renewed) {
       << said(refused);
 }
 
+TEST_F(repository_test, an_identity_token_is_exchanged_for_an_access_token) {
+  origin.behave({.user = "joe", .password = "a&b", .tokens = true});
+  EXPECT_EQ(said(get({"", "a&b"})), digest);
+  EXPECT_EQ(origin.count("POST /token client_id=troupe&grant_type=refresh_token&refresh_token=a%26b"
+                         "&scope=repository%3Ateam%2Fweb%3Apull&service=test"),
+            1u);
+  EXPECT_EQ(origin.count("GET /token"), 0u);
+  const auto rejected = get({"", "hush"});
+  ASSERT_FALSE(rejected);
+  EXPECT_EQ(rejected.error().what, failure::kind::denied);
+  EXPECT_EQ(said(rejected).find("hush"), std::string::npos);
+  EXPECT_EQ(origin.count("GET /token"), 1u);
+}
+
 TEST_F(repository_test, mirrors_are_asked_in_their_order_and_told_for_whom) {
   tests::registry empty, mirror;
   mirror.add_manifest("team/web", "1", text);

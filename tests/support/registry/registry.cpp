@@ -1,8 +1,10 @@
 #include "tests/support/registry/registry.hpp"
 #include "net/http/h1_head.hpp"
+#include "net/http/target.hpp"
 #include "net/registry/digest.hpp"
 #include "net/tls/channel.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -188,10 +190,10 @@ registry::answer registry::blob(const std::string& digest, const http::headers& 
   return out;
 }
 
-registry::answer registry::answer_to(const std::string& method, const std::string& target,
-                                     const http::headers& fields) {
+registry::answer registry::answer_to(const std::string& method, const std::string& target, const http::headers& fields,
+                                     const std::string& body) {
   std::unique_lock guard(mutex_);
-  asked_.push_back(method + " " + target);
+  asked_.push_back(method + " " + target + (body.empty() ? "" : " " + body));
   last_ = fields;
   if (const auto hook = how_.on_request) {
     guard.unlock();
@@ -200,7 +202,9 @@ registry::answer registry::answer_to(const std::string& method, const std::strin
   }
   if (target.starts_with("/token")) {
     auto wanted = "Basic " + text::encode_base64(how_.user + ":" + how_.password);
-    if (fields.find("authorization") != wanted) return {401, "{}"};
+    const bool refreshes =
+        body.find(fmt::format("&refresh_token={}&", http::percent_encode(how_.password))) != std::string::npos;
+    if (!refreshes && fields.find("authorization") != wanted) return {401, "{}"};
     token_uses_ = 0;
     return {200, fmt::format(R"({{"token":"t{}"}})", ++token_)};
   }
@@ -236,7 +240,12 @@ void registry::serve(net::process::fd client) {
       if (!request) return;
       auto& r = request->request;
       auto target = r.query.empty() ? r.path : r.path + "?" + r.query;
-      auto out = answer_to(r.method, target, r.fields);
+      const auto length = troupe::text::leading_number<std::size_t>(r.fields.find("content-length"));
+      std::string body(input.substr(0, length));
+      input.remove_prefix(body.size());
+      for (char byte = 0; body.size() < length && p.receive({&byte, 1}) == 1;)
+        body += byte;
+      auto out = answer_to(r.method, target, r.fields, body);
       if (out.status < 0) return;
       auto head = http::h1::encode_response(out.status, out.fields, {.length = out.body.size()}, true, {});
       if (r.method == "HEAD") out.body.clear();

@@ -57,7 +57,8 @@ public:
 private:
   struct answer;
   void serve(net::process::fd client);
-  answer answer_to(const std::string& method, const std::string& target, const net::http::headers& fields);
+  answer answer_to(const std::string& method, const std::string& target, const net::http::headers& fields,
+                   const std::string& body);
   answer blob(const std::string& digest, const net::http::headers& fields);
   bool may(const net::http::headers& fields, answer& refusal);
 

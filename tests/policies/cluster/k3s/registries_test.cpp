@@ -30,8 +30,8 @@ configs:
   EXPECT_EQ(endpoints("z", false), "http://all/api() https://z/v2(/ca) ");
   EXPECT_EQ(endpoints("quay.io", false), "https://quay.io/v2() ");
   const auto files = translate_registries(document, false);
-  EXPECT_EQ(json::serialize(files.auths), R"({"z":{"auth":"YTpi"}})");
-  EXPECT_EQ(files.skipped.size(), 3U);
+  EXPECT_EQ(json::serialize(files.auths), R"({"z":{"auth":"YTpi","identitytoken":"c"}})");
+  EXPECT_EQ(files.skipped.size(), 2U);
   EXPECT_THROW((void)translate_registries(read_document("mirrors: [a]"), false), kubectl::failure);
 }
 
