@@ -118,6 +118,9 @@ constexpr advice_rule advice_rules[] = {
      "Check that the device plugin runs on the node."},
     {codes::create_container_config_error, "", depth::cause,
      "Create the ConfigMap, Secret or key, correct the reference, or mark it optional."},
+    {codes::needs_containerd, "", depth::cause,
+     "Install containerd on the node, and start the node with '--runtime unix:///run/containerd/containerd.sock'. "
+     "The add-on must use the same socket."},
     {codes::failed_mount, "", depth::cause,
      "Create what the volume refers to, or correct the volume in the pod template."},
     {codes::minimum_replicas_unavailable, "", depth::symptom, ""},

@@ -26,6 +26,7 @@ struct log_context {
   [[nodiscard]] std::string configuration() const;
 };
 
+[[nodiscard]] optional_log_cause explain_by_node_layout(const log_context& at);
 [[nodiscard]] optional_log_cause explain_by_token(const log_context& at);
 [[nodiscard]] optional_log_cause explain_by_files(const log_context& at);
 [[nodiscard]] optional_log_cause explain_by_process(const log_context& at);

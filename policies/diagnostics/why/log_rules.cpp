@@ -20,7 +20,8 @@ bool is_reason_of(const reason& found, corev1::pod pod) {
 }
 
 optional_log_cause explain_logged_error(const log_context& at, const std::vector<reason>& reasons) {
-  for (const auto rule : {explain_by_token, explain_by_files, explain_by_process, explain_by_variables})
+  for (const auto rule :
+       {explain_by_node_layout, explain_by_token, explain_by_files, explain_by_process, explain_by_variables})
     if (auto found = rule(at)) return found;
   auto found = explain_by_network(at);
   if (found && found->code != codes::repeated_errors) return found;

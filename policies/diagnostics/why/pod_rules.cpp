@@ -276,6 +276,7 @@ void check_pod(findings& out) {
       out.add(codes::node_not_ready, fmt::format("the node {} is not ready", node));
   }
   check_node_faults(out, out.subject.node);
+  check_runtime_socket(out);
   bool explained = false;
   for (const auto list : {status.init_container_statuses(), status.container_statuses()})
     for (const auto container : list)

@@ -17,6 +17,9 @@ using kind_rules = void (*)(findings&);
 // pod_rules.cpp
 void check_pod(findings& out);
 
+// addon_rules.cpp
+void check_runtime_socket(findings& out);
+
 // throttling_rules.cpp
 /// Returns the container's limit, or else the pod's, or else an empty string.
 [[nodiscard]] std::string_view cpu_limit_of(corev1::pod pod, corev1::container container);
