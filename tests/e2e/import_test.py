@@ -27,7 +27,9 @@ def test_from_a_cluster(k: Kubectl) -> None:
         expect_in("0 refused", report)
         expect_not_in("shop", target.names("namespaces"))
 
-        created = imported(target, *line).stdout
+        expect_in("configmap/of-the-distribution", report)
+
+        created = "\n".join(row for row in imported(target, *line).stdout.splitlines() if not row.startswith("skipped"))
         for own in (
             "replicaset",
             "pod/web-",
@@ -47,6 +49,28 @@ def test_from_a_cluster(k: Kubectl) -> None:
         expect_equal(shop.json("get", "cm", "notes")["data"], source.json("get", "cm", "notes")["data"])
         expect_in("\n0 to create", imported(target, *line, "--from-namespace", "shop").stdout)
         expect_in("the same cluster", imported(source, *line, status=1).stderr)
+
+
+def test_the_secret_of_an_operator_keeps_its_owner(k: Kubectl) -> None:
+    schema = {"openAPIV3Schema": {"type": "object", "properties": {"size": {"type": "integer"}}}}
+    spec = {"group": "example.com", "scope": "Namespaced", "names": {"kind": "Database", "plural": "databases"}}
+    spec["versions"] = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
+    crd = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "spec": spec}
+    crd["metadata"] = {"name": "databases.example.com"}
+    kind, identity = {"apiVersion": "example.com/v1", "kind": "Database"}, {"name": "db", "uid": "1"}
+    database = kind | {"metadata": identity}
+    owned = {"name": "db", "uid": "2", "ownerReferences": [kind | identity | {"controller": True}]}
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": owned, "stringData": {"password": "a"}}
+    objects = manifest([secret, pod("db") | {"metadata": owned}, database, crd])
+    with own_cluster(k) as target:
+        invalid = manifest([crd, database | {"size": "big"}])
+        expect_in("does not match its CRD", imported(target, "-f", "-", "--check", stdin=invalid, status=1).stdout)
+        expect_in("the controller of Database db manages it", imported(target, "-f", "-", stdin=objects).stdout)
+        [owner] = target.json("get", "secret", "db")["metadata"]["ownerReferences"]
+        expect_equal(owner["uid"], target.json("get", "databases", "db")["metadata"]["uid"])
+        expect_not_in("differs", imported(target, "-f", "-", stdin=objects).stdout)
+        changed = manifest([secret | {"stringData": {"key": "b"}}])
+        expect_in("data.key, data.password", imported(target, "-f", "-", stdin=changed).stdout)
 
 
 def test_nothing_is_created_before_all_is_checked(k: Kubectl) -> None:

@@ -89,6 +89,24 @@ def test_a_claim_gets_its_data_or_waits(k):
         target.run("wait", "pvc", "here", "far", "--for=jsonpath={.status.phase}=Bound", "--timeout=120s")
         expect_equal([(each / "rows").read_text() for each in (here, volumes / "pvc-here")], ["old", "new"])
 
+        (here / "rows").write_text("two")
+        expect_in("has changed since it was copied", imported(target, *line, stdin=objects, status=1).stdout)
+        imported(target, *line, "--force", stdin=objects)
+        aside = (volumes / "pvc-here").rename(volumes / ".previous")
+        imported(target, *line, stdin=objects)
+        expect_equal([(each / "rows").read_text() for each in (aside, volumes / "pvc-here")], ["new", "two"])
+        imported(target, *line, "--check", stdin=objects)
+
+        disk = pathlib.Path(home, "disk")
+        bulk = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "local-path"}}
+        target.run("delete", "storageclass", "local-path")
+        target.apply(bulk | {"provisioner": "local.troupe.dev", "parameters": {"directory": str(disk)}})
+        objects = manifest(local_path("large", here))
+        expect_in("mount or create it", imported(target, *line, "--check", stdin=objects, status=1).stdout)
+        disk.mkdir()
+        imported(target, *line, stdin=objects)
+        expect_equal((disk / "troupe-volumes/pvc-large/rows").read_text(), "two")
+
 
 def test_an_export_has_the_manifests_of_the_user_but_not_of_k3s(k):
     with k.folder() as home, own_cluster(k) as source:

@@ -4,20 +4,22 @@
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/cluster/k3s/chart_versions.hpp"
 #include "policies/cluster/k3s/local_path.hpp"
-#include "policies/framework/command_error.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/proxy/ingress/translation.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/text/base64.hpp"
 #include "storage/files/replace.hpp"
 #include "tools/import/k3s_config.hpp"
+#include "tools/import/local_validation.hpp"
 #include "tools/import/report.hpp"
 #include "tools/import/volume_import.hpp"
 #include "tools/kubectl/command.hpp"
 #include <algorithm>
 #include <map>
 #include <span>
+#include <stdexcept>
 #include <thread>
+#include <utility>
 
 namespace troupe::tools::kubectl::importing {
 
@@ -34,8 +36,24 @@ struct candidate {
   bool needs_data = false;       ///< It is a PVC that must bind only to the copy of its volume.
   json::value original_volume{}; ///< Null if the source lacks it
   volume_import data{};
+  std::string source_uid{};
+  std::vector<json::value> owners{}; ///< The owner references that are not restored yet
+  words changes{};                   ///< The fields in which the existing object differs
 };
 using candidates = std::vector<candidate>;
+
+json::object report_row(std::string_view verdict, const item& what, const std::string& reason) {
+  return json::object{{"verdict", verdict},
+                      {"namespace", what.ns},
+                      {"object", what.title()},
+                      {"reason", reason},
+                      {"file", what.source}};
+}
+
+item identity_of(view object, const std::string& file = {}) {
+  return {builtin(object["apiVersion"].text(), object["kind"].text()), object["metadata.namespace"].text(),
+          object["metadata.name"].text(), file};
+}
 
 bool requests_address(view object) {
   return object["kind"] == "Service" &&
@@ -44,8 +62,7 @@ bool requests_address(view object) {
 
 candidate candidate_of(const json::value& object) {
   const view seen = object;
-  item what{builtin(seen["apiVersion"].text(), seen["kind"].text()), seen["metadata.namespace"].text(),
-            seen["metadata.name"].text()};
+  auto what = identity_of(seen);
   words remarks;
   if (what.type.kind == "PersistentVolumeClaim" && seen["status.phase"] == "Bound")
     remarks.emplace_back("the data of its volume is not copied");
@@ -56,8 +73,8 @@ candidate candidate_of(const json::value& object) {
   if (what.type.kind == "StorageClass" && seen["provisioner"] == k3s::local_path_provisioner)
     remarks.push_back(
         fmt::format("new PVCs need that provisioner; Troupe's is {}", policies::volumes::local_provisioner));
-  if (what.type.kind == "ConfigMap" && what.name == "coredns-custom")
-    remarks.emplace_back("the built-in DNS server reads the ConfigMap kube-dns instead");
+  if (seen["type"] == "helm.sh/release.v1" && seen["metadata.labels.status"].text().starts_with("pending-"))
+    remarks.emplace_back("Helm had not finished this revision; run 'helm rollback' before the next upgrade");
   if (what.type.kind == "HelmChartConfig" && what.name == "traefik")
     remarks.emplace_back("it has no effect unless you install Traefik with a HelmChart of this name");
   if (what.type.kind == "NetworkPolicy" &&
@@ -71,30 +88,29 @@ candidate candidate_of(const json::value& object) {
     remarks.push_back(fmt::format("its address {} may change; to keep a pool address, set loadBalancerIP", address));
   // A manifest that somebody wrote means its addresses and nodes; one that a cluster has printed does not.
   what.object = seen["metadata.uid"] || seen["metadata.resourceVersion"] ? portable(object) : object;
-  return {.what = std::move(what), .remarks = std::move(remarks)};
+  candidate out{.what = std::move(what), .remarks = std::move(remarks), .source_uid = seen["metadata.uid"].text()};
+  // With the UID of another cluster, a reference would make the garbage collector delete the object.
+  for (const auto owner : seen["metadata.ownerReferences"].items())
+    out.owners.push_back(owner.value());
+  if (!out.owners.empty()) erase(out.what.object, "metadata.ownerReferences");
+  return out;
 }
 
 /// Removes the objects of system namespaces, except those that clearly belong to the user.
-void drop_system_objects(const session& s, std::vector<json::value>& objects) {
+void drop_system_objects(std::vector<json::value>& objects, json::array& skipped) {
   const auto is_chart = [](view object) { return object["apiVersion"] == policies::helm::api_version; };
   std::set<std::string> chart_inputs;
-  for (const view each : objects) {
-    if (!is_chart(each)) continue;
-    for (const auto* field : {"authSecret", "dockerRegistrySecret", "repoCAConfigMap"})
-      chart_inputs.insert(each["spec"][field]["name"].text());
-    for (const auto secret : each["spec.valuesSecrets"].items())
-      chart_inputs.insert(secret["name"].text());
-  }
+  for (const view each : objects)
+    if (is_chart(each)) chart_inputs.insert(each["spec.repoCAConfigMap.name"].text());
   std::erase_if(objects, [&](view each) {
-    const auto name = each["metadata.name"].text();
-    const bool is_input = contains({"Secret", "ConfigMap"}, each["kind"].text()) &&
-                          (chart_inputs.contains(name) || name == "coredns-custom");
+    const bool is_input = each["kind"] == "ConfigMap" && chart_inputs.contains(each["metadata.name"].text());
     const auto ns = each["metadata.namespace"].text();
-    if (!is_system_namespace(ns) || is_chart(each) || is_input || is_from_user_manifest(each) ||
+    if (!is_system_namespace(ns) || is_chart(each) || is_input || belongs_to_user(each) ||
         k3s::is_local_path_claim(each))
       return false;
-    if ((each["spec.template"] || each["spec.jobTemplate"]) && !stays_behind(each) && !name.starts_with("svclb-"))
-      inform(s.flags, "Skipped {} {}, because it is in {}\n", each["kind"], name, ns);
+    const auto advice =
+        "it is in a system namespace; if it is yours, apply it with kubectl or use --from-namespace " + ns;
+    skipped.push_back(report_row("skipped", identity_of(each), or_else(skip_reason(each), advice)));
     return true;
   });
 }
@@ -110,7 +126,7 @@ void pin_chart_versions(const session& s, std::vector<json::value>& objects) {
   }
 }
 
-std::vector<json::value> objects_of_cluster(session& target) {
+std::vector<json::value> objects_of_cluster(session& target, json::array& skipped) {
   arguments flags;
   for (const std::string name : {"kubeconfig", "context"})
     if (target.flags.given("from-" + name)) flags.set(name, target.flags.text("from-" + name));
@@ -125,9 +141,12 @@ std::vector<json::value> objects_of_cluster(session& target) {
   for (const auto& name : named)
     out.push_back(source.server().get(item{builtin("v1", "Namespace", false), "", name}.path()));
   for (const auto& type : preferred_versions(source.types(true))) {
-    if (!contains(type.verbs, "list") || !contains(type.verbs, "create") || is_cluster_state(type.resource_name()))
+    if (!contains(type.verbs, "list") || (!named.empty() && !type.namespaced)) continue;
+    if (!contains(type.verbs, "create") || is_cluster_state(type.resource_name())) {
+      skipped.push_back(
+          report_row("skipped", item{type, "", "*"}, "this kind describes the state of the source cluster"));
       continue;
-    if (!named.empty() && !type.namespaced) continue;
+    }
     for (const auto& ns : named.empty() ? words(1) : named)
       target.attempt([&] {
         for (auto& each : select_items(source, type, ns, "")) {
@@ -138,12 +157,13 @@ std::vector<json::value> objects_of_cluster(session& target) {
       });
   }
   pin_chart_versions(target, out);
-  if (named.empty()) drop_system_objects(target, out);
+  if (named.empty()) drop_system_objects(out, skipped);
   return out;
 }
 
 void export_cluster(session& s) {
-  const auto objects = objects_of_cluster(s);
+  json::array skipped;
+  const auto objects = objects_of_cluster(s, skipped);
   if (!s.failures.empty() && !s.flags.on("force"))
     throw failure::verbatim("Nothing was exported. Use --force to export the readable objects anyway.");
   std::string content;
@@ -155,45 +175,66 @@ void export_cluster(session& s) {
   if (std::filesystem::exists(file)) fail("{} already exists; delete it, or choose another file", file.string());
   const auto done = storage::files::replace(file, content, storage::files::durability::power_failure);
   if (!done) throw failure(done.error().message);
+  print_report(s.flags, json::object{{"file", file.string()}, {"exported", objects.size()}, {"items", skipped}},
+               {"verdict", "namespace", "object", "reason"});
   inform(s.flags, "Exported {} objects to {}. Keep it private, because it contains Secrets.\n", objects.size(),
          file.string());
-  print_report(s.flags, json::object{{"file", file.string()}, {"exported", objects.size()}}, {});
 }
 
-/// Moves the PVCs of local-path volumes out of `objects`, and leaves nulls. They keep the name of their volume, so
-/// that no provisioner gives them an empty one.
-candidates take_claims_with_data(const session& s, std::vector<json::value>& objects) {
-  std::map<std::string, json::value> unclaimed;
-  std::set<std::string> other_volumes;
-  for (const view each : objects) {
-    if (k3s::is_local_path_volume(each))
-      unclaimed[each["metadata.name"].text()] = each.value();
-    else if (each["kind"] == "PersistentVolume")
-      other_volumes.insert(each["metadata.name"].text());
+/// Decides which objects of the source are imported, where that depends on other objects.
+class source_index {
+public:
+  source_index(const std::vector<json::value>& objects, bool with_data) : with_data_(with_data) {
+    for (const view each : objects) {
+      if (each["kind"] == "PersistentVolume") volumes_[each["metadata.name"].text()] = each;
+      if (each["kind"] == "Service" && each["spec.selector"].size() != 0) selecting_.insert(key(each));
+    }
+    for (const view each : objects)
+      if (needs_data(each)) claimed_.insert(each["spec.volumeName"].text());
   }
-  candidates out;
-  const auto take = [&](view each) {
-    if (k3s::is_local_path_volume(each)) return true;
-    const auto name = each["spec.volumeName"].text();
-    if (other_volumes.contains(name)) return false;
-    if (!k3s::is_local_path_claim(each) && !(k3s::has_lasting_data(each) && unclaimed.contains(name))) return false;
-    out.push_back({.what = candidate_of(each.value()).what, .needs_data = true, .original_volume = unclaimed[name]});
-    place(out.back().what.object, "spec.volumeName") = name;
-    unclaimed.erase(name);
-    return true;
-  };
-  for (auto& each : objects)
-    if (take(each)) each = nullptr;
-  for (const auto& [name, volume] : unclaimed)
-    inform(s.flags, "{} is not copied, because no imported PVC uses the volume {}\n", quote(k3s::directory_of(volume)),
-           quote(name));
-  return out;
-}
 
-/// k3s installs Traefik in kube-system, which is not imported.
-bool is_bundled_ingress_class(view object) {
-  return object["kind"] == "IngressClass" && object["metadata.name"] == "traefik" &&
-         object["metadata.annotations"].member("meta.helm.sh/release-namespace") == "kube-system";
+  [[nodiscard]] view volume_of(view claim) const {
+    const auto found = volumes_.find(claim["spec.volumeName"].text());
+    return found == volumes_.end() ? view() : found->second;
+  }
+  [[nodiscard]] bool needs_data(view object) const {
+    if (!with_data_ || !k3s::has_lasting_data(object)) return false;
+    const auto volume = volume_of(object);
+    return volume ? k3s::is_local_path_volume(volume) : k3s::is_local_path_claim(object);
+  }
+  [[nodiscard]] bool moves_with_claim(view object) const {
+    return k3s::is_local_path_volume(object) && claimed_.contains(object["metadata.name"].text());
+  }
+  [[nodiscard]] std::string reason_to_skip(view object) const {
+    if (k3s::is_local_path_volume(object))
+      return fmt::format("{} is not copied, because {}", k3s::directory_of(object),
+                         with_data_ ? "no imported PVC uses it" : "of --empty-volumes");
+    if (needs_data(object) || (!object["metadata.uid"] && !is_bundled_chart(object))) return {};
+    if (object["kind"] == "Endpoints" && selecting_.contains(key(object))) return "it is recreated for its Service";
+    return skip_reason(object);
+  }
+
+private:
+  static std::string key(view object) {
+    return fmt::format("{}/{}", object["metadata.namespace"], object["metadata.name"]);
+  }
+
+  bool with_data_;
+  std::map<std::string, view> volumes_;
+  std::set<std::string> claimed_, selecting_;
+};
+
+void drop_missing_owners(candidates& all) {
+  std::set<std::string> imported;
+  for (const auto& each : all)
+    if (!each.source_uid.empty()) imported.insert(each.source_uid);
+  for (auto& each : all)
+    std::erase_if(each.owners, [&](view owner) {
+      if (imported.contains(owner["uid"].text())) return false;
+      each.remarks.push_back(
+          fmt::format("it loses its owner {} {}, which is not imported", owner["kind"], owner["name"]));
+      return true;
+    });
 }
 
 std::string ingress_class_of(view object) {
@@ -248,32 +289,35 @@ void add_k3s_classes(session& s, candidates& all, bool source_has_helm) {
       "is added: the built-in local storage provides this class");
 }
 
-candidates gather(session& s, std::size_t& left_out) {
+/// Each object becomes a candidate, the volume of a candidate, or a row in `skipped`.
+candidates gather(session& s, json::array& skipped) {
   std::vector<json::value> objects;
-  if (s.flags.given("from-kubeconfig") || s.flags.given("from-context")) objects = objects_of_cluster(s);
+  if (s.flags.given("from-kubeconfig") || s.flags.given("from-context")) objects = objects_of_cluster(s, skipped);
   words sources(objects.size());
   for (auto& each : read_named_files(s)) {
     objects.push_back(std::move(each.object));
     sources.push_back(std::move(each.source));
   }
   pin_chart_versions(s, objects);
-  const auto key = [](view object) {
-    return fmt::format("{}/{}", object["metadata.namespace"], object["metadata.name"]);
-  };
-  std::set<std::string> selecting; // Services whose Endpoints a controller writes.
-  for (const view each : objects)
-    if (each["kind"] == "Service" && each["spec.selector"].size() != 0) selecting.insert(key(each));
-  auto out = s.flags.on("empty-volumes") ? candidates() : take_claims_with_data(s, objects);
+  const source_index source(objects, !s.flags.on("empty-volumes"));
+  candidates out;
   for (std::size_t i = 0; i < objects.size(); ++i) {
-    if (objects[i].is_null()) continue;
     const view seen = objects[i];
-    const bool made = stays_behind(seen) || is_bundled_ingress_class(seen) ||
-                      (seen["kind"] == "Endpoints" && selecting.contains(key(seen)));
-    if ((seen["metadata.uid"] && made) || is_bundled_chart(seen))
-      ++left_out;
-    else
-      out.emplace_back(candidate_of(objects[i])).what.source = sources[i];
+    if (source.moves_with_claim(seen)) continue;
+    if (const auto reason = source.reason_to_skip(seen); !reason.empty()) {
+      skipped.push_back(report_row("skipped", identity_of(seen, sources[i]), reason));
+      continue;
+    }
+    auto& added = out.emplace_back(candidate_of(objects[i]));
+    added.what.source = sources[i];
+    added.needs_data = source.needs_data(seen);
+    if (!added.needs_data) continue;
+    added.remarks.clear();
+    added.original_volume = source.volume_of(seen).value();
+    // With the name of its volume, the PVC gets no empty one from a provisioner.
+    place(added.what.object, "spec.volumeName") = seen["spec.volumeName"].text();
   }
+  drop_missing_owners(out);
   add_k3s_classes(s, out, std::ranges::any_of(objects, is_helm_definition));
   // Other Services could get the requested addresses first.
   std::ranges::stable_partition(out, [](const auto& each) { return requests_address(each.what.object); });
@@ -319,8 +363,12 @@ std::optional<resource_type> coming_type(const candidate_index& all, const resou
   for (const auto* each : all.of_kind("CustomResourceDefinition")) {
     const auto spec = each->what["spec"];
     if (!each->refusal.empty() || spec["group"] != wanted.group || spec["names.kind"] != wanted.kind ||
-        !spec["versions"].item_with("name", wanted.version))
+        !spec["versions"].item_with("name", wanted.version)["served"].truth())
       continue;
+    if (each->exists) fail("the existing CRD {} does not serve {}; update it first", each->what.name, wanted.version);
+    if (spec["conversion.webhook.clientConfig.service"] &&
+        !spec["versions"].item_with("name", wanted.version)["storage"].truth())
+      fail("it needs the conversion webhook of its CRD; import with --force, and again when the webhook runs");
     return resource_type{wanted.group, wanted.version, spec["names.plural"].text(),
                          "",           wanted.kind,    spec["scope"] == "Namespaced"};
   }
@@ -333,6 +381,8 @@ void rehearse(session& s, const candidate_index& all, const item& what) {
   const auto ns = is_coming(all, "Namespace", "", what.ns) ? "default" : what.ns;
   if (what.type.namespaced) place(trial, "metadata.namespace") = ns;
   if (what.type.kind == "Pod") {
+    for (const auto* each : all.of_kind("Namespace"))
+      if (ns != what.ns && each->what.name == what.ns) validate_pod_security(what, each->what);
     if (ns != what.ns || is_coming(all, "ServiceAccount", what.ns, what["spec.serviceAccountName"].text())) {
       erase(trial, "spec.serviceAccountName");
       erase(trial, "spec.serviceAccount");
@@ -417,15 +467,69 @@ void check_providers(session& s, const candidate_index& all, candidate& one) {
     one.remarks.push_back(fmt::format("there is no GatewayClass {}, so it will not be served", quote(name)));
 }
 
-void check_data(session& s, candidate& claim) {
+void check_data(session& s, const candidate_index& all, space_budget& space, candidate& claim) {
   const auto name = claim.what["spec.volumeName"].text();
   const auto present = s.server().find(claim.what.path());
   if (!present.is_null() && view(present)["spec.volumeName"] != name)
     fail("it already exists with another volume, so its data cannot be imported; delete it first");
-  claim.data = plan_volume_import(s, name, claim.original_volume);
+  const auto classes = future_objects(s, all, builtin("storage.k8s.io/v1", "StorageClass", false), "");
+  json::value storage_class;
+  if (const auto found = classes.find({"", claim.what["spec.storageClassName"].text()})) storage_class = found->body();
+  try {
+    claim.data = plan_volume_import(s, claim.what, claim.original_volume, storage_class, space);
+  } catch (const std::runtime_error& error) {
+    fail("cannot copy its data: {}", error.what());
+  }
+  if (!claim.data.conflict.empty() && !s.flags.on("force")) throw failure(claim.data.conflict);
 }
 
-void check(session& s, const candidate_index& all, candidate& one) {
+/// A dry run fills in the defaults, so that the comparison also finds fields that the source has removed.
+words changes_from(session& s, const item& what, view present) {
+  auto trial = what.object;
+  place(trial, "metadata.resourceVersion") = present["metadata.resourceVersion"].text();
+  try {
+    return changed_fields(s.server().send("PUT", what.path() + "?dryRun=All", trial), present, true);
+  } catch (const failure& error) {
+    if (error.code == 0) throw;
+    return changed_fields(what.object, present, false);
+  }
+}
+
+void check_helm_release(session& s, candidate& one) {
+  const auto& what = one.what;
+  if (what["type"] != "helm.sh/release.v1" || what["metadata.labels.status"] != "deployed") return;
+  if (!select_items(s, what.type, what.ns, "owner=helm,status=deployed,name=" + what["metadata.labels.name"].text())
+           .empty())
+    one.remarks.emplace_back("another revision of this release is installed; run 'helm upgrade' to update its objects");
+}
+
+/// A dry run allocates nothing, so it cannot find a conflict within the import.
+void check_node_ports(const candidate_index& all, const candidate& one) {
+  for (const auto port : one.what["spec.ports"].items()) {
+    if (port["nodePort"].number() == 0) continue;
+    for (const auto* other : all.of_kind("Service")) {
+      if (other->what.ns == one.what.ns && other->what.name == one.what.name) break;
+      if (!other->exists && other->refusal.empty() &&
+          other->what["spec.ports"].item_with("nodePort", port["nodePort"].text()))
+        fail("the Service {}/{} also has the node port {}", other->what.ns, other->what.name, port["nodePort"]);
+    }
+  }
+}
+
+void check_coming_resource(session& s, const candidate_index& all, candidate& one) {
+  const auto& ns = one.what.ns;
+  if (!ns.empty() && !is_coming(all, "Namespace", "", ns))
+    s.server().get(item{builtin("v1", "Namespace", false), "", ns}.path());
+  for (const auto* each : all.of_kind("CustomResourceDefinition")) {
+    if (!each->refusal.empty() || each->what.name != one.what.type.resource_name()) continue;
+    if (!each->what["spec.versions"].item_with("name", one.what.type.version)) continue;
+    if (const auto warning = validate_custom_resource(one.what, each->what.object); !warning.empty())
+      one.remarks.push_back(warning);
+    return;
+  }
+}
+
+void check(session& s, const candidate_index& all, space_budget& space, candidate& one) {
   auto& what = one.what;
   if (what.type.group == "kustomize.config.k8s.io" || (what.type.kind.empty() && has(what.source, "kustomization.y")))
     fail("it is a kustomization; import its directory with -k instead of -f");
@@ -441,25 +545,32 @@ void check(session& s, const candidate_index& all, candidate& one) {
         fmt::format("its definition in {} is ignored, because {} has another one", what.source, first->source));
   if (what.type.group == "traefik.io" || what.type.group == "traefik.containo.us")
     one.remarks.emplace_back("it has no effect unless Traefik runs in this cluster");
-  if (!served) return one.remarks.push_back("cannot be validated until its CRD is created");
-  if (one.needs_data) check_data(s, one);
-  one.exists = !what.name.empty() && !s.server().find(what.path()).is_null();
-  if (one.exists) return;
+  if (!served) return check_coming_resource(s, all, one);
+  if (one.needs_data) check_data(s, all, space, one);
+  if (const auto present = what.name.empty() ? json::value() : s.server().find(what.path()); !present.is_null()) {
+    if (view(present)["metadata.deletionTimestamp"])
+      fail("it is being deleted here; repeat the import when it is gone");
+    one.changes = changes_from(s, what, present);
+    one.exists = true;
+    // An interrupted import may not have restored the owners yet. Other objects must not get any.
+    if (view(present)["metadata.ownerReferences"] ||
+        !view(present)["metadata.managedFields"].item_with("manager", "troupe-import"))
+      one.owners.clear();
+    return;
+  }
   s.server().on_warning = [&](const std::string& text) { one.remarks.push_back(text); };
   rehearse(s, all, what);
+  if (what.type.kind == "Service") check_node_ports(all, one);
+  check_helm_release(s, one);
   check_providers(s, all, one);
 }
 
-void report_objects(const session& s, const candidates& all, std::size_t left_out) {
-  json::array rows;
+void report_objects(const session& s, const candidates& all, const json::array& skipped) {
+  auto rows = skipped;
   std::size_t refused = 0, existing = 0;
   for (const auto& each : all) {
     const auto add = [&](std::string_view verdict, const std::string& text) {
-      rows.push_back(json::object{{"verdict", verdict},
-                                  {"namespace", each.what.ns},
-                                  {"object", each.what.title()},
-                                  {"reason", text},
-                                  {"file", each.what.source}});
+      rows.push_back(report_row(verdict, each.what, text));
     };
     refused += each.refusal.empty() ? 0 : 1;
     existing += each.exists ? 1 : 0;
@@ -468,6 +579,10 @@ void report_objects(const session& s, const candidates& all, std::size_t left_ou
                          ? each.refusal
                          : fmt::format("{} (in {})", each.refusal, each.what.source));
     if (each.exists) add("exists", "already exists and is not changed");
+    if (!each.changes.empty())
+      add("differs",
+          fmt::format("the source has other values in {}; edit the object to adopt them", join(each.changes, ", ")));
+    if (each.refusal.empty() && !each.data.conflict.empty()) add("differs", each.data.conflict);
     if (!each.data.remark.empty()) add(each.data.volume.is_null() ? "waits" : "copy", each.data.remark);
     for (const auto& text : each.exists ? words() : each.remarks)
       add("differs", text);
@@ -481,13 +596,19 @@ void report_objects(const session& s, const candidates& all, std::size_t left_ou
                             {"toCreate", all.size() - refused - existing},
                             {"present", existing},
                             {"refused", refused},
-                            {"skipped", left_out}},
+                            {"skipped", skipped.size()}},
                {"verdict", "namespace", "object", "reason"});
-  inform(s.flags, "{} to create, {} already present, {} refused, {} skipped as managed by the source cluster\n",
-         all.size() - refused - existing, existing, refused, left_out);
+  inform(s.flags, "{} to create, {} already present, {} refused, {} skipped\n", all.size() - refused - existing,
+         existing, refused, skipped.size());
+  if (const auto changed = std::ranges::count_if(all, [](auto& each) { return !each.changes.empty(); }); changed != 0)
+    inform(s.flags, "Existing objects that differ from the source and are not updated: {}\n", changed);
 }
 
-void create(session& s, const item& what) {
+void create(session& s, candidate& one) {
+  const auto& what = one.what;
+  s.server().on_warning = [&s, title = what.title(), reported = one.remarks](const std::string& text) {
+    if (!contains(reported, text)) inform(s.flags, "Warning: {}: {}\n", title, text);
+  };
   // A new type, and the service account of a new namespace, take a moment to appear.
   for (const auto until = in(10s);; std::this_thread::sleep_for(100ms)) {
     try {
@@ -495,8 +616,12 @@ void create(session& s, const item& what) {
           s.server().send("POST", s.write_path(what.type.path(what.ns), "troupe-import", true), what.object);
       return inform(s.flags, "{} created{}\n", title_of(made), what.ns.empty() ? "" : " in " + what.ns);
     } catch (const failure& why) {
-      if (view(why.status)["reason"] == "AlreadyExists")
-        return inform(s.flags, "{} was created in the meantime and is not changed\n", what.title());
+      if (view(why.status)["reason"] == "AlreadyExists") {
+        one.owners.clear();
+        const auto changes = join(changes_from(s, what, s.server().get(what.path())), ", ");
+        return inform(s.flags, "{} was created in the meantime and is not changed{}\n", what.title(),
+                      changes.empty() ? "" : "; the source has other values in " + changes);
+      }
       const bool early = (why.not_found() && what.type.singular.empty()) ||
                          (why.code == 403 && has(why.message, "serviceaccount \"default\" not found"));
       if (!early || std::chrono::steady_clock::now() >= until) throw why.during("creating", what.title());
@@ -504,23 +629,48 @@ void create(session& s, const item& what) {
   }
 }
 
-void create_all(session& s, const candidates& all) {
-  for (const auto& each : all)
-    if (!each.data.volume.is_null()) each.data.copy();
-  for (const auto& each : all) {
-    if (!each.data.volume.is_null()) {
-      auto volume = candidate_of(each.data.volume).what;
-      volume.type = s.type_named("persistentvolumes");
-      create(s, volume);
-      each.data.publish();
-    }
-    if (each.exists || !each.refusal.empty()) continue;
-    // Without this PVC, a StatefulSet or a chart would create an empty one, so a failure stops the import.
-    if (each.needs_data)
-      create(s, each.what);
-    else
-      s.attempt([&] { create(s, each.what); });
+/// Gives `dependent` its owner references with the new UIDs, once it and all its owners exist.
+void restore_owners(session& s, const std::map<std::string, const item*>& by_source_uid, candidate& dependent) {
+  const auto exists = [&](view owner) { return by_source_uid.contains(owner["uid"].text()); };
+  if (dependent.owners.empty() || !dependent.exists || !std::ranges::all_of(dependent.owners, exists)) return;
+  json::value patch = json::object();
+  for (auto& owner : std::exchange(dependent.owners, {})) {
+    const auto present = s.server().get(by_source_uid.at(view(owner)["uid"].text())->path());
+    place(owner, "uid") = view(present)["metadata.uid"].text();
+    array_place(patch, "metadata.ownerReferences").push_back(owner);
   }
+  s.server().call(
+      {"PATCH", s.write_path(dependent.what.path(), "troupe-import"), go_json(patch), "application/merge-patch+json"});
+}
+
+void create_all(session& s, candidates& all) {
+  std::map<std::string, std::vector<candidate*>> dependents;
+  for (auto& each : all) {
+    if (!each.data.volume.is_null()) each.data.copy();
+    for (const view owner : each.owners)
+      dependents[owner["uid"].text()].push_back(&each);
+  }
+  std::map<std::string, const item*> by_source_uid;
+  for (auto& each : all) {
+    if (!each.refusal.empty()) continue;
+    if (!each.data.volume.is_null()) each.data.publish(s);
+    const auto step = [&] {
+      if (!each.exists) create(s, each);
+      each.exists = true;
+      by_source_uid[each.source_uid] = &each.what;
+      restore_owners(s, by_source_uid, each);
+      for (auto* dependent : dependents[each.source_uid])
+        restore_owners(s, by_source_uid, *dependent);
+    };
+    // A controller would replace a missing PVC with an empty one, or generate a new password, so the import stops.
+    if (each.needs_data || (each.what.type.kind == "Secret" && !s.flags.on("force")))
+      step();
+    else
+      s.attempt(step);
+  }
+  for (const auto& each : all)
+    if (each.exists && !each.owners.empty())
+      inform(s.flags, "{} has no owner references until its owners are imported\n", each.what.title());
   const auto waiting =
       std::ranges::count_if(all, [](auto& each) { return each.data.volume.is_null() && !each.data.remark.empty(); });
   if (waiting != 0) inform(s.flags, "PVCs that still wait for their data: {}. See \"waits\" above.\n", waiting);
@@ -543,13 +693,14 @@ void import_selected(session& s) {
     fail("specify either files with -f, or a cluster with --from-kubeconfig or --from-context\n"
          "See 'troupe import --help' for usage.");
   if (s.flags.given("export")) return export_cluster(s);
-  std::size_t left_out = 0;
-  auto all = gather(s, left_out);
+  json::array skipped;
+  auto all = gather(s, skipped);
   std::ignore = s.types(true); // The verdicts must not rest on what an earlier command has seen.
   candidate_index index(all);
+  space_budget space;
   for (auto& each : all) {
     try {
-      check(s, index, each);
+      check(s, index, space, each);
       index.accept(each.what);
     } catch (const failure& why) {
       if (why.bare || why.code == 401) throw;
@@ -557,7 +708,7 @@ void import_selected(session& s) {
     }
     s.server().on_warning = [](const std::string&) {}; // They are told once, in the report.
   }
-  report_objects(s, all, left_out);
+  report_objects(s, all, skipped);
   if (std::ranges::any_of(all, [](auto& each) { return each.needs_data && !each.refusal.empty(); }))
     throw failure::verbatim("Nothing was created. Fix the refused PVCs, or use --empty-volumes to import no data.");
   const bool clean =
@@ -572,7 +723,7 @@ void run_import(session& s) {
     import_selected(s);
   } catch (const std::filesystem::filesystem_error& error) {
     fail("cannot read {}: {}", error.path1().string(), error.code().message());
-  } catch (const command_error& error) {
+  } catch (const std::runtime_error& error) {
     throw failure(error.what());
   }
 }

@@ -45,8 +45,6 @@ std::string k3s_owner(view object, const std::string& field) {
   return object["metadata.annotations"].member("objectset.rio.cattle.io/owner-" + field).text();
 }
 
-} // namespace
-
 bool is_from_user_manifest(view object) {
   static const auto bundled = split("ccm coredns local-storage rolebindings runtimes traefik aggregated-metrics-reader "
                                     "auth-delegator auth-reader metrics-apiservice metrics-server-deployment "
@@ -54,6 +52,80 @@ bool is_from_user_manifest(view object) {
                                     ' ');
   const auto file = k3s_owner(object, "name");
   return k3s_owner(object, "gvk").starts_with("k3s.cattle.io/") && !file.empty() && !contains(bundled, file);
+}
+
+/// Whether the object is part of a Helm release, or its record, and k3s has not installed that release.
+bool is_from_user_release(view object) {
+  const auto name = object["metadata.labels.owner"] == "helm"
+                        ? object["metadata.labels.name"].text()
+                        : object["metadata.annotations"].member("meta.helm.sh/release-name").text();
+  return !name.empty() && name != "traefik" && name != "traefik-crd";
+}
+
+bool is_cluster_default(view object) {
+  const auto kind = object["kind"].text(), name = object["metadata.name"].text();
+  const auto labels = object["metadata.labels"];
+  if (labels.member("kubernetes.io/bootstrapping") ||
+      (labels.member("kube-aggregator.kubernetes.io/automanaged") && !object["spec.service"]) ||
+      object["metadata.annotations"].member("apf.kubernetes.io/autoupdate-spec") == "true")
+    return true;
+  if (kind == "Namespace") return name == "default" || is_system_namespace(name);
+  if (kind == "ServiceAccount") return name == "default" && !object["imagePullSecrets"];
+  if (kind == "ConfigMap") return name == "kube-root-ca.crt";
+  if (kind == "ClusterTrustBundle") return name.starts_with("kubernetes.io:kube-apiserver-serving:");
+  if (kind == "PriorityClass") return name.starts_with("system-");
+  return contains({"Service", "Endpoints", "EndpointSlice"}, kind) && name == "kubernetes" &&
+         object["metadata.namespace"] == "default";
+}
+
+bool is_part_of_distribution(view object) {
+  const auto kind = object["kind"].text(), name = object["metadata.name"].text();
+  if (kind == "HelmChart") return is_bundled_chart(object);
+  if (kind == "CustomResourceDefinition" && (name.ends_with(".k3s.cattle.io") || name.ends_with(".helm.cattle.io")))
+    return true;
+  if (is_from_user_manifest(object) || is_from_user_release(object)) return false;
+  if (k3s_owner(object, "gvk").starts_with("k3s.cattle.io/")) return true;
+  if (kind == "IngressClass")
+    return name == "traefik" &&
+           object["metadata.annotations"].member("meta.helm.sh/release-namespace") == "kube-system";
+  if (kind == "Secret")
+    return object["metadata.namespace"] == "kube-system" &&
+           (name == "k3s-serving" || name.ends_with(".node-password.k3s") || object["metadata.labels.owner"] == "helm");
+  return kind.starts_with("ClusterRole") &&
+         (name.starts_with("system:") || name.starts_with("kubeadm:") || name.starts_with("k3s-") ||
+          name == "kindnet" || name.starts_with("local-path-provisioner-"));
+}
+
+bool has_run_to_end(view object) {
+  if (object["kind"] == "Pod") return object["status.phase"] == "Succeeded" || object["status.phase"] == "Failed";
+  const auto conditions = object["status.conditions"];
+  return object["kind"] == "Job" &&
+         (conditions.item_with("type", "Complete") || conditions.item_with("type", "Failed"));
+}
+
+void add_changed_fields(words& out, const std::string& path, view wanted, view present, bool both_ways) {
+  if (wanted.value().is_object()) {
+    const auto prefix = path.empty() ? path : path + ".";
+    // Controllers add labels and annotations.
+    for (const auto& [name, value] : wanted.members())
+      if (name != "kubectl.kubernetes.io/last-applied-configuration")
+        add_changed_fields(out, prefix + name, value, present.member(name), both_ways && prefix + name != "metadata");
+    for (const auto& [name, value] : present.members())
+      if (both_ways && value && !wanted.member(name)) out.push_back(prefix + name);
+  } else if (wanted.value().is_array() && wanted.size() == present.size()) {
+    for (std::size_t i = 0; i < wanted.size(); ++i)
+      add_changed_fields(out, fmt::format("{}[{}]", path, i), wanted.item(i), present.item(i), both_ways);
+  } else if (wanted && wanted.text() != present.text()) {
+    out.push_back(path);
+  }
+}
+
+} // namespace
+
+bool belongs_to_user(view object) {
+  if (object["kind"] == "Secret") return skip_reason(object).empty();
+  return is_from_user_manifest(object) || is_from_user_release(object) ||
+         (object["kind"] == "ConfigMap" && object["metadata.name"] == "coredns-custom");
 }
 
 bool is_bundled_chart(view object) {
@@ -76,38 +148,34 @@ bool is_cluster_state(std::string_view resource) {
                   plural);
 }
 
-bool stays_behind(view object) {
-  const auto kind = object["kind"].text(), name = object["metadata.name"].text();
-  const auto labels = object["metadata.labels"], annotations = object["metadata.annotations"];
-  if (object["metadata.deletionTimestamp"] || object["metadata.ownerReferences"].item_with("controller", "true"))
-    return true;
-  if (labels.member("kubernetes.io/bootstrapping") ||
-      (labels.member("kube-aggregator.kubernetes.io/automanaged") && !object["spec.service"]) ||
-      annotations.member("apf.kubernetes.io/autoupdate-spec") == "true" ||
-      k3s_owner(object, "gvk").starts_with("helm.cattle.io/"))
-    return true;
-  if (kind == "HelmChart") return is_bundled_chart(object);
-  if (k3s_owner(object, "gvk").starts_with("k3s.cattle.io/") && !is_from_user_manifest(object)) return true;
-  if (kind == "Namespace") return name == "default" || is_system_namespace(name);
-  if (kind == "ServiceAccount") return name == "default" && !object["imagePullSecrets"];
-  if (kind == "ConfigMap") return name == "kube-root-ca.crt";
-  if (kind == "ClusterTrustBundle") return name.starts_with("kubernetes.io:kube-apiserver-serving:");
-  if (kind == "Secret") return object["type"] == "kubernetes.io/service-account-token";
-  if (kind == "PriorityClass") return name.starts_with("system-");
-  if (kind == "CustomResourceDefinition") return name.ends_with(".k3s.cattle.io") || name.ends_with(".helm.cattle.io");
-  if (kind == "PersistentVolume") return static_cast<bool>(annotations.member("pv.kubernetes.io/provisioned-by"));
-  if (kind == "Pod") return object["status.phase"] == "Succeeded" || object["status.phase"] == "Failed";
-  if (kind == "Job")
-    return object["status.conditions"].item_with("type", "Complete") ||
-           object["status.conditions"].item_with("type", "Failed");
+std::string skip_reason(view object) {
+  const auto kind = object["kind"].text();
+  if (object["metadata.deletionTimestamp"]) return "it is being deleted";
+  if (is_cluster_default(object)) return "every cluster creates its own";
+  if (is_part_of_distribution(object)) return "it is part of the source's Kubernetes distribution";
+  if (has_run_to_end(object)) return "it has finished";
+  if (k3s_owner(object, "gvk").starts_with("helm.cattle.io/")) return "the Helm controller recreates it";
+  if (kind == "Secret" &&
+      (object["type"] == "kubernetes.io/service-account-token" || object["type"] == "bootstrap.kubernetes.io/token"))
+    return "its token is valid only in the source cluster; create a new one if a client needs it";
   if (kind == "EndpointSlice" &&
-      labels.member("endpointslice.kubernetes.io/managed-by").text().ends_with("controller.k8s.io"))
-    return true;
-  if (kind.starts_with("ClusterRole"))
-    return name.starts_with("system:") || name.starts_with("kubeadm:") || name.starts_with("k3s-") ||
-           name == "kindnet" || name.starts_with("local-path-provisioner-");
-  return contains({"Service", "Endpoints", "EndpointSlice"}, kind) && name == "kubernetes" &&
-         object["metadata.namespace"] == "default";
+      object["metadata.labels"].member("endpointslice.kubernetes.io/managed-by").text().ends_with("controller.k8s.io"))
+    return "it is recreated for its Service";
+  if (const auto provisioner = object["metadata.annotations"].member("pv.kubernetes.io/provisioned-by");
+      provisioner && kind == "PersistentVolume")
+    return fmt::format("the data of volumes from {} is not copied", provisioner);
+  const auto owner = object["metadata.ownerReferences"].item_with("controller", "true");
+  // An operator cannot generate the same password, key or data again.
+  const bool has_state =
+      kind == "Secret" || kind == "ConfigMap" || (kind == "PersistentVolumeClaim" && owner["kind"] != "Pod");
+  if (!owner || has_state) return {};
+  return fmt::format("the controller of {} {} manages it", owner["kind"], owner["name"]);
+}
+
+std::vector<std::string> changed_fields(view wanted, view present, bool has_defaults) {
+  words out;
+  add_changed_fields(out, "", portable(wanted.value()), portable(present.value()), has_defaults);
+  return out;
 }
 
 json::value portable(json::value object) {
@@ -144,7 +212,11 @@ int creation_rank(std::string_view kind) {
   // These would judge the others while what they need is not yet running.
   const bool last = kind.ends_with("WebhookConfiguration") || kind.ends_with("AdmissionPolicyBinding") ||
                     kind == "HelmChart" || kind == "APIService" || kind == "ResourceQuota";
-  return last ? rank + 1 : rank;
+  if (last) return rank + 2;
+  // An operator must find its custom resources and their dependents complete when it starts.
+  static const auto workloads =
+      split("Pod ReplicationController ReplicaSet Deployment StatefulSet DaemonSet Job CronJob", ' ');
+  return contains(workloads, kind) ? rank + 1 : rank;
 }
 
 } // namespace troupe::policies::kubectl

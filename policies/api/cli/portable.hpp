@@ -6,14 +6,17 @@ namespace troupe::policies::kubectl {
 
 /// Namespaces in which a distribution keeps its own parts.
 [[nodiscard]] bool is_system_namespace(std::string_view name);
-/// Whether k3s applied the object from a file that the user put in its manifests directory.
-[[nodiscard]] bool is_from_user_manifest(view object);
+/// Whether an object in a system namespace clearly belongs to the user and not to the distribution.
+[[nodiscard]] bool belongs_to_user(view object);
 /// Whether this is a HelmChart that ships with k3s.
 [[nodiscard]] bool is_bundled_chart(view object);
 /// All objects of the resource tell of the cluster that has them: "nodes", "leases.coordination.k8s.io".
 [[nodiscard]] bool is_cluster_state(std::string_view resource);
-/// The cluster or a controller has made it and the next one will make its own, or it has run to its end.
-[[nodiscard]] bool stays_behind(view object);
+/// Returns why an object of a cluster is not imported, or an empty string if it is.
+[[nodiscard]] std::string skip_reason(view object);
+/// Returns the paths of the fields in which `present` differs from `wanted`, except those that a cluster assigns.
+/// Fields that only `present` has are included if `wanted` already has its defaults.
+[[nodiscard]] std::vector<std::string> changed_fields(view wanted, view present, bool has_defaults);
 /// Without what the cluster has assigned to it: identity, status, addresses, node, volume.
 [[nodiscard]] json::value portable(json::value object);
 /// Kinds with a lower rank are created first, as others refer to them.

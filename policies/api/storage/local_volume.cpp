@@ -13,14 +13,6 @@ constexpr std::string_view class_subdirectory = "/troupe-volumes", hidden_prefix
                            existing_prefix = ".existing-", moving_label = "local.troupe.dev/moving";
 constexpr std::array<std::string_view, 4> move_phases{"Copying", "Stopping", "Activating", "Deleting"};
 
-std::string handle_in_class(storagev1::storage_class type, const std::string& name) {
-  if (!type.parameters().contains("directory")) return name;
-  auto directory = type.parameters()["directory"];
-  while (directory.ends_with('/'))
-    directory.remove_suffix(1);
-  return fmt::format("{}{}/{}", directory, class_subdirectory, name);
-}
-
 bool is_class_directory(std::string_view path) {
   return path.starts_with('/') && path.ends_with(class_subdirectory) && path != class_subdirectory &&
          std::ranges::none_of(text::split(path.substr(1), '/'),
@@ -42,6 +34,14 @@ void block_scheduling(api::json::object& volume, bool blocked) {
 }
 
 } // namespace
+
+std::string handle_in_class(storagev1::storage_class type, const std::string& name) {
+  if (!type.parameters().contains("directory")) return name;
+  auto directory = type.parameters()["directory"];
+  while (directory.ends_with('/'))
+    directory.remove_suffix(1);
+  return fmt::format("{}{}/{}", directory, class_subdirectory, name);
+}
 
 error_or<> check_class_parameters(storagev1::storage_class type) {
   if (volume_handle::parse(handle_in_class(type, "name"))) return {};

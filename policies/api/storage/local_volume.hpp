@@ -13,6 +13,7 @@ namespace troupe::policies::volumes {
 /// Keeps a volume until its directory is deleted.
 inline constexpr std::string_view directory_finalizer = "external-provisioner.volume.kubernetes.io/finalizer";
 
+[[nodiscard]] std::string handle_in_class(storagev1::storage_class type, const std::string& name);
 [[nodiscard]] error_or<> check_class_parameters(storagev1::storage_class type);
 /// Older releases ignore the parameter "directory" when they provision a volume.
 [[nodiscard]] bool is_outside_class_directory(const api::object& volume, storagev1::storage_class type);

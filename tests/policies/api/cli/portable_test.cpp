@@ -1,6 +1,7 @@
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/manifests.hpp"
 #include "policies/api/cli/portable.hpp"
+#include "policies/api/cli/text.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::kubectl {
@@ -11,10 +12,11 @@ TEST(KubectlPortable, WhatAClusterMakesStaysBehind) {
                           "{kind: Job, status: {conditions: [{type: Complete}]}}",
                           "{kind: Service, metadata: {name: kubernetes, namespace: default}}",
                           "{kind: ClusterRole, metadata: {name: 'kubeadm:x'}}"})
-    EXPECT_TRUE(stays_behind(read_document(own))) << own;
-  for (const auto* users :
-       {"{kind: Pod}", "{kind: Service, metadata: {name: kubernetes, namespace: shop}}", "{kind: PersistentVolume}"})
-    EXPECT_FALSE(stays_behind(read_document(users))) << users;
+    EXPECT_NE(skip_reason(read_document(own)), "") << own;
+  for (const auto* users : {"{kind: Pod}", "{kind: Service, metadata: {name: kubernetes, namespace: shop}}",
+                            "{kind: Secret, metadata: {ownerReferences: [{kind: Database, controller: true}]}}",
+                            "{kind: PersistentVolume}"})
+    EXPECT_EQ(skip_reason(read_document(users)), "") << users;
   EXPECT_TRUE(is_cluster_state("nodes"));
   EXPECT_TRUE(is_cluster_state("storageversionmigrations.storagemigration.k8s.io"));
   EXPECT_FALSE(is_cluster_state("nodes.example.com"));
@@ -34,7 +36,27 @@ TEST(KubectlPortable, WhatAClusterAssignsIsTakenOut) {
   for (const auto& [before, after] : cases)
     EXPECT_EQ(portable(read_document(before)), read_document(after)) << before;
   EXPECT_LT(creation_rank("Namespace"), creation_rank("Secret"));
+  EXPECT_LT(creation_rank("Secret"), creation_rank("Database"));
+  EXPECT_LT(creation_rank("Database"), creation_rank("Deployment"));
   EXPECT_LT(creation_rank("Deployment"), creation_rank("ValidatingWebhookConfiguration"));
+}
+
+TEST(KubectlPortable, SecretsInKubeSystemBelongToTheUserUnlessK3sCreatedThem) {
+  const auto is_kept = [](const std::string& metadata) {
+    return belongs_to_user(read_document("{kind: Secret, metadata: {namespace: kube-system, " + metadata + "}}"));
+  };
+  EXPECT_TRUE(is_kept("name: sealed-secrets-key1"));
+  EXPECT_TRUE(is_kept("labels: {owner: helm, name: reloader}"));
+  EXPECT_FALSE(is_kept("labels: {owner: helm, name: traefik}"));
+  EXPECT_FALSE(is_kept("name: k3s-serving"));
+}
+
+TEST(KubectlPortable, ChangedFieldsOmitWhatTheClusterAdds) {
+  const auto wanted = read_document("{metadata: {uid: a}, spec: {list: [{a: 1}]}}");
+  const auto present = read_document("{metadata: {uid: b, labels: {a: b}}, spec: {list: [{a: 2}], b: 1}, status: {}}");
+  EXPECT_EQ(join(changed_fields(wanted, present, false), " "), "spec.list[0].a");
+  EXPECT_EQ(join(changed_fields(wanted, present, true), " "), "spec.list[0].a spec.b");
+  EXPECT_TRUE(changed_fields(present, present, true).empty());
 }
 
 } // namespace
