@@ -221,6 +221,13 @@ std::vector<std::string> inherited(const std::vector<std::string>& names) {
   return out;
 }
 
+std::vector<std::string> whole_environment() {
+  std::vector<std::string> out;
+  for (char** each = ::environ; *each != nullptr; ++each)
+    out.emplace_back(*each);
+  return out;
+}
+
 std::string error_of(const outcome& result) {
   constexpr std::size_t shown_max = 1000;
   if (result.ok()) return {};

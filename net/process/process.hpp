@@ -60,6 +60,8 @@ struct outcome {
 
 /// "NAME=value" of those of these variables that this process has.
 [[nodiscard]] std::vector<std::string> inherited(const std::vector<std::string>& names);
+/// Returns all variables of this process, for a program that must behave as it does in the user's shell.
+[[nodiscard]] std::vector<std::string> whole_environment();
 
 /// Full path of a program in the usual system directories; empty if it is not installed.
 /// An absolute path is only checked.

@@ -143,8 +143,7 @@ error_or<std::string> save_from_engine(const std::string& name, const std::strin
     // `env` searches the PATH, and exits with 127 if the engine is not installed.
     const auto saved =
         net::process::run({.argv = {"env", std::string(engine), "save", "--output", file, "--", name},
-                           .env = net::process::inherited({"PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST",
-                                                           "DOCKER_CONTEXT", "DOCKER_CONFIG", "CONTAINER_HOST"}),
+                           .env = net::process::whole_environment(),
                            .limit = std::chrono::hours(1)});
     if (saved.ok()) return file;
     if (saved.code != 127) error += fmt::format("; {}: {}", engine, text::trim(saved.err));

@@ -43,8 +43,7 @@ void delete_abandoned_clusters() try {
     fmt::print(stderr, "Deleting the temporary cluster {}, whose run was killed\n", name);
     net::process::command deletion{.argv = {local_cluster::program_path(), "cluster", "delete", name},
                                    .limit = std::chrono::minutes(5)};
-    for (char** each = environ; *each; ++each)
-      deletion.env.emplace_back(*each);
+    deletion.env = net::process::whole_environment();
     if (const auto done = net::process::run(deletion); !done.ok()) fmt::print(stderr, "Warning: {}\n", error_of(done));
   }
 } catch (const command_error& error) {
@@ -64,8 +63,7 @@ cleanup::cleanup(const command_line& command, std::vector<std::string> environme
 target_cluster::target_cluster(const run_settings& settings, const model::scenario& scenario)
     : local_name_(settings.cluster),
       run_id_(fmt::format("{}-{}{}", ::getpid(), kubectl::random_suffix(), kubectl::random_suffix())) {
-  for (char** each = environ; *each; ++each)
-    environment_.emplace_back(*each);
+  environment_ = net::process::whole_environment();
   // Other cleanups need the kubeconfig for some more seconds.
   scratch_removal_.emplace(command_line{"sh", "-c", R"([ ! -d "$0" ] || { sleep 15; rm -r -- "$0"; })", scratch_.path},
                            environment_);
