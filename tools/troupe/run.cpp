@@ -214,7 +214,7 @@ public:
     node = cluster.readiness();
     missing = fmt::format("node {} to become Ready ({})", cluster.config().node_name, node.problem);
     waited = clock::now() - began_ - (node.is_starting ? registration_time : std::chrono::seconds(0));
-    return node.problem.empty();
+    return node.problem.empty() && !awaits_controllers();
   }
 
   std::string missing; ///< empty if the start is only slow
@@ -223,7 +223,18 @@ public:
   node_readiness node;
 
 private:
-  clock::time_point began_ = clock::now();
+  /// The wait is short, because a node must also start while the controllers are down.
+  bool awaits_controllers() {
+    if (node.pending.empty()) return false;
+    missing = fmt::format("the controllers ({})", node.pending);
+    waited = {};
+    controllers_deadline_ = std::min(controllers_deadline_, clock::now() + std::chrono::seconds(5));
+    if (clock::now() < controllers_deadline_) return true;
+    node.warnings.push_back(node.pending);
+    return false;
+  }
+
+  clock::time_point began_ = clock::now(), controllers_deadline_ = clock::time_point::max();
   bool api_was_ready_ = false;
 };
 

@@ -4,7 +4,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "policies/framework/queueing/backoff.hpp"
+#include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -35,7 +35,8 @@ void role_label_state::label() {
 }
 
 void role_label_state::retry() {
-  delay = policies::queueing::backoff_delay(config.retry_delay, config.retry_delay_max, failures++);
+  // The node's start waits for the label, so the delay stays a fraction of the time that registration has taken.
+  delay = std::clamp<caf::timespan>(delay * 4 / 3, config.retry_delay, config.retry_delay_max);
   self->after("label", delay, [this, failed = attempt] {
     if (failed == attempt && api && !done) label();
   });
@@ -58,7 +59,6 @@ task_actor::behavior_type role_label(role_label_state::self_pointer self, direct
   self->state.config = std::move(config);
   dependencies(self, directory).bind(roles::api_server, self->state.api, [&s = self->state] {
     s.delay = caf::timespan{0};
-    s.failures = 0;
     if (s.api && !s.done) s.label();
   });
   tell_state(self, [self] { return describe(self->state); });

@@ -8,7 +8,7 @@ namespace troupe::actors::cluster {
 
 struct role_label_config {
   std::string node; ///< name of this node, which runs pods and belongs to the control plane
-  caf::timespan call_timeout{std::chrono::seconds(5)}, retry_delay{std::chrono::milliseconds(500)},
+  caf::timespan call_timeout{std::chrono::seconds(5)}, retry_delay{std::chrono::milliseconds(5)},
     retry_delay_max{std::chrono::seconds(30)};
 };
 
@@ -25,7 +25,6 @@ struct role_label_state {
   apiserver::apiserver_actor api;
   caf::timespan delay{0};
   std::uint64_t attempt = 0; ///< number of the newest; what older ones hear is void
-  std::int64_t failures = 0;
   bool done = false;
 };
 

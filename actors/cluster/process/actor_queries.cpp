@@ -101,6 +101,34 @@ node_readiness readiness_from_status(corev1::node_status status) {
   return out;
 }
 
+/// Pods are rejected until their namespace has its default ServiceAccount.
+std::string pending_service_account(blocking_client& client, const cluster_config& config) {
+  if (!config.runs(component::apiserver) || !config.runs(component::controller_manager) || config.minimal_controllers)
+    return {};
+  const auto server = client.look_up(roles::api_server);
+  for (const auto* ns : {"default", "kube-system"}) {
+    apiserver::call call = *apiserver::get(apiserver::admin(), {"", "v1", "serviceaccounts"}, {ns, "default"});
+    call.query["resourceVersion"] = "0";
+    const auto reply = client.request<shared<apiserver::reply>>(server, call_atom::value, share(std::move(call)));
+    if (reply && (*reply)->code == 404) return fmt::format("the ServiceAccount {}/default does not exist yet", ns);
+  }
+  return {};
+}
+
+node_readiness readiness_of_node(blocking_client& client, const cluster_config& config, const api::object& node) {
+  // The user can install a pod network only after this command has returned.
+  const auto hint = runtime::missing_network_hint(config);
+  auto out = hint.empty() ? readiness_from_status(node.status()) : node_readiness{{}, false, {hint}};
+  if (!out.problem.empty()) return out;
+  if (config.runs(component::apiserver) && !node.labels().contains("node-role.kubernetes.io/control-plane"))
+    out.pending = "the node does not have its control-plane label yet";
+  for (const auto taint : corev1::node(node).spec().taints())
+    if (hint.empty() && taint.key() == "node.kubernetes.io/not-ready")
+      out.pending = "the node still has the taint node.kubernetes.io/not-ready";
+  if (out.pending.empty()) out.pending = pending_service_account(client, config);
+  return out;
+}
+
 } // namespace
 
 node_readiness check_node_readiness(caf::actor_system& system, const directory::directory_actor& directory,
@@ -109,7 +137,7 @@ node_readiness check_node_readiness(caf::actor_system& system, const directory::
   if (auto damage = store::replica_problem(system, health::replica_damaged.reason); !damage.empty())
     return {std::move(damage), true};
   if (store_awaits_leader(client, config)) return {"its store has not caught up with the leader", true};
-  if (!config.worker) return {};
+  if (!config.worker) return {.problem = {}, .pending = pending_service_account(client, config)};
   if (const auto usable = check_node(config); !usable) return {usable.error().message()};
   // After a restart the Node still has the status of the previous process, so the object alone proves nothing.
   if (!client.look_up(roles::kubelet_of(config.node_name))) return {"the kubelet has not started", true};
@@ -120,11 +148,7 @@ node_readiness check_node_readiness(caf::actor_system& system, const directory::
   const auto response = client.request<shared<apiserver::reply>>(server, call_atom::value, share(std::move(call)));
   if (!response) return {"the API server does not respond", true};
   const auto& reply = *response;
-  if (reply->ok() && reply->object) {
-    // The user can install a pod network only after this command has returned.
-    if (auto hint = runtime::missing_network_hint(config); !hint.empty()) return {{}, false, {std::move(hint)}};
-    return readiness_from_status(reply->object->status());
-  }
+  if (reply->ok() && reply->object) return readiness_of_node(client, config, *reply->object);
   return {reply->code == 404 ? std::string("the node is not registered") : std::string(reply->message()), true};
 }
 

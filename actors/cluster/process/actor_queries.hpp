@@ -14,6 +14,7 @@ struct node_readiness {
   std::string problem;                 ///< why the node cannot run pods; empty if it can
   bool is_starting = false;            ///< the problem is a normal step of every start
   std::vector<std::string> warnings{}; ///< node conditions that report a fault although the node is Ready
+  std::string pending{};               ///< a controller's step that the user's next command may depend on
 };
 
 /// Checks the local store member and, on a worker, the container runtime, the kubelet and the Node object.

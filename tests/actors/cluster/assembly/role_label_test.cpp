@@ -34,5 +34,14 @@ TEST_F(role_label_test, a_node_is_labelled_once_it_has_registered_and_no_other) 
   EXPECT_NE(ask<std::string>(one, inspect_atom::value).value_or("").find(R"("done":true)"), std::string::npos);
 }
 
+TEST_F(role_label_test, the_label_follows_a_quick_registration_at_once) {
+  start_api();
+  own(caf::actor_cast<caf::actor>(sys.spawn(role_label, dir, role_label_config{.node = "n1"})));
+  pass(50ms);
+  register_node("n1");
+  pass(100ms);
+  EXPECT_TRUE(labels("n1").contains("node-role.kubernetes.io/control-plane"));
+}
+
 } // namespace
 } // namespace troupe::actors::cluster
