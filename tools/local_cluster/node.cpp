@@ -33,8 +33,8 @@ const std::string& program_path() {
 }
 
 std::vector<std::string> node_environment() {
-  auto out =
-      process::inherited({"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"});
+  auto out = process::inherited({"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy",
+                                 "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR", "TZ"});
   // The machine's disk and memory are not the node's to manage, and a loaded image cannot be pulled again.
   out.insert(out.end(), {"TROUPE_CLUSTERS_DIR=" + clusters_directory(), "TROUPE_EVICTION_HARD=none",
                          "TROUPE_IMAGE_GC_HIGH_THRESHOLD=100"});
@@ -105,6 +105,8 @@ void node::write_etc_files() const {
   const auto etc = spec_.node_directory(number_) + "/etc/";
   std::ofstream hosts(etc + "hosts");
   hosts << "127.0.0.1 localhost\n";
+  hosts << chaos::live::address_of(0)
+        << " host.troupe.internal host.docker.internal host.k3d.internal host.containers.internal\n";
   for (std::int64_t each = 1; each <= spec_.nodes; ++each)
     hosts << chaos::live::address_of(static_cast<std::uint64_t>(each)) << ' ' << spec_.node_name(each) << '\n';
   hosts << read_or_empty("/etc/hosts");

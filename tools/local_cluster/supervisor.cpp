@@ -11,6 +11,7 @@
 #include "tools/chaos/live/layout.hpp"
 #include "tools/local_cluster/fault_records.hpp"
 #include "tools/local_cluster/forwarding.hpp"
+#include "tools/local_cluster/machine_route.hpp"
 #include "tools/local_cluster/node.hpp"
 #include "tools/local_cluster/rootless.hpp"
 #include "tools/local_cluster/temporary.hpp"
@@ -360,6 +361,7 @@ int supervise(cluster_spec spec) {
       throw command_error(fmt::format("the cluster {} is already running", spec.name));
     isolate_mounts();
     const auto uplink = start_network(spec);
+    machine_route machine(spec);
     const auto ports = forward_ports(spec), registries = forward_registries(spec, 0);
     std::deque<node> nodes;
     for (std::int64_t number = 1; number <= spec.nodes; ++number)
@@ -373,6 +375,7 @@ int supervise(cluster_spec spec) {
          stop_requested == 0 && ::poll(&ended, 1, faults.idle() ? restart_delay_ms : fault_step_ms) <= 0;) {
       if (is_abandoned(spec) && --grace_steps == 0) break;
       faults.step();
+      machine.refresh();
       // A join could wait for a node that a fault has stopped, and so keep the fault from ending.
       if (faults.idle() && nodes_added.exchange(false)) start_added_nodes(spec, nodes);
       for (std::int64_t number = 0; auto& each : nodes)
