@@ -9,7 +9,7 @@ import shutil
 import socket
 import threading
 
-from harness import IDLE, IMAGE, deployment, expect, expect_equal, expect_in, manifest, service, wait_for
+from harness import IDLE, IMAGE, deployment, expect, expect_equal, expect_in, manifest, pod, service, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -97,6 +97,8 @@ def test_a_cluster_is_created_stopped_started_and_deleted(c):
         before = m.state()
         m.run("cluster", "create", "dev", "--nodes", "3", "--control-planes", "3", "--publish", "8080:30080")
         try:
+            members = json.loads(m.run("kubectl", "get", "--raw", "/troupe/v1/store"))["members"]
+            expect_equal([member["voter"] for member in members], [True] * 3)
             expect_equal(m.run("kubectl", "config", "current-context").strip(), "troupe-dev")
             expect_in("already exists", m.fails("cluster", "create", "dev"))
             expect_in("the port is in use", m.fails("cluster", "create", "other", "-p", "8080:80"))
@@ -168,6 +170,39 @@ def test_an_ordinary_user_runs_a_cluster_and_adds_a_node(c):
         finally:
             m.run("cluster", "delete", "dev")
         expect_equal((m.state(), list((home / ".local/share/troupe-clusters").iterdir())), (before, []))
+
+
+def test_each_result_is_usable_when_its_command_returns(c):
+    name = "memcached-operator-test-e2e-on-kubernetes-v1.34"
+    with Hosts(1) as hosts:
+        m = Machine(c, hosts)
+        m.host.run("ip", "address", "add", MACHINE_ADDRESS, "dev", "lo")
+        (m.home / "docker").write_text('#!/bin/sh\ncp "$ENGINE_SETTING" "$3"\n')
+        (m.home / "podman").write_text("#!/bin/sh\nexit 127\n")
+        m.command.insert(1, f"ENGINE_SETTING={c.image()}")
+        m.run("cluster", "create", name)
+        try:
+            expect_in(f"{name}-1", m.run("kubectl", "get", "nodes", "-l", "node-role.kubernetes.io/control-plane"))
+            m.run("kubectl", "get", "serviceaccount/default", "storageclass/standard")
+            m.run("image", "load", IMAGE)
+            m.apply(pod("client", IDLE))
+            m.run("cluster", "add-node", name)
+            expect_equal(m.run("kubectl", "get", "node", f"{name}-2", "-o", "jsonpath={.spec.taints[*].key}").strip(), "")
+            server = json.loads(m.run("cluster", "list", "-o", "json"))[0]["server"]
+            m.run("kubeconfig", "create", "jane", "--server", server, "--out", str(m.home / "jane"))
+            expect_in("jane", m.run("kubectl", "--kubeconfig", str(m.home / "jane"), "auth", "whoami"))
+            m.run("store", "snapshot", "save", str(m.home / "backup"))
+            m.run("store", "snapshot", "status", str(m.home / "backup"))
+
+            m.run("kubectl", "wait", "--for=condition=Ready", "pod/client", "--timeout=90s")
+            expect((m.clusters / name / "1/data/device-plugins/kubelet.sock").is_socket(), "the socket is missing")
+            fetch = ("kubectl", "exec", "client", "--", "timeout", "30", "wget", "-qO-", "http://host.docker.internal:9000")
+            with m.host.network(), socket.create_server(("127.0.0.1", 9000)):
+                expect_in("refused", m.fails(*fetch))
+            with greeter(m.host):
+                expect_in("welcome", m.run(*fetch))
+        finally:
+            m.run("cluster", "delete", name)
 
 
 def test_concurrent_commands_take_turns_and_a_new_kubeconfig_belongs_to_the_user(c):

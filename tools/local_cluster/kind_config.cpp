@@ -1,10 +1,14 @@
 #include "tools/local_cluster/kind_config.hpp"
+#include "policies/api/cli/failure.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/words.hpp"
+#include "policies/cluster/k3s/registries.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/runtime/interface/registry_hosts.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/local_cluster/spec.hpp"
+#include "tools/troupe/settings.hpp"
 #include <fmt/format.h>
 #include <optional>
 #include <string>
@@ -23,45 +27,68 @@ struct kubeadm_patch {
 };
 
 struct patch_rule {
-  std::string_view field, flag = {}; ///< By default, the flag has the last name in the field's path.
+  std::string_view field, setting;
 };
 
-constexpr patch_rule node_patch_rules[] = {{"nodeRegistration.kubeletExtraArgs.node-labels", "node-label"},
-                                           {"nodeRegistration.kubeletExtraArgs.register-with-taints", "node-taint"},
-                                           {"nodeRegistration.kubeletExtraArgs.max-pods"},
-                                           {"nodeRegistration.kubeletExtraArgs.system-reserved"},
-                                           {"nodeRegistration.kubeletExtraArgs.kube-reserved"},
-                                           {"nodeRegistration.kubeletExtraArgs.allowed-unsafe-sysctls"},
-                                           {"maxParallelImagePulls", "max-parallel-image-pulls"},
-                                           {"maxPods", "max-pods"}};
+constexpr patch_rule patch_rules[] = {{"apiServer.certSANs", "tls-san"},
+                                      {"networking.dnsDomain", "cluster-domain"},
+                                      {"networking.podSubnet", "cluster-cidr"},
+                                      {"networking.serviceSubnet", "service-cidr"},
+                                      {"nodeRegistration.kubeletExtraArgs.node-labels", "node-label"},
+                                      {"nodeRegistration.kubeletExtraArgs.register-with-taints", "node-taint"},
+                                      {"imageGCHighThresholdPercent", "image-gc-high-threshold"},
+                                      {"imageGCLowThresholdPercent", "image-gc-low-threshold"},
+                                      {"memorySwap.swapBehavior", "swap-behavior"},
+                                      {"staticPodPath", "pod-manifest-path"}};
 
-constexpr patch_rule cluster_patch_rules[] = {{"apiServer.certSANs", "tls-san"},
-                                              {"networking.dnsDomain", "cluster-domain"},
-                                              {"controllerManager.extraArgs.node-monitor-grace-period"},
-                                              {"apiServer.extraArgs.audit-log-path"},
-                                              {"apiServer.extraArgs.audit-policy-file"},
-                                              {"apiServer.extraArgs.authentication-config"},
-                                              {"apiServer.extraArgs.oidc-ca-file"},
-                                              {"apiServer.extraArgs.oidc-client-id"},
-                                              {"apiServer.extraArgs.oidc-groups-claim"},
-                                              {"apiServer.extraArgs.oidc-groups-prefix"},
-                                              {"apiServer.extraArgs.oidc-issuer-url"},
-                                              {"apiServer.extraArgs.oidc-username-claim"},
-                                              {"apiServer.extraArgs.oidc-username-prefix"}};
+/// Troupe's settings of these names mean something else, or a local cluster does not let one component set them.
+constexpr std::string_view unrelated_settings[] = {"config", "kubeconfig", "node-ip", "cluster-domain"};
+
+/// Most settings have the name of the component's argument, or of the KubeletConfiguration's field in kebab case.
+std::string setting_for(const kubeadm_patch& patch, const std::string& field) {
+  for (const auto& rule : patch_rules)
+    if (rule.field == field) return std::string(rule.setting);
+  std::string name;
+  for (const std::string_view prefix : {"nodeRegistration.kubeletExtraArgs.", "apiServer.extraArgs.",
+                                        "controllerManager.extraArgs.", "scheduler.extraArgs."})
+    if (field.starts_with(prefix)) name = field.substr(prefix.size());
+  if (patch.kind == "KubeletConfiguration")
+    for (const char c : field) {
+      if (text::is_upper(c)) name += '-';
+      name += text::to_lower(c);
+    }
+  static const auto known = node_setting_names();
+  return std::ranges::count(known, name) > 0 && std::ranges::count(unrelated_settings, name) == 0 ? name : "";
+}
 
 void translate_scalar(kubeadm_patch& out, const std::string& field, std::string_view value) {
-  constexpr int pods_max = 253;
-  const auto add = [&](const auto& rules, std::vector<std::string>& flags) {
-    const auto* rule = std::ranges::find(rules, field, &patch_rule::field);
-    if (rule == std::end(rules)) return false;
-    const auto flag = rule->flag.empty() ? rule->field.substr(rule->field.rfind('.') + 1) : rule->flag;
-    if (flag == "max-pods" && text::leading_number<int>(value) > pods_max) return false;
-    if (!value.empty()) flags.push_back(fmt::format("--{}={}", flag, value));
-    return true;
+  const auto report = [&](const std::string& entry) {
+    if (std::ranges::count(out.other_fields, entry) == 0) out.other_fields.push_back(entry);
   };
-  if (!add(node_patch_rules, out.node_flags) && !add(cluster_patch_rules, out.cluster_flags) &&
-      std::ranges::count(out.other_fields, field) == 0)
-    out.other_fields.push_back(field);
+  const auto setting = setting_for(out, field);
+  if (setting.empty()) return report(field);
+  if (value.empty()) return;
+  // A path may exist only on the node.
+  if (!value.starts_with('/'))
+    if (const auto valid = check_node_setting(setting, std::string(value)); !valid)
+      return report(fmt::format("{} ({})", field, valid.error()));
+  const bool is_for_node = out.kind == "KubeletConfiguration" || field.starts_with("nodeRegistration.");
+  (is_for_node ? out.node_flags : out.cluster_flags).push_back(fmt::format("--{}={}", setting, value));
+}
+
+std::string scalar_text(const api::json::value& value) {
+  return value.is_string() ? std::string(value.get_string()) : api::json::serialize(value);
+}
+
+/// Writes a list or a map of a KubeletConfiguration in the syntax of the kubelet's flags.
+std::string as_kubelet_argument(const std::string& field, const api::json::value& value) {
+  std::vector<std::string> parts;
+  if (value.is_array()) std::ranges::transform(value.get_array(), std::back_inserter(parts), scalar_text);
+  const char separator = field == "evictionHard" || field == "evictionSoft" ? '<' : '=';
+  if (value.is_object())
+    for (const auto& entry : value.get_object())
+      parts.push_back(fmt::format("{}{}{}", std::string_view(entry.key()), separator, scalar_text(entry.value())));
+  return text::join(parts, ",");
 }
 
 void translate_field(kubeadm_patch& out, const std::string& field, const api::json::value& value) {
@@ -70,12 +97,14 @@ void translate_field(kubeadm_patch& out, const std::string& field, const api::js
   const auto child = [&](std::string_view name) {
     return fmt::format("{}{}{}", field, field.empty() ? "" : ".", name);
   };
-  if (value.is_array()) {
+  if (value.is_structured() && out.kind == "KubeletConfiguration" && !setting_for(out, field).empty()) {
+    translate_scalar(out, field, as_kubelet_argument(field, value));
+  } else if (value.is_array()) {
     if (field == "nodeRegistration.taints") out.taints.emplace();
     for (const auto& item : value.get_array())
       translate_field(out, field, item);
   } else if (!value.is_object()) {
-    translate_scalar(out, field, value.is_string() ? std::string(value.get_string()) : api::json::serialize(value));
+    translate_scalar(out, field, scalar_text(value));
   } else if (field == "nodeRegistration.taints" && out.taints) {
     out.taints->push_back(fmt::format("{}={}:{}", member("key"), member("value"), member("effect")));
   } else if (field.ends_with("Args") && !member("name").empty()) { // kubeadm's v1beta4 has lists instead of maps.
@@ -155,7 +184,7 @@ struct kind_field {
   [[nodiscard]] std::string string(const char* otherwise = "") const {
     if (!is_set() || *value == "") return otherwise;
     if (value->is_structured()) reject("must be a single value");
-    return value->is_string() ? std::string(value->get_string()) : api::json::serialize(*value);
+    return scalar_text(*value);
   }
   [[nodiscard]] bool boolean() const {
     if (const auto truth = policies::documents::read_truth(string("false"))) return *truth;
@@ -203,6 +232,8 @@ void read_networking(kind_config& out, const kind_field& networking) {
   } else if (address.to_string() != out.spec.api_address) {
     out.spec.api_address = address.to_string();
     if (!address.unspecified()) out.spec.up_flags.push_back("--tls-san=" + out.spec.api_address);
+    skip_field(out, networking["apiServerAddress"],
+               "the API listens on this address, but the kubeconfig has 127.0.0.1");
   }
   read_subnet(out, networking["podSubnet"], "--cluster-cidr");
   read_subnet(out, networking["serviceSubnet"], "--service-cidr");
@@ -248,6 +279,10 @@ void read_extra_mount(kind_config& out, const kind_field& field, node_options& n
   for (const auto* unused : {"/var/lib/kubelet", "/var/lib/containerd", "/var/lib/etcd", "/var/local-path-provisioner"})
     if (is_within(mount.node_path, unused))
       return skip_field(out, field, fmt::format("nodes use their data directory instead of {}", unused));
+  for (const auto* unread : {"/etc/containerd/config.toml", "/etc/kubernetes/manifests", "/etc/kubernetes/pki/ca.crt",
+                             "/etc/systemd", "/kind"})
+    if (is_within(mount.node_path, unread))
+      skip_field(out, field, fmt::format("the path is mounted, but nodes do not read {} by default", unread));
   if (field["selinuxRelabel"].boolean()) skip_field(out, field["selinuxRelabel"], no_equivalent);
   if (field["propagation"].string("None") != "None")
     skip_field(out, field["propagation"], "mounts do not propagate between the machine and a node");
@@ -263,23 +298,43 @@ std::vector<kubeadm_patch> patches_in(const kind_field& field) {
   }
 }
 
+/// Operations that set a field or append to a list have the same effect as a merge patch.
+kubeadm_patch json_patch_in(const kind_field& field) {
+  const auto yaml = field["patch"].string();
+  const auto document = policies::documents::document::read(yaml, {.as_written = true, .lenient = true});
+  if (!document || !document->value().is_array()) field["patch"].reject("must be a list of JSON patch operations");
+  kubeadm_patch patch{.kind = field["kind"].string()};
+  for (const auto& operation : document->value().get_array()) {
+    const auto verb = api::string_at(operation, {"op"}), pointer = api::string_at(operation, {"path"});
+    const auto* value = api::find(operation, {"value"});
+    if (value && (verb == "add" || verb == "replace") && !pointer.ends_with("/extraVolumes/-") &&
+        !pointer.ends_with("/extraVolumes"))
+      translate_field(patch, text::replace_all(text::trim(pointer, "/-"), "/", "."), *value);
+    else
+      patch.other_fields.push_back(fmt::format("{} {}", verb, pointer));
+  }
+  return patch;
+}
+
 /// Applies the patches of `owner`, which is the cluster or a node, to the last node.
 void apply_patches(kind_config& out, const kind_field& owner, std::vector<std::string>& taints) {
   const bool is_first = out.spec.node_settings.size() == 1;
-  for (const auto& field : owner["kubeadmConfigPatches"].items())
-    for (const auto& patch : patches_in(field)) {
-      if (patch.kind == (is_first ? "JoinConfiguration" : "InitConfiguration")) {
-        if (!owner.path.empty()) skip_field(out, field, fmt::format("as in kind, this node has no {}", patch.kind));
-        continue;
-      }
-      merge_flags(out.spec.node_settings.back().flags, patch.node_flags);
-      if (is_first || !owner.path.empty()) merge_flags(out.spec.up_flags, patch.cluster_flags);
-      if (patch.taints) taints = *patch.taints;
-      if (!patch.other_fields.empty())
-        skip_field(out, field, fmt::format("{} {}", patch.kind, text::join(patch.other_fields, ", ")));
+  const auto apply = [&](const kind_field& field, const kubeadm_patch& patch) {
+    if (patch.kind == (is_first ? "JoinConfiguration" : "InitConfiguration")) {
+      if (!owner.path.empty()) skip_field(out, field, fmt::format("as in kind, this node has no {}", patch.kind));
+      return;
     }
+    merge_flags(out.spec.node_settings.back().flags, patch.node_flags);
+    if (is_first || !owner.path.empty()) merge_flags(out.spec.up_flags, patch.cluster_flags);
+    if (patch.taints) taints = *patch.taints;
+    if (!patch.other_fields.empty())
+      skip_field(out, field, fmt::format("{} {}", patch.kind, text::join(patch.other_fields, ", ")));
+  };
+  for (const auto& field : owner["kubeadmConfigPatches"].items())
+    for (const auto& patch : patches_in(field))
+      apply(field, patch);
   for (const auto& field : owner["kubeadmConfigPatchesJSON6902"].items())
-    skip_field(out, field, "JSON patches are not translated; use --up-flag");
+    apply(field, json_patch_in(field));
 }
 
 void read_kind_node(kind_config& out, const kind_field& root, const kind_field& node) {
@@ -321,22 +376,73 @@ void read_kind_nodes(kind_config& out, const kind_field& root) {
     read_kind_node(out, root, node);
 }
 
-/// kind's recipe for a local registry declares a mirror for localhost:PORT, whose endpoint is the registry's container.
-void read_containerd_patch(kind_config& out, const kind_field& patch) {
-  constexpr std::string_view mirror = ".registry.mirrors.\"";
-  const auto toml = patch.string();
-  std::optional<std::uint16_t> registry;
-  for (auto line : text::split(toml, '\n')) {
-    line = text::trim(line);
-    if (line.starts_with('[')) {
-      const auto at = line.find(mirror);
-      auto host = at == std::string_view::npos ? std::string_view() : line.substr(at + mirror.size());
-      registry = parse_registry(text::take_until(host, '"'));
-      if (registry) out.spec.add_registry(*registry);
-    } else if (!registry && !line.empty() && !line.starts_with('#')) {
-      skip_field(out, patch, "nodes do not run containerd; use --registry, or --up-flag=--registry-hosts-dir=DIR");
-    }
+/// Only Docker's DNS server knows the names of containers, which have no dot.
+bool names_container(std::string_view url) {
+  if (const auto scheme = url.find("://"); scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
+  return url.substr(0, url.find_first_of(":/")).find_first_of(".[") == std::string_view::npos;
+}
+
+/// Adds the mirrors and logins of containerd's `registry` table to `merged`.
+void read_registry_table(kind_config& out, const kind_field& registry, api::json::object& merged) {
+  const bool mounts_hosts = std::ranges::any_of(out.spec.settings_of(1).mounts, [](const extra_mount& mount) {
+    return is_within(mount.node_path, "/etc/containerd/certs.d");
+  });
+  for (const auto& key : registry.keys()) {
+    if (key == "mirrors" || key == "configs") continue;
+    if (key != "config_path")
+      skip_field(out, registry[key], no_equivalent);
+    else if (!mounts_hosts || registry[key].string() != "/etc/containerd/certs.d")
+      skip_field(out, registry[key], "use --registry localhost:PORT, or --up-flag=--registry-hosts-dir=DIR");
   }
+  for (const auto& host : registry["mirrors"].keys()) {
+    // kind's recipe for a local registry has a mirror for localhost:PORT, whose endpoint is the registry's container.
+    if (const auto port = parse_registry(host)) {
+      out.spec.add_registry(*port);
+      continue;
+    }
+    const auto mirror = registry["mirrors"][host];
+    api::ensure_object(merged, {"mirrors"})[host] = *mirror.value;
+    for (const auto& url : mirror["endpoint"].items())
+      if (names_container(url.string()))
+        skip_field(out, url,
+                   "nodes cannot resolve the names of Docker containers; publish the registry's port, add "
+                   "--registry localhost:PORT, and use http://host.troupe.internal:PORT");
+  }
+  for (const auto& host : registry["configs"].keys())
+    for (const auto& key : registry["configs"][host].keys())
+      api::ensure_object(merged, {"configs", host})[key] = *registry["configs"][host][key].value;
+}
+
+/// The name of the plugin that has the `registry` table depends on the version of containerd.
+void read_containerd_table(kind_config& out, const kind_field& table, api::json::object& registries) {
+  for (const auto& key : table.keys()) {
+    if (key == "registry")
+      read_registry_table(out, table[key], registries);
+    else if (table[key].value->is_object())
+      read_containerd_table(out, table[key], registries);
+    else if (key != "version")
+      skip_field(out, table[key], "nodes do not run containerd");
+  }
+}
+
+void read_containerd_patches(kind_config& out, const kind_field& patches) try {
+  api::json::value registries = api::json::object();
+  for (const auto& patch : patches.items()) {
+    const auto converted = policies::oci::toml_to_json(patch.string());
+    if (!converted) patch.reject(fmt::format("is not valid TOML ({})", converted.error()));
+    const auto table = api::parse_or_null(*converted);
+    read_containerd_table(out, {patch.source, patch.file, &table, patch.path}, registries.get_object());
+  }
+  // The registries.yaml of k3s has the same structure as containerd's table.
+  const auto translated = policies::k3s::translate_registries(registries, false);
+  for (const auto& [host, content] : translated.hosts)
+    out.spec.data_files[fmt::format("certs.d/{}/hosts.toml", host)] = content;
+  if (!translated.auths.empty())
+    out.spec.data_files["config.json"] = api::json::serialize(api::json::object{{"auths", translated.auths}});
+  for (const auto& each : translated.skipped)
+    skip_field(out, patches, fmt::format("{}: {}", each.source, each.note));
+} catch (const policies::kubectl::failure& error) {
+  patches.reject(fmt::format("is invalid ({})", error.what()));
 }
 
 } // namespace
@@ -367,8 +473,7 @@ kind_config read_kind_config(std::string_view content, const std::string& file) 
   for (const auto* switches : {"featureGates", "runtimeConfig"})
     for (const auto& key : root[switches].keys())
       skip_field(out, root[switches][key], "features and APIs cannot be enabled or disabled");
-  for (const auto& patch : root["containerdConfigPatches"].items())
-    read_containerd_patch(out, patch);
+  read_containerd_patches(out, root["containerdConfigPatches"]);
   for (const auto& patch : root["containerdConfigPatchesJSON6902"].items())
     skip_field(out, patch, "nodes do not run containerd");
   return out;

@@ -1,6 +1,7 @@
 #include "tools/local_cluster/lifecycle.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/api/pod.hpp"
@@ -95,20 +96,59 @@ std::uint16_t unused_port() {
   return ntohs(address.sin_port);
 }
 
-void await_ready_nodes(const endpoint& server, const cluster_spec& spec) {
+/// `pending` describes what is missing, and returns an empty string when the wait is over.
+void await_cluster(const cluster_spec& spec, std::string (*pending)(api_client&, const cluster_spec&),
+                   const endpoint& server) {
   const auto client = unwrap(api_client::open(server, 5s));
-  // Without the built-in network, nodes become Ready only after the user installs a plugin.
-  const auto is_usable = [&](const auto& node) { return api::is_node_ready(node) || spec.disables("network"); };
-  std::string state;
-  for (const auto deadline = std::chrono::steady_clock::now() + 2min; std::chrono::steady_clock::now() < deadline;) {
-    const auto nodes = client->get("/api/v1/nodes");
-    const auto ready = nodes ? std::ranges::count_if(objects_at(*nodes, "items"), is_usable) : 0;
-    const auto expected = member_count(spec);
-    if (ready >= expected) return;
-    state = nodes ? fmt::format("only {} of {} nodes are Ready", ready, expected) : nodes.error().message;
-    std::this_thread::sleep_for(50ms);
+  for (const auto deadline = std::chrono::steady_clock::now() + 2min;; std::this_thread::sleep_for(50ms)) {
+    const auto state = pending(*client, spec);
+    if (state.empty()) return;
+    if (std::chrono::steady_clock::now() > deadline)
+      throw command_error(fmt::format("{}; see the logs in {}", state, spec.directory()));
   }
-  throw command_error(fmt::format("{}; see the logs in {}", state, spec.directory()));
+}
+
+std::string pending_nodes(api_client& client, const cluster_spec& spec) {
+  const auto nodes = client.get("/api/v1/nodes");
+  if (!nodes) return "cannot list the nodes: " + nodes.error().message;
+  const auto is_unready_taint = [](const api::json::value& taint) {
+    const auto key = api::string_at(taint, {"key"});
+    return key == "node.kubernetes.io/not-ready" || key == "node.kubernetes.io/unreachable";
+  };
+  const auto ready = std::ranges::count_if(objects_at(*nodes, "items"), [&](const api::json::object& node) {
+    // Without the built-in network, nodes become Ready only after the user installs a plugin.
+    return spec.disables("network") ||
+           (api::is_node_ready(node) && std::ranges::none_of(api::list_at(node, {"spec", "taints"}), is_unready_taint));
+  });
+  const auto expected = member_count(spec);
+  return ready >= expected ? "" : fmt::format("only {} of {} nodes are Ready", ready, expected);
+}
+
+constexpr int fault_tolerant_voters = 3;
+
+/// A member of the store joins without a vote, so a new cluster does not survive the loss of its first node at once.
+std::string pending_voters(api_client& client, const cluster_spec& /*spec*/) {
+  const auto status = client.get("/troupe/v1/store");
+  if (!status) return "cannot list the store's members: " + status.error().message;
+  const auto voters = std::ranges::count_if(objects_at(*status, "members"),
+                                            [](const auto& member) { return api::bool_at(member, {"voter"}); });
+  return voters >= fault_tolerant_voters ? "" : fmt::format("only {} of the store's members can vote", voters);
+}
+
+endpoint api_endpoint(const cluster_spec& spec) {
+  auto server = unwrap(resolve({.kubeconfig = spec.data_dir(1) + "/kubeconfig"}));
+  server.host = "127.0.0.1";
+  server.port = spec.api_port;
+  return server;
+}
+
+void write_data_files(const cluster_spec& spec) {
+  for (std::int64_t node = 1; node <= spec.nodes; ++node)
+    for (const auto& [name, content] : spec.data_files) {
+      const auto file = std::filesystem::path(spec.data_dir(node)) / name;
+      unwrap(net::owned::make_directories(file.parent_path().string(), 0700));
+      unwrap(net::certificates::save_private(file.string(), content));
+    }
 }
 
 /// slirp4netns would silently drop the replies of a UDP port on a loopback address.
@@ -175,6 +215,9 @@ std::string create_cluster(cluster_spec spec) {
   try {
     prepare_extra_mounts(spec);
     save_spec(spec);
+    write_data_files(spec);
+    start_supervisor(spec);
+    if (spec.control_planes >= fault_tolerant_voters) await_cluster(spec, pending_voters, api_endpoint(spec));
     return start_cluster(load_spec(spec.name));
   } catch (const command_error&) {
     terminate(spec, SIGKILL);
@@ -189,10 +232,8 @@ std::string start_cluster(const cluster_spec& spec) {
     remove_cgroups(spec);
     start_supervisor(spec);
   }
-  auto server = unwrap(resolve({.kubeconfig = spec.data_dir(1) + "/kubeconfig"}));
-  server.host = "127.0.0.1";
-  server.port = spec.api_port;
-  await_ready_nodes(server, spec);
+  const auto server = api_endpoint(spec);
+  await_cluster(spec, pending_nodes, server);
   create_default_objects(server, spec);
   const admin_access admin{.cluster_id = cluster_id(spec),
                            .server_url = server.url(),
@@ -208,8 +249,9 @@ std::string add_node(cluster_spec spec) {
   if (!supervisor) throw command_error(fmt::format("the cluster is stopped; run 'troupe cluster start {}'", spec.name));
   if (++spec.nodes > nodes_max) throw command_error(fmt::format("a local cluster has at most {} nodes", nodes_max));
   unwrap(net::owned::make_directories(spec.data_dir(spec.nodes), 0700));
-  if (const auto images = spec.data_dir(1) + "/images"; std::filesystem::exists(images))
-    run_or_throw({"cp", "--archive", "--reflink=auto", images, spec.data_dir(spec.nodes)}, 1h);
+  for (const auto* name : {"/images", "/certs.d", "/config.json"})
+    if (const auto path = spec.data_dir(1) + name; std::filesystem::exists(path))
+      run_or_throw({"cp", "--archive", "--reflink=auto", path, spec.data_dir(spec.nodes)}, 1h);
   save_spec(spec);
   supervisor->signal(SIGHUP);
   start_cluster(spec);

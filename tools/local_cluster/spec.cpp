@@ -22,12 +22,14 @@ namespace json = api::json;
 constexpr const char* spec_file = "/local-cluster.json";
 /// Older versions would ignore registries and node settings, so only a cluster without them has the basic format.
 constexpr int basic_format = 1, extended_format = 2;
-constexpr std::size_t name_max = 20; ///< The paths of the nodes' Unix sockets contain the name.
+constexpr std::size_t name_max = 60; ///< With a node's number, it must fit into the label kubernetes.io/hostname.
 
 std::string directory_of(const std::string& name) {
-  if (name.size() > name_max || !policies::validation::is_dns_label(name).empty())
-    throw command_error(fmt::format(
-        "invalid cluster name \"{}\": use up to {} lowercase letters, digits and inner hyphens", name, name_max));
+  // As in kind, any name is valid that gives valid node names.
+  if (name.size() > name_max || !policies::validation::is_dns_subdomain(name + "-1").empty())
+    throw command_error(fmt::format("invalid cluster name \"{}\": use up to {} lowercase letters, digits, and inner "
+                                    "hyphens and dots",
+                                    name, name_max));
   return clusters_directory() + "/" + name;
 }
 

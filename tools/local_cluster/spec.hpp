@@ -2,6 +2,7 @@
 #include "net/process/fd.hpp"
 #include "policies/api/json.hpp"
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,6 +51,8 @@ struct cluster_spec {
   std::string api_address = "127.0.0.1";
   std::vector<std::uint16_t> registries{};   ///< Ports on the machine's loopback address
   std::vector<node_options> node_settings{}; ///< It can have fewer entries than there are nodes.
+  /// The files that each node's data directory starts with, by relative path. They are not stored with the rest.
+  std::map<std::string, std::string> data_files{};
 
   void add_registry(std::uint16_t port);
   [[nodiscard]] node_options settings_of(std::int64_t node) const;

@@ -4,6 +4,7 @@
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <sstream>
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
 
@@ -154,6 +155,15 @@ bool is_mirror(const registry_host& host, std::string_view registry) {
   auto server = std::string_view(host.url).substr(host.url.find("//") + 2);
   server = server.substr(0, server.find('/'));
   return server != registry && !(registry == "docker.io" && server == "registry-1.docker.io");
+}
+
+error_or<std::string> toml_to_json(std::string_view document) {
+  const auto parsed = toml::parse(document);
+  if (!parsed)
+    return failure(fmt::format("line {}: {}", parsed.error().source().begin.line, parsed.error().description()));
+  std::ostringstream out;
+  out << toml::json_formatter(parsed.table());
+  return out.str();
 }
 
 } // namespace troupe::policies::oci

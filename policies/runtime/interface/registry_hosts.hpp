@@ -40,6 +40,9 @@ struct registry_host {
 [[nodiscard]] registry_host host_with_files(std::string_view registry, std::string_view directory,
                                             const std::vector<std::string>& names);
 
+/// Converts a TOML document, such as containerd's configuration, to JSON text.
+[[nodiscard]] error_or<std::string> toml_to_json(std::string_view document);
+
 /// Whether the server is told which registry it is asked for: mirrors may stand for several.
 [[nodiscard]] bool is_mirror(const registry_host& host, std::string_view registry);
 

@@ -68,6 +68,38 @@ containerdConfigPatches:
   EXPECT_EQ(text::join(config.not_applied, "\n"), "");
 }
 
+TEST(kind_config_test, arguments_and_kubelet_fields_become_the_settings_of_the_same_name) {
+  const auto config = kind_cluster(R"(kubeadmConfigPatches:
+- "{kind: ClusterConfiguration, apiServer: {extraArgs: {service-node-port-range: 20000-32767}}}"
+- "{kind: KubeletConfiguration, evictionHard: {memory.available: 1Mi}, allowedUnsafeSysctls: [net.a, net.b]}"
+- "{kind: KubeletConfiguration, maxPods: 5000}"
+kubeadmConfigPatchesJSON6902:
+- {kind: ClusterConfiguration, patch: "[{op: add, path: /apiServer/certSANs/-, value: docker}]"})");
+  EXPECT_EQ(text::join(config.spec.up_flags, " "), "--service-node-port-range=20000-32767 --tls-san=docker");
+  EXPECT_EQ(text::join(config.spec.settings_of(1).flags, " "),
+            "--eviction-hard=memory.available<1Mi --allowed-unsafe-sysctls=net.a,net.b");
+  ASSERT_EQ(config.not_applied.size(), 1U);
+  EXPECT_TRUE(config.not_applied[0].starts_with("kubeadmConfigPatches[2]: KubeletConfiguration maxPods ("));
+}
+
+TEST(kind_config_test, mirrors_and_logins_of_containerd_become_files) {
+  const auto config = kind_cluster(R"(containerdConfigPatches:
+- |
+  [plugins.cri.registry.mirrors."docker.io"]
+    endpoint = ["https://mirror.example", "http://cache:5000"]
+  [plugins.cri.registry.configs."mirror.example"]
+    auth = {username = "a", password = "b"}
+    tls.insecure_skip_verify = true
+- plugins.cri.containerd.snapshotter = "native"
+)");
+  EXPECT_TRUE(config.spec.data_files.at("certs.d/docker.io/hosts.toml")
+                  .starts_with("\n[host.\"https://mirror.example/v2\"]\noverride_path = true\nskip_verify = true\n"));
+  EXPECT_EQ(config.spec.data_files.at("config.json"), R"({"auths":{"mirror.example":{"auth":"YTpi"}}})");
+  ASSERT_EQ(config.not_applied.size(), 2U);
+  EXPECT_NE(config.not_applied[0].find("endpoint[1]: nodes cannot resolve"), std::string::npos);
+  EXPECT_TRUE(config.not_applied[1].ends_with("snapshotter: nodes do not run containerd"));
+}
+
 TEST(kind_config_test, each_field_that_is_not_applied_is_named_once) {
   const auto config = kind_cluster(R"(featureGates: {Example: true}
 networking: {ipFamily: dual, podSubnet: "fd00::/56,10.9.1.0/16", disableDefaultCNI: true}
@@ -91,6 +123,7 @@ TEST(kind_config_test, errors_name_the_line_and_the_field) {
                                        {"nodes: [{role: master}]", "nodes[0].role must be"},
                                        {"nodes: [{role: worker}]", "1 to 7 control-plane nodes"},
                                        {"networking: {apiServerPort: 70000}", "must be a port number"},
+                                       {"containerdConfigPatches: ['[a']", "is not valid TOML"},
                                        {"kubeadmConfigPatches: ['a: [']", "is not valid YAML"}}) {
     const auto error = kind_error(body);
     EXPECT_TRUE(error.starts_with("kind.yaml: line 3")) << error;
