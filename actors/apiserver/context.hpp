@@ -8,6 +8,7 @@
 #include "policies/api/hardening.hpp"
 #include "policies/api/schema/description.hpp"
 #include "policies/apiserver/authentication/providers.hpp"
+#include "policies/apiserver/interface/admission_attributes.hpp"
 #include "policies/apiserver/strategy/service_allocator.hpp"
 #include <atomic>
 #include <functional>
@@ -92,6 +93,7 @@ struct server_context {
   std::string admission_config_file{};
   std::vector<api::object_ptr> admission_manifests{}; ///< The content of that file
   tracing_options traces{};
+  policies::admission::toleration_defaults tolerations{};
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

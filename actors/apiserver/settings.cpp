@@ -91,6 +91,25 @@ void declare_profile(settings::table& table) {
       .stored_for({component::apiserver, component::kubelet, component::ingress});
 }
 
+settings::parsed_field node_ports_field(policies::strategy::node_port_range& range) {
+  const auto set = [&range](const std::string& input) {
+    const auto parsed = policies::strategy::node_port_range::parse(input);
+    if (parsed) range = *parsed;
+    return settings::require(parsed.has_value(), input + " is not a port range such as 30000-32767");
+  };
+  return {set, [&range] { return fmt::format("{}-{}", range.first, range.last); }};
+}
+
+void declare_tolerations(settings::table& table) {
+  auto& seconds = table.edit<server_context>().tolerations;
+  table.section(settings::help_group::node_failures, settings::scope::cluster,
+                {policies::cluster::component::apiserver});
+  table.add("default-not-ready-toleration-seconds", "SECONDS", &seconds.not_ready,
+            "How long a new pod without its own toleration stays on a node that is not ready");
+  table.add("default-unreachable-toleration-seconds", "SECONDS", &seconds.unreachable,
+            "How long a new pod without its own toleration stays on an unreachable node");
+}
+
 error_or<> validate_tracing_endpoint(const std::string& url) {
   return settings::require(url.empty() || (net::http::parse_url(url) && url.find_first_of("@?# ") == url.npos),
                            "the value must be a URL such as http://192.0.2.7:4318, without credentials or a query");
@@ -177,6 +196,8 @@ void declare_settings(settings::table& table) {
   table.section(settings::help_group::ports, settings::scope::cluster, {policies::cluster::component::apiserver});
   table.add("api-vip", "IP", &listener.vip, "Unused IP address on the LAN that one healthy API server announces")
       .normalize(normalize_unicast_address);
+  table.add("service-node-port-range", "FIRST-LAST", node_ports_field(table.edit<server_context>().services.node_ports),
+            "Ports that Services can use as node ports");
 
   auto& log = table.edit<audit_options>();
   table.constrain([&log] {
@@ -214,6 +235,7 @@ void declare_settings(settings::table& table) {
   declare_profile(table);
   declare_access(table);
   declare_tracing(table);
+  declare_tolerations(table);
 }
 
 namespace {

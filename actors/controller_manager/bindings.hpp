@@ -28,7 +28,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding disruption(environment_ptr env);
 // batch/v1
 [[nodiscard]] binding job();
-[[nodiscard]] binding cron_job();
+[[nodiscard]] binding cron_job(std::string default_zone);
 // Services
 [[nodiscard]] binding endpoints();
 [[nodiscard]] binding endpoint_slices();

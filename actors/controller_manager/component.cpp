@@ -3,6 +3,7 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/controller_manager/garbage.hpp"
 #include "actors/controller_manager/storage_migrator.hpp"
+#include "actors/framework/base/time_zones.hpp"
 #include "actors/framework/controller/child.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/settings/table.hpp"
@@ -156,9 +157,26 @@ binding with_batches(binding tolerant) {
   return tolerant;
 }
 
+struct cron_options {
+  std::string time_zone = "UTC";
+};
+
+error_or<> validate_time_zone(const std::string& name) {
+  // The database's link "localtime" has another meaning on each host.
+  return settings::require(name != "localtime" && load_time_zone(name).has_value(),
+                           name + " is not a time zone such as Europe/Paris, or this host lacks the package tzdata");
+}
+
 } // namespace
 
 void declare_settings(settings::table& table) {
+  table.section(settings::help_group::general, settings::scope::cluster,
+                {policies::cluster::component::controller_manager});
+  table
+      .add("time-zone", "ZONE", &table.edit<cron_options>().time_zone,
+           "Time zone of CronJobs without timeZone (default: that of the host that creates the cluster)")
+      .check(validate_time_zone)
+      .show_default("");
   // The names and defaults are those of kube-controller-manager.
   auto& [lifecycle, rates] = table.edit<node_control>();
   table.section(settings::help_group::node_failures, settings::scope::cluster,
@@ -203,9 +221,10 @@ child_list make_children(const process_config& host, const environment_ptr& env,
   for (auto make : {deployment, replica_set, replication_controller, endpoints, endpoint_slices, stateful_set,
                     daemon_set, job, ephemeral_volumes, claim_usage})
     add([make] { return with_batches(make()); });
-  for (auto make : {mirrored_endpoints, service_account, pod_gc, resource_quota, role_aggregation, cron_job,
-                    volume_attachments, node_ttl, unused_tokens, bootstrap_tokens, resource_claims})
+  for (auto make : {mirrored_endpoints, service_account, pod_gc, resource_quota, role_aggregation, volume_attachments,
+                    node_ttl, unused_tokens, bootstrap_tokens, resource_claims})
     add(make);
+  add([zone = host.options.get<cron_options>().time_zone] { return cron_job(zone); });
   add(device_taint_eviction);
   add(helm_charts);
   add([env] { return with_batches(disruption(env)); });

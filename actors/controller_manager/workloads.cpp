@@ -253,7 +253,7 @@ binding job() {
           .creates_pods_once = true};
 }
 
-binding cron_job() {
+binding cron_job(std::string default_zone) {
   return {.name = "cronjob",
           .types = {controllers::cron_jobs_type, controllers::jobs_type},
           .keys =
@@ -264,9 +264,10 @@ binding cron_job() {
                 if (any->controller_owner()) owners_of_change(c, "CronJob", view.of(controllers::cron_jobs_type), add);
               },
           .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
+              [zone = std::move(default_zone)](const tables& view, const api::object_key& key, api::time_point now) {
                 return controllers::plan_cron_job(
-                    {view.of(controllers::cron_jobs_type), view.of(controllers::jobs_type), load_time_zone}, key, now);
+                    {view.of(controllers::cron_jobs_type), view.of(controllers::jobs_type), load_time_zone, zone}, key,
+                    now);
               }};
 }
 

@@ -44,6 +44,10 @@ void declare_pod_settings(settings::table& table) {
            "NoSwap, or LimitedSwap to let Burstable pods use swap in proportion to their memory requests")
       .one_of({"NoSwap", "LimitedSwap"})
       .ignore_case();
+  table.add("container-log-max-size", "SIZE", settings::size_field(config.log_bytes_max, 1),
+            "Size at which a container's log is rotated; 0 means never");
+  table.add("container-log-max-files", "COUNT", &config.log_files_max, "Number of log files to keep for each container")
+      .range(2, 1000);
   table.add("shutdown-grace-period", "DURATION", settings::duration_field(options.shutdown_grace, true),
             "How long to delay a host shutdown while pods terminate (needs systemd); 0 disables the delay");
   table.add("shutdown-grace-period-critical-pods", "DURATION",

@@ -43,6 +43,7 @@ write::write(operation_ptr o, object_handle before, api::json::object b, const a
                            .advise = op->advise,
                            .manager = op->owners_noted ? std::string() : op->manager,
                            .disabled_plugins = env.config().disabled_admission_plugins,
-                           .profile = &env.config().profile} {}
+                           .profile = &env.config().profile,
+                           .tolerations = env.config().tolerations} {}
 
 } // namespace troupe::actors::apiserver

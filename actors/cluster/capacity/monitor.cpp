@@ -9,7 +9,6 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/table.hpp"
-#include "policies/api/quantity.hpp"
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -23,21 +22,6 @@ namespace troupe::actors::cluster {
 namespace capacity = policies::capacity;
 
 namespace {
-
-settings::parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
-  const auto set = [&bytes, least_mebibytes](const std::string& input) -> error_or<> {
-    const auto parsed = api::quantity::parse(input.empty() ? "0" : input);
-    if (!parsed || (!parsed->zero() && parsed->value() < least_mebibytes << 20))
-      return failure(fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes));
-    bytes = static_cast<std::uint64_t>(parsed->value());
-    return {};
-  };
-  const auto get = [&bytes] {
-    const auto size = api::quantity::from_units(static_cast<std::int64_t>(bytes), api::quantity::format::binary_si);
-    return bytes == 0 ? std::string() : size.text();
-  };
-  return {.set = set, .get = get};
-}
 
 /// Returns false if the limit is unknown.
 bool update_memory_limit(memory_budget& budget, const capacity_options& options, capacity_probe& probe) {
@@ -408,10 +392,10 @@ capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::s
 void declare_capacity_settings(settings::table& table) {
   auto& options = table.edit<capacity_options>();
   table.section(settings::help_group::general, settings::scope::host);
-  table.add("memory-budget", "SIZE", size_field(options.memory, 64),
+  table.add("memory-budget", "SIZE", settings::size_field(options.memory, 64),
             "Memory that Troupe itself may use, such as 512Mi (default: the limit of its cgroup or host)");
   table
-      .add("storage-quota", "SIZE", size_field(options.storage, 4),
+      .add("storage-quota", "SIZE", settings::size_field(options.storage, 4),
            "Total size of all API objects, such as 8Gi (default: what fits on the disk)")
       .bound_to({policies::cluster::component::apiserver});
 }

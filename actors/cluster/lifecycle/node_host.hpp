@@ -99,6 +99,7 @@ public:
   [[nodiscard]] virtual std::string version() = 0;
   [[nodiscard]] virtual bool is_root() = 0;
   [[nodiscard]] virtual bool has_ipv6() = 0;
+  [[nodiscard]] virtual error_or<std::string> time_zone() { return std::string("UTC"); }
   /// Returns the host's addresses, its default routes, and its routes to `peers`.
   [[nodiscard]] virtual policies::cluster::host_network network(const std::vector<text::ip_address>& peers) = 0;
   /// Whether the result of `network` may have changed since the previous call of this method.

@@ -88,6 +88,17 @@ task<> fetch_at_start(node_context context, const cluster_config& config, stored
   }
 }
 
+/// The first host starts with its own zone as a stored value, so it needs no restart when the cluster has taken it.
+void adopt_host_time_zone(node_host& host, const host_settings& state, stored_settings::local_copy& next) {
+  if (state.overrides.contains(stored_settings::time_zone_setting)) return;
+  const auto zone = host.time_zone();
+  if (!zone)
+    spdlog::warn("troupe: time_zone_unknown why=\"{}; CronJobs use UTC until you set time-zone\"",
+                 zone.error().message());
+  else if (*zone != "UTC")
+    next.applied.values[stored_settings::time_zone_setting] = *zone;
+}
+
 /// Applies the newest values that fit this host's flags and release.
 void apply_usable_settings(cluster_config& config, host_settings& state, stored_settings::local_copy& next) {
   for (;;) {
@@ -159,9 +170,10 @@ stored_settings::sync_request settings_request(const cluster_config& config) {
   const auto& state = settings_state(config);
   const auto running = stored_settings::digest_of(stored_settings::without(state.current().values, state.overrides));
   return {.report = {running, state.overrides, config.flags_only & config.components(), state.failure,
-                     /*knows_extensions=*/true, state.host_bound},
+                     /*knows_extensions=*/true, state.host_bound, stored_settings::current_generation},
           .flags = state.flags,
-          .is_degraded = withheld_components(config).has(component::apiserver)};
+          .is_degraded = withheld_components(config).has(component::apiserver),
+          .time_zone = state.current().values[stored_settings::time_zone_setting]};
 }
 
 task<std::optional<stored_settings::sync_response>> request_settings(node_context context, const cluster_config& config,
@@ -204,6 +216,8 @@ task<> adopt_settings(node_context context, cluster_config& config, bool is_conn
   state->set_current(next.applied);
   // A node may join before the first node has stored its flags.
   const bool is_new = disk.exists(std::filesystem::path(config.data_dir) / initializing_marker);
+  if (is_new && config.node_id == 1 && saved_roster(config.data_dir, disk).empty())
+    adopt_host_time_zone(context.host, *state, next);
   if (is_connected && (cluster_has_settings || is_new) && !next.trial && next.failure.digest.empty())
     co_await fetch_at_start(context, config, next);
   apply_usable_settings(config, *state, next);
@@ -220,6 +234,9 @@ bool revert_settings(const cluster_config& config, node_host& host, const std::s
   const auto& state = config.options.get<host_settings_ptr>();
   if (!state) return false;
   auto next = state->copy;
+  // A valid time zone cannot be the cause, so a start without it would only hide the error.
+  const auto used = stored_settings::without(next.usable(state->overrides).values, state->overrides);
+  if (!next.trial && used.size() == 1 && used.contains(stored_settings::time_zone_setting)) return false;
   const bool restarts = next.note_failure(state->overrides, cause);
   if (next == state->copy) return false;
   const auto saved = host.disk().save_private(settings_file(config), encode(next));

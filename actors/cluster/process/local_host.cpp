@@ -8,6 +8,7 @@
 #include "actors/cluster/process/version.hpp"
 #include "actors/dns/standby.hpp"
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/time_zones.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/proxy/ingress/driver.hpp"
@@ -96,6 +97,7 @@ struct this_machine final : node_host {
   std::string version() override { return program_version(); }
   bool is_root() override { return ::geteuid() == 0; }
   bool has_ipv6() override { return net::netlink::has_ipv6(); }
+  error_or<std::string> time_zone() override { return host_time_zone(); }
   policies::cluster::host_network network(const std::vector<text::ip_address>& peers) override {
     return read_host_network(peers);
   }

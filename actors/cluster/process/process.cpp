@@ -160,7 +160,8 @@ api_server_parts api_parts_of(const process_resources& r, const directory::direc
   context->env = r.env;
   context->description = std::make_shared<policies::schema::description>(
       text::join_host_port(listener.vip.empty() ? config.node_ip : listener.vip, config.api_port));
-  if (auto network = policies::strategy::service_network::parse(config.service_cidr)) context->services = *network;
+  if (auto network = policies::strategy::service_network::parse(config.service_cidr))
+    context->services.cidrs = network->cidrs;
   r.loaded->provide_to(*context);
   context->version_document = version_document();
   context->metrics = [server = r.listeners->api_server.get(), syncs = r.syncs, audit = r.audit] {

@@ -102,12 +102,10 @@ store::mvcc::txn_request settings_transaction(const join::registrar_config& conf
   erase_former_discovery_token(txn, before, next);
   bool notifies = next.state.revision != before.current.state.revision;
   // After the last upgrade, hosts must send the flags again that could not be stored before.
-  if (next.supports_extensions() && !before.current.supports_extensions())
-    notifies |= std::ranges::any_of(next.hosts, [](const stored_settings::member_host& host) {
-      return host.components.has(stored_settings::component::apiserver) && host.report &&
-             std::ranges::any_of(host.report->overrides,
-                                 [](const auto& flag) { return stored_settings::is_extension(flag.first); });
-    });
+  for (const auto& host : next.hosts)
+    if (host.components.has(stored_settings::component::apiserver) && host.report)
+      for (const auto& flag : host.report->overrides)
+        notifies |= next.supports(flag.first) && !before.current.supports(flag.first);
   for (std::size_t i = 0; i < next.hosts.size(); ++i) {
     const auto& host = next.hosts[i];
     const auto& known = before.current.hosts[i].report;

@@ -152,7 +152,7 @@ cluster::api_server_parts host::api_parts() {
   context->profile = config.options.get<policies::hardening>();
   context->env = env_;
   context->description = documents;
-  context->services = policies::strategy::service_network::parse(config.service_cidr).value();
+  context->services.cidrs = policies::strategy::service_network::parse(config.service_cidr).value().cidrs;
   context->version_document = "{}";
   context->waiting_max = tunable("apiserver.waiting_requests", context->waiting_max, 16);
   keys.provide_to(*context);

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/error.hpp"
 #include <absl/time/time.h>
 #include <optional>
 #include <string>
@@ -10,5 +11,8 @@ namespace troupe::actors {
 
 /// Returns a zone of the host's time zone database by its IANA name. Any thread can call this.
 [[nodiscard]] std::optional<absl::TimeZone> load_time_zone(const std::string& name);
+
+/// Returns the IANA name of the zone in the variable TZ, or else in /etc/localtime.
+[[nodiscard]] error_or<std::string> host_time_zone();
 
 } // namespace troupe::actors

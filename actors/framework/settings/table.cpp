@@ -1,5 +1,6 @@
 #include "actors/framework/settings/table.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "policies/api/quantity.hpp"
 #include "policies/text/address.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
@@ -173,6 +174,21 @@ parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero) {
     return out;
   };
   return {set, get};
+}
+
+parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
+  const auto set = [&bytes, least_mebibytes](const std::string& input) -> error_or<> {
+    const auto parsed = api::quantity::parse(input.empty() ? "0" : input);
+    if (!parsed || (!parsed->zero() && parsed->value() < least_mebibytes << 20))
+      return failure(fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes));
+    bytes = static_cast<std::uint64_t>(parsed->value());
+    return {};
+  };
+  const auto get = [&bytes] {
+    const auto size = api::quantity::from_units(static_cast<std::int64_t>(bytes), api::quantity::format::binary_si);
+    return bytes == 0 ? std::string() : size.text();
+  };
+  return {.set = set, .get = get};
 }
 
 error_or<> make_absolute(std::string& path) {

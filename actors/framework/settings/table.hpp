@@ -167,6 +167,8 @@ private:
 /// Accepts "0", and values such as "1m30s" of at most a week.
 [[nodiscard]] std::optional<std::chrono::microseconds> parse_duration(const std::string& input);
 [[nodiscard]] parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero);
+/// Accepts quantities such as 512Mi, and also 0.
+[[nodiscard]] parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes);
 /// A normalizer for paths. An empty path stays empty.
 [[nodiscard]] error_or<> make_absolute(std::string& path);
 /// Fails if other hosts cannot connect to the address. An empty value is valid.

@@ -224,8 +224,13 @@ void proxy_state::settle() {
 }
 
 void proxy_state::update_reserved() {
-  for (auto& key : dirty)
-    outlying.set(key, services.find(key).get());
+  std::set<api::object_key> affected;
+  for (auto& key : dirty) {
+    const auto service = services.find(key);
+    outlying.set(key, service.get());
+    affected.merge(node_ports.update(key, service.get()));
+  }
+  dirty.insert(affected.begin(), affected.end());
   services_policy::reserved_addresses next;
   next.cluster_ips = outlying.all();
   if (!std::exchange(reserved_stale, false) && next.cluster_ips == reserved.cluster_ips) return;
@@ -247,14 +252,23 @@ void proxy_state::update_reserved() {
   if (next == reserved) return;
   reserved = std::move(next);
   for (auto& service : services)
-    if (service->spec().contains("externalIPs") || services_policy::is_balanced(*service)) dirty.insert(service->key());
+    if (service->spec().contains("externalIPs") || services_policy::is_balanced(*service) ||
+        corev1::service(*service).spec().type() == "NodePort")
+      dirty.insert(service->key());
 }
 
 /// Returns the number of kernel entries that the Service needs.
 std::size_t proxy_state::plan_service(const api::object_key& key) {
-  const services_policy::routes_view view{local_node, address_at(config.dns_address, 0), address_at(config.node_ip, 0),
-                                          &reserved, local_dns, local_zone, address_at(config.node_ip, 1),
-                                          fallback_address, config.api_port};
+  const services_policy::routes_view view{local_node,
+                                          address_at(config.dns_address, 0),
+                                          address_at(config.node_ip, 0),
+                                          &reserved,
+                                          local_dns,
+                                          local_zone,
+                                          address_at(config.node_ip, 1),
+                                          fallback_address,
+                                          config.api_port,
+                                          &node_ports};
   services_policy::service_routes next;
   std::optional<services_policy::health_check> check;
   auto service = services.find(key);

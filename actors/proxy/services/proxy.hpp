@@ -50,6 +50,7 @@ struct proxy_state {
   std::optional<text::ip_address> fallback_address; ///< See `routes_view`.
   node_list members; ///< includes control-plane nodes that have no Node object
   policies::services::reserved_addresses reserved;
+  policies::services::node_port_index node_ports;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
   std::map<api::object_key, std::map<std::string, std::string>> problems; ///< those that already have an event
   events::reminder reminder;

@@ -2,6 +2,7 @@
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <utility>
 
 namespace troupe::policies::services {
 
@@ -42,10 +43,9 @@ std::set<std::uint16_t> ingress_ports_of(corev1::node node) {
 }
 
 std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
-  constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh = 22;
+  constexpr std::int64_t ssh = 22;
   if (tcp ? port == cluster_dns_port : std::ranges::count(cluster_udp_ports, port) > 0)
     return "is in use by the cluster itself";
-  if (port >= node_ports_first && port <= node_ports_last) return "is reserved for node ports";
   if (tcp && port == ssh) return "is reserved for SSH";
   return {};
 }
@@ -67,11 +67,46 @@ std::string_view reserved_addresses::conflict(const ip_address& address, bool tc
   for (auto& range : ranges)
     if (range.contains(widened(address))) return "is in the Service CIDR or the pod CIDR";
   if (!nodes.contains(address)) return {};
-  if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
   if (auto found = ingress_ports.find(address);
       tcp && !from_balancer && found != ingress_ports.end() && found->second.contains(port))
     return "serves Ingresses";
-  return fixed_port_use(tcp, port);
+  return port_conflict(tcp, port);
+}
+
+std::string_view reserved_addresses::port_conflict(bool tcp, std::uint16_t port) const {
+  return tcp && tcp_ports.contains(port) ? "is in use by the cluster itself" : fixed_port_use(tcp, port);
+}
+
+std::set<api::object_key> node_port_index::update(const api::object_key& key, const api::object* service) {
+  service_ports next;
+  if (service) {
+    const auto spec = corev1::service(*service).spec();
+    const bool is_exposed = spec.type() == "LoadBalancer" || !spec.external_ips().empty();
+    for (const auto each : spec.ports()) {
+      const bool tcp = each.protocol() != "UDP";
+      if (each.node_port() != 0) next.allocated.emplace(tcp, each.node_port());
+      if (is_exposed) next.exposed.emplace(tcp, each.port());
+    }
+  }
+  const auto previous = std::exchange(services_[key], next);
+  if (next.allocated.empty() && next.exposed.empty()) services_.erase(key);
+  for (const auto& port : previous.exposed)
+    exposed_.erase(std::pair(port, key));
+  for (const auto& port : next.exposed)
+    exposed_.emplace(port, key);
+  std::vector<port_id> changed;
+  std::ranges::set_symmetric_difference(previous.allocated, next.allocated, std::back_inserter(changed));
+  std::set<api::object_key> affected;
+  for (const auto& port : changed) {
+    if (next.allocated.contains(port))
+      allocated_.insert(port);
+    else
+      allocated_.erase(allocated_.find(port));
+    for (auto at = exposed_.lower_bound(std::pair(port, api::object_key())); at != exposed_.end() && at->first == port;
+         ++at)
+      affected.insert(at->second);
+  }
+  return affected;
 }
 
 } // namespace troupe::policies::services

@@ -65,7 +65,26 @@ struct reserved_addresses {
   /// balancer grants them only to a Gateway or before the first Ingress exists.
   [[nodiscard]] std::string_view conflict(const ip_address& address, bool tcp, std::uint16_t port,
                                           bool from_balancer) const;
+  /// Why the port is reserved on all node addresses; empty if it is free.
+  [[nodiscard]] std::string_view port_conflict(bool tcp, std::uint16_t port) const;
   bool operator==(const reserved_addresses&) const = default;
+};
+
+/// The allocated node ports. Only these are reserved, because the configured range can cover nearly all ports.
+class node_port_index {
+public:
+  /// `service` is null if it was deleted. Returns the Services that expose a port that became allocated or free.
+  [[nodiscard]] std::set<api::object_key> update(const api::object_key& key, const api::object* service);
+  [[nodiscard]] bool contains(bool tcp, std::int64_t port) const { return allocated_.contains(port_id(tcp, port)); }
+
+private:
+  using port_id = std::pair<bool, std::int64_t>; ///< Whether it is a TCP port, and its number
+  struct service_ports {
+    std::set<port_id> allocated, exposed;
+  };
+  std::map<api::object_key, service_ports> services_;
+  std::multiset<port_id> allocated_; ///< The next holder of a port can be updated before the previous one.
+  std::set<std::pair<port_id, api::object_key>> exposed_;
 };
 
 } // namespace troupe::policies::services

@@ -5,7 +5,6 @@ namespace troupe::policies::admission {
 namespace {
 
 constexpr std::string_view not_ready = "node.kubernetes.io/not-ready", unreachable = "node.kubernetes.io/unreachable";
-constexpr int tolerated_seconds = 300;
 
 bool tolerates(const json::array& tolerations, std::string_view taint) {
   for (auto& toleration : tolerations) {
@@ -28,10 +27,13 @@ void taint_new_node(request& req) {
 void add_default_tolerations(request& req) {
   if (!is_about(req, types::pods) || (req.what != operation::create && req.what != operation::update)) return;
   auto& tolerations = ensure_array(api::ensure_object(*req.object, {"spec"}), "tolerations");
-  for (auto taint : {not_ready, unreachable})
+  for (const auto& [taint, seconds] :
+       {std::pair(not_ready, req.tolerations.not_ready), std::pair(unreachable, req.tolerations.unreachable)})
     if (!tolerates(tolerations, taint))
-      tolerations.push_back(json::object{
-          {"key", taint}, {"operator", "Exists"}, {"effect", "NoExecute"}, {"tolerationSeconds", tolerated_seconds}});
+      tolerations.push_back(json::object{{"key", taint},
+                                         {"operator", "Exists"},
+                                         {"effect", "NoExecute"},
+                                         {"tolerationSeconds", static_cast<std::int64_t>(seconds)}});
 }
 
 } // namespace troupe::policies::admission

@@ -54,6 +54,11 @@ struct user {
 using permission = std::function<bool(std::string_view verb, const api::group_resource& type, std::string_view ns,
                                       std::string_view name)>;
 
+/// How many seconds a pod without its own tolerations stays on a failed node.
+struct toleration_defaults {
+  std::uint32_t not_ready = 300, unreachable = 300;
+};
+
 /// One write as plugins see it.
 struct request {
   operation what = operation::create;
@@ -73,6 +78,7 @@ struct request {
   const permission* may = nullptr; ///< null: no other rights
   std::span<const std::string> disabled_plugins{};
   const hardening* profile = nullptr; ///< Null stands for the default profile.
+  toleration_defaults tolerations{};
 };
 
 } // namespace troupe::policies::admission

@@ -37,6 +37,7 @@ admission::request admission_request(const write_context& ctx, admission::operat
   req.notes = ctx.notes;
   req.disabled_plugins = ctx.disabled_plugins;
   req.profile = ctx.profile;
+  req.tolerations = ctx.tolerations;
   if (ctx.may) req.may = &ctx.may;
   return req;
 }

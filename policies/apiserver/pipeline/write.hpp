@@ -33,6 +33,7 @@ struct write_context {
   std::string manager = {};
   std::span<const std::string> disabled_plugins{};
   const hardening* profile = nullptr;
+  admission::toleration_defaults tolerations{};
   /// The write as admission sees it, made by the first step that asks it; the steps of a write come one after another.
   mutable std::optional<admission::request> asked = {};
 };

@@ -223,20 +223,25 @@ private:
   /// Takes a port that was asked for; complaints name `field`.
   void take_port(const std::string& field, int wanted, const std::set<int>& own) {
     if (own.contains(wanted)) return;
-    if (wanted < network_.node_port_first || wanted > network_.node_port_last)
+    if (wanted < network_.node_ports.first || wanted > network_.node_ports.last)
       fail(field, std::to_string(wanted),
            fmt::format("provided port is not in the valid range. The range of valid ports is {}-{}",
-                       network_.node_port_first, network_.node_port_last));
+                       network_.node_ports.first, network_.node_ports.last));
     else if (held_.holds_port(wanted))
       fail(field, std::to_string(wanted), "provided port is already allocated");
   }
 
   std::optional<int> new_port(const std::set<int>& used) {
-    int size = network_.node_port_last - network_.node_port_first + 1;
-    int band = size <= 16 ? 0 : std::clamp(size / 32, 16, 128);
-    auto chosen = pick(
-        network_.node_port_first, network_.node_port_first + band, network_.node_port_last, random_,
-        [&](std::int64_t p) { return held_.holds_port(static_cast<int>(p)) || used.contains(static_cast<int>(p)); });
+    const auto pick_from = [&](int first, int last) {
+      const int size = last - first + 1, band = size <= 16 ? 0 : std::clamp(size / 32, 16, 128);
+      return pick(first, first + band, last, random_, [&](std::int64_t port) {
+        return held_.holds_port(static_cast<int>(port)) || used.contains(static_cast<int>(port));
+      });
+    };
+    // Outside the default range, a random port could capture the traffic of a daemon on the hosts.
+    const node_port_range usual, all = network_.node_ports;
+    auto chosen = pick_from(std::max(all.first, usual.first), std::min(all.last, usual.last));
+    if (!chosen) chosen = pick_from(all.first, all.last);
     if (!chosen) full_ = "failed to allocate a nodePort: range is full";
     return chosen ? std::optional(static_cast<int>(*chosen)) : std::nullopt;
   }
@@ -392,6 +397,16 @@ template <class Key> void count_one(std::map<Key, int>& holders, Key key, int by
 }
 
 } // namespace
+
+std::optional<node_port_range> node_port_range::parse(std::string_view input) {
+  const auto at = input.find_first_of("-+");
+  const auto from = text::parse_integer<std::uint16_t>(input.substr(0, at));
+  const auto to = at == input.npos ? from : text::parse_integer<std::uint16_t>(input.substr(at + 1));
+  if (!from || !to) return std::nullopt;
+  // Users write 0-65535 to allow all ports, but a nodePort of 0 means that it is unset.
+  const node_port_range out{std::max<int>(*from, 1), *to + (at != input.npos && input[at] == '+' ? *from : 0)};
+  return out.first <= out.last && out.last <= 65535 ? std::optional(out) : std::nullopt;
+}
 
 std::optional<service_network> service_network::parse(std::string_view list) {
   service_network out{.cidrs = {}};

@@ -13,13 +13,19 @@
 
 namespace troupe::policies::strategy {
 
+struct node_port_range {
+  int first = 30000;
+  int last = 32767; ///< inclusive
+  /// Accepts FIRST-LAST, FIRST+OFFSET and a single port.
+  [[nodiscard]] static std::optional<node_port_range> parse(std::string_view input);
+};
+
 /// Addresses and ports that services may get.
 struct service_network {
   /// One for each family of the cluster, the primary one first. The default is 10.96.0.0/12.
   std::vector<network::subnet> cidrs{{0x0A600000, 12}};
   std::vector<network::subnet> additional{}; ///< Of other ServiceCIDRs
-  int node_port_first = 30000;
-  int node_port_last = 32767; ///< inclusive
+  node_port_range node_ports{};
   /// Parses a dual-stack list. Prefix lengths are 8 to 30 for IPv4 and 64 to 126 for IPv6.
   [[nodiscard]] static std::optional<service_network> parse(std::string_view list);
   [[nodiscard]] bool has(text::ip_family family) const;

@@ -21,6 +21,11 @@ std::string unknown_name_error(const catalog& known, const std::string& name) {
 
 } // namespace
 
+std::size_t generation_of(std::string_view name) {
+  if (name == time_zone_setting || name == "service-node-port-range" || name.ends_with("-toleration-seconds")) return 2;
+  return name == discovery_setting || name.starts_with("tracing-") ? 1 : 0;
+}
+
 const definition& catalog::of(std::string_view name) const {
   static const definition unknown;
   const auto found = definitions.find(name);

@@ -4,6 +4,7 @@
 #include "policies/framework/components.hpp"
 #include "policies/framework/settings_objects.hpp"
 #include "policies/text/error.hpp"
+#include <array>
 #include <functional>
 
 namespace troupe::policies::stored_settings {
@@ -14,11 +15,16 @@ using cluster::component_set;
 /// Its seed outlasts the flag, so that a restart does not turn discovery off.
 inline constexpr const char* discovery_setting = "discovery-secret-file";
 
-/// Earlier releases fail on a setting that they do not know. They must not receive such an extension, and it is saved
-/// under keys that they ignore.
-[[nodiscard]] inline bool is_extension(std::string_view name) {
-  return name == discovery_setting || name.starts_with("tracing-");
-}
+/// The first host seeds it even without a flag, and the seed outlasts a flag.
+inline constexpr const char* time_zone_setting = "time-zone";
+
+/// Earlier releases fail on a setting that they do not know. Each release that adds stored settings therefore starts a
+/// generation. Older hosts do not receive its settings, which are saved under a key that they ignore.
+[[nodiscard]] std::size_t generation_of(std::string_view name);
+/// The keys for generation 1 and later.
+inline constexpr std::array<std::string_view, 2> extension_keys{"extensions", "extensions2"};
+inline constexpr std::int64_t current_generation = std::ssize(extension_keys);
+[[nodiscard]] inline bool is_extension(std::string_view name) { return generation_of(name) > 0; }
 
 struct definition {
   component_set needed_by{};

@@ -18,13 +18,15 @@ api::json::object encode_host_values(host_values host) {
   const auto all = host.values;
   std::erase_if(host.values, [](const auto& each) { return is_extension(each.first); });
   auto out = api::encode_fields(host, host_values_fields);
-  if (all != host.values) out["extensions"] = to_json(without(all, host.values));
+  for (const auto& [name, value] : without(all, host.values))
+    api::ensure_object(out, {extension_keys.at(generation_of(name) - 1)})[name] = value;
   return out;
 }
 
 host_values decode_host_values(const api::json::object& document) {
   auto out = api::decode_fields<host_values>(document, host_values_fields);
-  out.values.merge(values_at(document, "extensions"));
+  for (const auto key : extension_keys)
+    out.values.merge(values_at(document, key));
   return out;
 }
 

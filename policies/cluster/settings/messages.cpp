@@ -2,6 +2,7 @@
 #include "policies/api/json_fields.hpp"
 #include "policies/api/untrusted_json.hpp"
 #include <algorithm>
+#include <utility>
 
 namespace troupe::policies::stored_settings {
 
@@ -17,6 +18,7 @@ constexpr auto host_report_fields = [](auto& report, auto field) {
   field("cause", report.failure.cause);
   field("extensions", report.knows_extensions);
   field.custom("hostBound", report.host_bound, values_codec());
+  field("generation", report.generation);
 };
 
 constexpr auto sync_request_fields = [](auto& request, auto field) {
@@ -25,6 +27,7 @@ constexpr auto sync_request_fields = [](auto& request, auto field) {
   field("starting", request.is_starting);
   field("wantsTurn", request.wants_turn);
   field("degraded", request.is_degraded);
+  field("timeZone", request.time_zone);
 };
 
 constexpr auto sync_response_fields = [](auto& response, auto field) {
@@ -45,17 +48,25 @@ constexpr auto rollout_state_fields = [](auto& state, auto field) {
   field("invalid", state.invalid);
 };
 
+std::string_view seeds_key(std::size_t generation) {
+  return generation == 0 ? "seeds" : extension_keys.at(generation - 1);
+}
+
 api::json::object version_to_json(const settings_version& version) {
-  api::json::object seeds, extensions;
+  api::json::object out;
+  out["requested"] = to_json(version.requested);
+  out["seeds"].emplace_object();
+  out["extensions"].emplace_object();
   for (const auto& [name, seed] : version.seeds)
-    (is_extension(name) ? extensions : seeds)[name] = api::json::object{{"value", seed.value}, {"owner", seed.owner}};
-  return {{"requested", to_json(version.requested)}, {"seeds", std::move(seeds)}, {"extensions", extensions}};
+    api::ensure_object(out, {seeds_key(generation_of(name))})[name] =
+        api::json::object{{"value", seed.value}, {"owner", seed.owner}};
+  return out;
 }
 
 settings_version read_version(const api::json::object& document) {
   settings_version out{values_at(document, "requested")};
-  for (const std::string_view key : {"seeds", "extensions"})
-    if (const auto* seeds = api::object_at(document, {key}))
+  for (std::size_t generation = 0; generation <= extension_keys.size(); ++generation)
+    if (const auto* seeds = api::object_at(document, {seeds_key(generation)}))
       for (const auto& each : *seeds)
         out.seeds[std::string(each.key())] = {std::string(api::string_at(each.value(), {"value"})),
                                               static_cast<std::uint64_t>(api::int_at(each.value(), {"owner"}))};
@@ -68,6 +79,10 @@ std::string shortened_cause(std::string_view cause) {
 }
 
 } // namespace
+
+bool host_report::knows(std::string_view name) const {
+  return std::cmp_less_equal(generation_of(name), std::max<std::int64_t>(generation, knows_extensions ? 1 : 0));
+}
 
 api::json::object to_json(const host_report& report) { return api::encode_fields(report, host_report_fields); }
 

@@ -20,6 +20,9 @@ struct host_report {
   failed_values failure{};
   bool knows_extensions = false;
   value_map host_bound{}; ///< The host's values of the settings in `catalog::host_bound`
+  std::int64_t generation = 0; ///< Hosts of generation 1 only set `knows_extensions`.
+
+  [[nodiscard]] bool knows(std::string_view name) const;
   bool operator==(const host_report&) const = default;
 };
 
@@ -30,6 +33,7 @@ struct sync_request {
   bool is_starting = false; ///< The host has not started its components, so it needs no turn.
   bool wants_turn = false;  ///< The host must restart to apply its values.
   bool is_degraded = false; ///< Its API server rejects requests until that restart.
+  std::string time_zone{};  ///< The stored zone that the host uses. A new cluster takes it from the first report.
 };
 
 struct sync_response {

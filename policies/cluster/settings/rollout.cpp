@@ -51,9 +51,10 @@ value_map rollout::merged(const settings_version& version) const {
   return out;
 }
 
-bool rollout::supports_extensions() const {
-  return std::ranges::all_of(hosts, [](const member_host& host) {
-    return !host.components.has(component::apiserver) || (host.report && host.report->knows_extensions);
+bool rollout::supports(std::string_view name) const {
+  if (!is_extension(name)) return true;
+  return std::ranges::all_of(hosts, [name](const member_host& host) {
+    return !host.components.has(component::apiserver) || (host.report && host.report->knows(name));
   });
 }
 
@@ -78,7 +79,7 @@ bool rollout::takes_seed(const member_host& host, std::string_view name) const {
 }
 
 bool rollout::is_shared(std::string_view name, std::uint64_t owner) const {
-  if (name == discovery_setting) return true;
+  if (name == discovery_setting || name == time_zone_setting) return true;
   return std::ranges::any_of(hosts, [&](const auto& host) { return host.id != owner && takes_seed(host, name); });
 }
 
@@ -86,7 +87,7 @@ value_map rollout::values_for(const member_host& host, const settings_version& v
   auto out = merged(version);
   std::erase_if(out, [&](const auto& each) {
     const auto& name = each.first;
-    if (is_extension(name) && !(host.report && host.report->knows_extensions)) return true;
+    if (is_extension(name) && !(host.report && host.report->knows(name))) return true;
     if (version.requested.contains(name)) return !host.components.has_any(known_->of(name).needed_by);
     // A seed that only its owner uses must end with the flag, so the owner keeps no copy of it.
     return !takes_seed(host, name) || (version.seeds.at(name).owner == host.id && !is_shared(name, host.id));
@@ -109,7 +110,7 @@ value_map rollout::differences(const member_host& host) const {
   const auto& overrides = host.report->overrides;
   const auto values = merged(state.target());
   for (const auto& [name, setting] : known_->definitions) {
-    if (!host.components.has_any(setting.needed_by) || (is_extension(name) && !supports_extensions())) continue;
+    if (!host.components.has_any(setting.needed_by) || !supports(name)) continue;
     const auto& value = values.contains(name) ? values.at(name) : setting.default_value;
     if (const auto flag = overrides.find(name); flag != overrides.end()) {
       if (flag->second != digest_of(value))
@@ -157,7 +158,7 @@ void rollout::import_objects(value_map requested) {
 error_or<settings_version> rollout::edited(value_map requested, const value_map& set, const value_map& unset) const {
   settings_version out{std::move(requested), state.desired.seeds};
   for (const auto& [name, value] : set) {
-    if (is_extension(name) && !supports_extensions())
+    if (!supports(name))
       return troupe::failure(fmt::format("{}: first upgrade all hosts that have an API server", name));
     out.requested[name] = value;
   }
@@ -190,7 +191,7 @@ std::string rollout::update_seeds(const member_host& host, const sync_request& r
   auto next = state.desired;
   std::string error;
   for (const auto& [name, setting] : known_->definitions) {
-    if (is_extension(name) && !supports_extensions()) continue;
+    if (!supports(name)) continue;
     const auto flag = request.flags.find(name);
     if (flag == request.flags.end() && request.report.overrides.contains(name)) continue; // Its file is unreadable.
     const auto seed = next.seeds.find(name);
@@ -201,7 +202,7 @@ std::string rollout::update_seeds(const member_host& host, const sync_request& r
         seed->second.owner = 0;
       else if (is_owner)
         next.seeds.erase(seed);
-    } else if (exists && !is_owner) {
+    } else if (exists && !is_owner && (name != time_zone_setting || seed->second.owner != 0)) {
       if (!find(seed->second.owner) && seed->second.value == flag->second) seed->second.owner = host.id;
     } else if (flag->second == setting.default_value) {
       next.seeds.erase(name);
@@ -216,10 +217,18 @@ std::string rollout::update_seeds(const member_host& host, const sync_request& r
   return accepted ? error : accepted.error().message();
 }
 
+error_or<> rollout::seed_time_zone(const member_host& host, const std::string& zone) {
+  if (zone.empty() || !may_seed(host, known_->of(time_zone_setting))) return {};
+  auto next = state.desired;
+  next.seeds.emplace(time_zone_setting, seeded_value{zone, 0});
+  return propose(std::move(next));
+}
+
 sync_response rollout::sync(std::uint64_t node, const sync_request& request) {
   const auto found = std::ranges::find(hosts, node, &member_host::id);
   invariant(found != hosts.end(), "only a member requests its settings");
   auto& host = *found;
+  const auto zone_seeded = host.report ? error_or<>() : seed_time_zone(host, request.time_zone);
   host.report = request.report;
   if (request.is_starting) {
     // Its flags are unproven, so they seed nothing. It gets unproven values only in its turn.
@@ -244,6 +253,7 @@ sync_response rollout::sync(std::uint64_t node, const sync_request& request) {
   }
   advance({});
   sync_response out{state.revision, values_for(host, state.target()), host.components, has_turn, differences(host)};
+  if (!zone_seeded) out.differences[time_zone_setting] = zone_seeded.error().message();
   if (!seed_error.empty()) out.differences["flags"] = "the cluster did not store this host's flags: " + seed_error;
   return out;
 }
@@ -304,6 +314,7 @@ std::string source_of(const rollout& current, const std::string& name) {
   if (target.requested.contains(name)) return current.known().of(name).is_credential ? "Secret" : "ConfigMap";
   if (!target.seeds.contains(name)) return "default";
   const auto* owner = current.find(target.seeds.at(name).owner);
+  if (!owner && name == time_zone_setting) return "first host or removed flag";
   return owner ? "flag of " + owner->name : "removed flag";
 }
 

@@ -50,8 +50,8 @@ public:
   [[nodiscard]] value_map differences(const member_host& host) const;
   /// Returns the unreachable members of the store that keep `host` from restarting, or an empty string.
   [[nodiscard]] std::string blockers(const member_host& host) const;
-  /// Whether all API servers can store the settings for which `is_extension` is true.
-  [[nodiscard]] bool supports_extensions() const;
+  /// Whether all API servers can store the setting.
+  [[nodiscard]] bool supports(std::string_view name) const;
   /// Lists the host settings that no other host with the `removed` components has. Returns an empty string for none.
   [[nodiscard]] std::string lost_flags(std::uint64_t node, component_set removed) const;
   [[nodiscard]] const member_host* find(std::uint64_t node) const;
@@ -65,6 +65,7 @@ private:
   [[nodiscard]] bool is_shared(std::string_view name, std::uint64_t owner) const;
   [[nodiscard]] std::string expected_digest(const member_host& host, const settings_version& version) const;
   [[nodiscard]] std::string update_seeds(const member_host& host, const sync_request& request);
+  [[nodiscard]] error_or<> seed_time_zone(const member_host& host, const std::string& zone);
   void revert(std::string cause);
   void begin();
 

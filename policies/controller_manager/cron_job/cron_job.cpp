@@ -94,7 +94,8 @@ private:
 
   std::optional<absl::TimeZone> zone() {
     auto name = std::string(spec_.time_zone().value_or(""));
-    if (name.empty()) return absl::UTCTimeZone();
+    if (name.empty()) name = view_.default_zone;
+    if (name == "UTC") return absl::UTCTimeZone();
     auto found = view_.zone(name);
     if (!found) tell(true, "UnknownTimeZone", fmt::format("invalid timeZone: \"{0}\": unknown time zone {0}", name));
     return found;

@@ -26,6 +26,7 @@ struct cron_job_view {
   const api::object_table& jobs;
   /// Looks up a zone in the time zone database.
   std::function<std::optional<absl::TimeZone>(const std::string& name)> zone;
+  std::string_view default_zone = "UTC"; ///< For CronJobs without `timeZone`
 };
 
 /// Starts a Job when its time has come, as far as the concurrency policy permits, and removes old finished ones.

@@ -130,22 +130,41 @@ public:
     for (auto address : external_)
       if (!out_.routes.contains({p.proto, client::any, address, p.port}) && is_free(address, p, false))
         add_frontend(p, address, p.port).yields = true;
-    if (p.node_port != 0) add_frontend(p, ip_address::any(family_), p.node_port);
+    const auto any = ip_address::any(family_);
+    if (p.node_port != 0 && is_node_port_free(any, p)) add_frontend(p, any, p.node_port);
   }
 
 private:
   bool is_free(const ip_address& address, const port_rules& p, bool from_balancer) {
-    auto reason = view_.reserved ? view_.reserved->conflict(address, p.proto == protocol::tcp, p.port, from_balancer)
-                                 : std::string_view();
-    if (!reason.empty())
-      out_.problems.try_emplace("AddressReserved", fmt::format("{}/{} is not served, because it {}",
- text::join_host_port(to_text(address), p.port), p.protocol_name(), reason));
+    if (!view_.reserved) return true;
+    const bool tcp = p.proto == protocol::tcp;
+    auto reason = view_.reserved->conflict(address, tcp, p.port, from_balancer);
+    if (p.port != p.node_port && view_.node_ports && view_.node_ports->contains(tcp, p.port) &&
+        view_.reserved->nodes.contains(address))
+      reason = "is the node port of a Service";
+    if (!reason.empty()) report_reserved(address, p.port, p, reason);
     return reason.empty();
+  }
+
+  bool is_node_port_free(const ip_address& any, const port_rules& p) {
+    if (!view_.reserved) return true;
+    const auto reason = view_.reserved->port_conflict(p.proto == protocol::tcp, p.node_port);
+    if (!reason.empty()) report_reserved(any, p.node_port, p, reason);
+    return reason.empty();
+  }
+
+  void report_reserved(const ip_address& address, std::uint16_t port, const port_rules& p, std::string_view reason) {
+    out_.problems.try_emplace("AddressReserved",
+                              fmt::format("{}/{} is not served, because it {}",
+                                          text::join_host_port(to_text(address), port), p.protocol_name(), reason));
   }
 
   /// Returns the route for all clients.
   route& add_frontend(const port_rules& p, const ip_address& address, std::uint16_t port) {
-    if (local_) out_.routes.emplace(frontend{p.proto, client::inside, address, port}, to(p.to.cluster, sticky_, true));
+    // Rules for inside clients come first, and a node port also matches the local address of the cluster DNS.
+    const bool hides_dns = address.unspecified() && port == 53;
+    if (local_ && !hides_dns)
+      out_.routes.emplace(frontend{p.proto, client::inside, address, port}, to(p.to.cluster, sticky_, true));
     auto for_all = local_ ? local_only(p.to, sticky_) : to(p.to.cluster, sticky_, true);
     return out_.routes.emplace(frontend{p.proto, client::any, address, port}, std::move(for_all)).first->second;
   }

@@ -47,6 +47,7 @@ struct service_routes {
 inline constexpr std::size_t service_entries_max = 100'000;
 
 struct reserved_addresses;
+class node_port_index;
 
 struct routes_view {
   std::string_view node; ///< this one's name
@@ -59,6 +60,7 @@ struct routes_view {
   /// Set while pods cannot reach the host at `node_address`. This local address then replaces it in endpoints.
   std::optional<ip_address> fallback_address{};
   std::uint16_t api_port = 0; ///< Of the API server in this process, or 0
+  const node_port_index* node_ports = nullptr;
 };
 
 /// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,

@@ -80,7 +80,7 @@ TEST_F(job_test, a_job_that_is_gone_holds_no_pod) {
 
 TEST_F(job_test, a_cron_job_starts_jobs) {
   start_api();
-  for (auto make : {service_account, job, cron_job})
+  for (auto make : {service_account, job, +[] { return cron_job("UTC"); }})
     own(sys.spawn(controller, make(), env, dir, controller_config{}));
   pass(500ms);
   auto made = call(apiserver::create(apiserver::admin(), cron_jobs_path, object(

@@ -44,6 +44,8 @@ std::string sample_value(const actors::settings::setting& row) {
       {"runtime", "hollow"},
       {"runtime-handlers", "sysbox=/usr/bin/sysbox-runc"},
       {"service-cidr", "10.43.0.0/16"},
+      {"service-node-port-range", "1000-32767"},
+      {"time-zone", "Asia/Kolkata"},
       {"tls-san", "api.example.test"},
       {"tracing-endpoint", "http://192.0.2.7:4318"}};
   for (const auto key : {row.name, row.value_name})

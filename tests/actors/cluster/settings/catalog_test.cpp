@@ -46,6 +46,8 @@ TEST(stored_rows, every_host_row_is_bound_to_components_or_affects_only_its_host
                                          "allowed-unsafe-sysctls",
                                          "eviction-hard",
                                          "swap-behavior",
+                                         "container-log-max-size",
+                                         "container-log-max-files",
                                          "shutdown-grace-period",
                                          "shutdown-grace-period-critical-pods",
                                          "image-gc-high-threshold",
@@ -100,6 +102,22 @@ TEST(stored_rows, the_discovery_secret_outlasts_its_flag_and_reaches_only_upgrad
   EXPECT_TRUE(plan.sync(2, {upgraded}).values.empty());
   EXPECT_TRUE(plan.sync(1, {}).values.empty());
   const stored_settings::local_copy copy{.applied = {secret}};
+  EXPECT_TRUE(stored_settings::decode_local_copy(encode(copy), "", 0).value() == copy);
+}
+
+TEST(stored_rows, a_cluster_keeps_the_zone_of_its_first_host_and_hides_it_from_older_releases) {
+  const stored_settings::value_map zone{{"time-zone", "Asia/Kolkata"}}, flag{{"time-zone", "Europe/Paris"}};
+  const stored_settings::host_report older{.knows_extensions = true}, upgraded{.generation = 2};
+  stored_settings::rollout plan(settings_catalog());
+  plan.hosts.push_back({1, "n1", policies::cluster::control_plane_components});
+  EXPECT_EQ(plan.sync(1, {.report = upgraded, .time_zone = "Asia/Kolkata"}).values, zone);
+  plan.state = stored_settings::read_rollout(to_json(plan.state)).value();
+  EXPECT_TRUE(plan.sync(1, {older}).values.empty());
+  EXPECT_EQ(plan.sync(1, {.report = upgraded, .time_zone = "Europe/Paris"}).values, zone);
+  EXPECT_EQ(plan.sync(1, {upgraded, flag}).values, flag);
+  EXPECT_EQ(plan.sync(1, {upgraded}).values, flag);
+  const stored_settings::local_copy copy{.applied = {zone}};
+  EXPECT_NE(encode(copy).find(R"("extensions2":{"time-zone")"), std::string::npos);
   EXPECT_TRUE(stored_settings::decode_local_copy(encode(copy), "", 0).value() == copy);
 }
 

@@ -12,6 +12,9 @@ TEST(reserved_addresses_test, no_service_captures_them) {
                               .tcp_ports = {6440}};
   reserved.add_node(*object_of(R"({"metadata": {"annotations": {"troupe.dev/ingress-ports": "80,443"}}, "status": {
     "addresses": [{"address": "192.0.2.2"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})"));
+  node_port_index node_ports;
+  const auto holder = service_of(R"({"type":"NodePort","ports":[{"port":80,"nodePort":30080}]})");
+  EXPECT_TRUE(node_ports.update({"a", "holder"}, holder.get()).empty());
   struct destination {
     std::string address;
     int port;
@@ -27,7 +30,8 @@ TEST(reserved_addresses_test, no_service_captures_them) {
   for (auto& [address, port, proto, as_external_ip, as_balancer] : all) {
     const auto spec = R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","ports":[{"protocol":")" + proto +
                       R"(","port":)" + std::to_string(port) + "}]";
-    const routes_view view{"n1", 0, parse_address("192.0.2.1").value_or(0), &reserved};
+    routes_view view{"n1", 0, parse_address("192.0.2.1").value_or(0), &reserved};
+    view.node_ports = &node_ports;
     auto external = routes_of(*service_of(fmt::format(R"({},"externalIPs":["{}"]}})", spec, address)), {}, view);
     auto balanced =
         routes_of(*service_of(spec + "}", R"({"loadBalancer":{"ingress":[{"ip":")" + address + "\"}]}}"), {}, view);
@@ -35,6 +39,27 @@ TEST(reserved_addresses_test, no_service_captures_them) {
     EXPECT_EQ(external.problems.contains("AddressReserved"), !as_external_ip) << address << ':' << port;
     EXPECT_EQ(balanced.routes.size(), as_balancer ? 2u : 1u) << address << ':' << port;
   }
+}
+
+TEST(reserved_addresses_test, a_node_port_does_not_capture_the_api_server) {
+  const reserved_addresses reserved{.tcp_ports = {6443}};
+  const auto service =
+      service_of(R"({"type":"NodePort","clusterIP":"10.96.0.9","ports":[{"port":80,"nodePort":6443}]})");
+  const auto found = routes_of(*service, {}, {.node = "n1", .reserved = &reserved});
+  EXPECT_EQ(found.routes.size(), 1U);
+  EXPECT_TRUE(found.problems.contains("AddressReserved"));
+}
+
+TEST(reserved_addresses_test, a_node_port_is_reserved_only_while_it_is_allocated) {
+  node_port_index index;
+  const auto balancer = service_of(R"({"type":"LoadBalancer","ports":[{"port":1010}]})");
+  const auto holder = service_of(R"({"type":"NodePort","ports":[{"port":80,"nodePort":1010}]})");
+  EXPECT_TRUE(index.update({"a", "balancer"}, balancer.get()).empty());
+  EXPECT_EQ(index.update({"a", "holder"}, holder.get()).size(), 1U);
+  EXPECT_TRUE(index.contains(true, 1010));
+  EXPECT_FALSE(index.contains(false, 1010));
+  EXPECT_EQ(index.update({"a", "holder"}, nullptr).size(), 1U);
+  EXPECT_FALSE(index.contains(true, 1010));
 }
 
 } // namespace

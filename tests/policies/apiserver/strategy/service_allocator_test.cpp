@@ -123,6 +123,21 @@ TEST(service_allocator, wanted_node_ports_must_be_free_and_in_range) {
       "Service \"s\" is invalid: spec.ports[0].nodePort: Invalid value: 30000: provided port is already allocated");
 }
 
+TEST(service_allocator, random_node_ports_prefer_the_default_range) {
+  allocator a;
+  const auto lowest_in = [&](std::string_view range) {
+    a.network.node_ports = node_port_range::parse(range).value();
+    const auto body = a.allocate(on_nodes);
+    const auto& ports = *api::array_at(body, {"spec", "ports"});
+    return std::min(api::int_at(ports[0], {"nodePort"}), api::int_at(ports[2], {"nodePort"}));
+  };
+  EXPECT_EQ(lowest_in("0-30001"), 30000);
+  EXPECT_EQ(lowest_in("1000+1"), 1000);
+  for (const auto* invalid : {"", "0", "9-8", "1-65536", "65535+1", "1-2-3", "-5", "a-b"}) {
+    EXPECT_FALSE(node_port_range::parse(invalid)) << invalid;
+  }
+}
+
 TEST(service_allocator, an_update_keeps_what_it_leaves_out) {
   allocator a;
   auto old = a.allocate(on_nodes);

@@ -14,6 +14,7 @@ const api::object_key tick{"n", "tick"};
 
 struct cron_job : testing::Test {
   world w;
+  std::string default_zone = "UTC";
 
   void make(std::string_view spec) {
     auto body = document("{'apiVersion':'batch/v1','kind':'CronJob','metadata':{'name':'tick','namespace':'n'},'spec':{"
@@ -26,7 +27,8 @@ struct cron_job : testing::Test {
   plan next() {
     const auto zone = std::optional(absl::FixedTimeZone(330 * 60));
     return plan_cron_job({w.table(all_cron_jobs), w.table(started_jobs),
-                          [&](const std::string& name) { return name == "Asia/Kolkata" ? zone : std::nullopt; }},
+                          [&](const std::string& name) { return name == "Asia/Kolkata" ? zone : std::nullopt; },
+                          default_zone},
                          tick, w.now);
   }
   void settle() {
@@ -65,6 +67,13 @@ struct cron_job : testing::Test {
       });
   }
 };
+
+TEST_F(cron_job, the_default_zone_applies_without_a_time_zone) {
+  default_zone = "Asia/Kolkata";
+  make("'schedule':'0 18 * * *'");
+  pass(31min);
+  EXPECT_EQ(jobs(), "30");
+}
 
 TEST_F(cron_job, starts_jobs_when_their_time_has_come) {
   make("");
