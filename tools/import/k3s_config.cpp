@@ -27,6 +27,35 @@ json::object read_k3s_file(const arguments& flags, const fs::path& path) {
 /// A dangling link counts, so that it is reported as unreadable.
 bool has_entry(const fs::path& path) { return fs::exists(fs::symlink_status(path)); }
 
+std::set<fs::path> k3s_drop_ins(const fs::path& directory) {
+  std::set<fs::path> out;
+  if (has_entry(directory))
+    for (const auto& entry : fs::directory_iterator(directory))
+      if (entry.path().extension() == ".conf") out.insert(entry.path());
+  return out;
+}
+
+/// Reports the configuration that k3s takes from its host, without an option.
+void report_host_inputs(const json::value& config, bool is_local, std::vector<k3s::translation>& all) {
+  if (!view(config)["server"] && !k3s::settings_of(all).contains("time-zone"))
+    all.push_back(
+        {.source = "(time zone)",
+         .note = "CronJobs use the zone of the host that creates the cluster; if k3s had another one, set time-zone"});
+  if (!is_local && !view(config)["data-dir"]) return;
+  const auto etc = fs::path(view(config)["data-dir"].text("/var/lib/rancher/k3s")) / "agent/etc";
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(etc, error), end; !error && at != end; at.increment(error)) {
+    const auto& path = at->path();
+    if (path.extension() == ".tmpl")
+      all.push_back({.source = path.string(), .note = "containerd templates are not read; see runtime-handlers"});
+    else if (path.parent_path().filename() == "kubelet.conf.d" &&
+             !contains({"00-k3s-defaults.conf", "10-cli-config.conf", "20-cli-config-dir"}, path.filename().string()))
+      all.push_back({.source = path.string(), .note = "to translate this file, add config=FILE to kubelet-arg"});
+  }
+  if (error && error != std::errc::no_such_file_or_directory)
+    all.push_back({.source = etc.string(), .note = error.message()});
+}
+
 json::object read_k3s_config(const arguments& flags, const fs::path& file) {
   std::set<fs::path> parts;
   if (has_entry(file)) parts.insert(file);
@@ -60,16 +89,29 @@ std::vector<k3s::translation> read_k3s_service(const arguments& flags, const std
     inform(flags, "Read {}\n", path);
     return *content + "\n\n";
   };
-  std::set<fs::path> parts{fs::path(unit)};
-  if (has_entry(unit + ".d"))
-    for (const auto& entry : fs::directory_iterator(unit + ".d"))
-      if (entry.path().extension() == ".conf") parts.insert(entry.path());
-  std::string merged;
-  for (const auto& part : parts)
+  auto merged = load(unit);
+  for (const auto& part : k3s_drop_ins(unit + ".d"))
     merged += load(part);
-  const auto variables = has_entry(unit + ".env") ? load(unit + ".env") : "";
+  const fs::path beside = unit + ".env";
+  const bool is_installed = contains({"/etc/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"},
+                                     beside.parent_path().string());
+  auto files = k3s::environment_files(merged, fs::path(unit).stem().string());
+  for (auto& path : files)
+    if (!is_installed && fs::path(path).filename() == beside.filename()) path = beside.string();
+  if (files.empty()) files.push_back(beside.string());
+  std::string variables;
+  words unread;
+  for (const auto& path : files) {
+    if (!is_installed && fs::path(path).parent_path() != beside.parent_path())
+      unread.push_back(path);
+    else if (has_entry(path))
+      variables += load(path);
+  }
   try {
     auto skipped = k3s::merge_service(config, merged, variables);
+    for (const auto& path : unread)
+      skipped.push_back(
+          {.source = path, .note = fmt::format("the unit is a copy; add these variables to {}", beside.string())});
     if (const auto named = view(config["config"]).text(); !named.empty())
       skipped.push_back({.source = "config", .note = fmt::format("make sure that --k3s-config names {}", named)});
     config.erase("config");
@@ -79,14 +121,27 @@ std::vector<k3s::translation> read_k3s_service(const arguments& flags, const std
   }
 }
 
+/// `directory` may be a copy of /etc/rancher/k3s from another host.
+fs::path locate_k3s_file(const fs::path& directory, const std::string& path) {
+  return directory / replace_all(path, "/etc/rancher/k3s/", "");
+}
+
+std::optional<json::object> read_kubelet_config(const arguments& flags, const fs::path& path) {
+  if (!has_entry(path)) return std::nullopt;
+  if (!fs::is_directory(path)) return read_k3s_file(flags, path);
+  json::object merged;
+  for (const auto& part : k3s_drop_ins(path))
+    k3s::merge_config(merged, read_k3s_file(flags, part));
+  return merged;
+}
+
 /// Removes the settings that it handles from `config`.
 k3s::registry_files read_k3s_registries(const arguments& flags, const fs::path& directory, json::object& config) {
   const auto named = view(config["private-registry"]).text();
   const bool mirrors_only = k3s::is_true(config["disable-default-registry-endpoint"]);
   config.erase("private-registry");
   config.erase("disable-default-registry-endpoint");
-  // The directory may be a copy from another host.
-  const auto file = directory / replace_all(or_else(named, "registries.yaml"), "/etc/rancher/k3s/", "");
+  const auto file = locate_k3s_file(directory, or_else(named, "registries.yaml"));
   if (named.empty() && !has_entry(file)) return {};
   const json::value document = read_k3s_file(flags, file);
   try {
@@ -138,8 +193,12 @@ void import_k3s_config(const arguments& flags) {
   const bool uses_s3 = config.contains("etcd-s3") && k3s::is_true(config.at("etcd-s3"));
   const auto s3 = k3s::take_s3_destination(config);
   const auto registries = read_k3s_registries(flags, file.parent_path(), config);
+  k3s::expand_kubelet_config(config, [&](const std::string& path) {
+    return read_kubelet_config(flags, locate_k3s_file(file.parent_path(), path));
+  });
   auto all = k3s::translate_config(config, node_setting_names());
   all.insert(all.end(), of_service.begin(), of_service.end());
+  report_host_inputs(config, file.lexically_normal().parent_path() == "/etc/rancher/k3s", all);
   if (s3) all.push_back({"etcd-s3", "backup-s3-url", s3->url});
 
   const auto row = [](std::string_view verdict, const std::string& source, const std::string& result) {

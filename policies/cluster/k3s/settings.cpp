@@ -19,17 +19,63 @@ bool is_among(std::string_view name, std::string_view names) {
 using name_row = std::pair<std::string_view, std::string_view>;
 
 constexpr std::string_view same_names = "tls-san cluster-cidr service-cidr cluster-domain node-ip node-label "
-                                        "node-taint node-external-ip image-credential-provider-*";
+                                        "node-taint node-external-ip image-credential-provider-* "
+                                        "service-node-port-range";
 constexpr name_row renamed_settings[] = {
     {"flannel-iface", "node-interface"},    {"https-listen-port", "api-port"},
     {"bind-address", "api-address"},        {"etcd-snapshot-retention", "backup-retention"},
     {"etcd-s3-region", "backup-s3-region"}, {"etcd-s3-endpoint-ca", "backup-s3-ca-file"},
 };
-constexpr name_row renamed_arguments[] = {
-    {"node-labels", "node-label"}, {"register-with-taints", "node-taint"}, {"hostname-override", "node-name"}};
+constexpr name_row renamed_arguments[] = {{"node-labels", "node-label"},
+                                          {"register-with-taints", "node-taint"},
+                                          {"hostname-override", "node-name"},
+                                          {"service-cluster-ip-range", "service-cidr"}};
+/// Other components have arguments, such as the data-dir of etcd, that only share the name of a setting.
+constexpr std::string_view translated_components = "kubelet-arg kube-apiserver-arg kube-controller-*";
+/// k3s ignores all other variables that start with K3S_.
+constexpr std::string_view settings_with_variables =
+    "config debug data-dir write-kubeconfig* token token-file agent-token* server cluster-init cluster-reset "
+    "cluster-secret datastore-* node-name system-default-registry resolv-conf vpn-auth* selinux lb-server-port";
+/// The fields of a KubeletConfiguration that have an equivalent.
+constexpr name_row kubelet_fields[] = {
+    {"allowedUnsafeSysctls", "allowed-unsafe-sysctls"},
+    {"containerLogMaxFiles", "container-log-max-files"},
+    {"containerLogMaxSize", "container-log-max-size"},
+    {"evictionHard", "eviction-hard"},
+    {"imageGCHighThresholdPercent", "image-gc-high-threshold"},
+    {"imageGCLowThresholdPercent", "image-gc-low-threshold"},
+    {"kubeReserved", "kube-reserved"},
+    {"maxParallelImagePulls", "max-parallel-image-pulls"},
+    {"maxPods", "max-pods"},
+    {"memorySwap", "swap-behavior"},
+    {"shutdownGracePeriod", "shutdown-grace-period"},
+    {"shutdownGracePeriodCriticalPods", "shutdown-grace-period-critical-pods"},
+    {"staticPodPath", "pod-manifest-path"},
+    {"systemReserved", "system-reserved"},
+};
+constexpr name_row argument_notes[] = {
+    {"bind-address address metrics-bind-address listen-metrics-urls",
+     "the API server and the kubelet serve the metrics of all components at /metrics"},
+    {"feature-gates featureGates runtime-config", "Troupe has no feature gates, and serves a fixed set of APIs"},
+    {"anonymous-auth", "requests without credentials always run as system:anonymous, which RBAC restricts"},
+    {"pod-eviction-timeout", "set default-not-ready-toleration-seconds and default-unreachable-toleration-seconds"},
+    {"node-monitor-period node-status-update-frequency", "to detect failures sooner, set node-monitor-grace-period"},
+    {"terminated-pod-gc-threshold", "the threshold is always 12500 pods"},
+    {"node-cidr-mask-size*", "each node gets a /24 or a /64"},
+    {"eviction-soft* evictionSoft* eviction-minimum-reclaim eviction-max-pod-grace-period", "set eviction-hard"},
+    {"serialize-image-pulls serializeImagePulls registry-qps registry-burst", "set max-parallel-image-pulls"},
+    {"fail-swap-on failSwapOn", "to let pods use swap, set swap-behavior"},
+    {"seccomp-default seccompDefault", "profile: hardened includes this"},
+    {"proxy-mode ipvs-*", "the built-in proxy uses nftables; disable: proxy replaces it"},
+    {"nodeport-addresses", "node ports are open on all addresses of a node; restrict them with a firewall"},
+    {"encryption-provider-config*", "a new cluster encrypts Secrets by default; see 'troupe store encryption'"},
+    {"quota-backend-bytes", "set storage-quota"},
+    {"heartbeat-interval election-timeout", "on a slow network, raise link-silence-ms"},
+};
 constexpr name_row boolean_settings[] = {
     {"debug", "log-level=debug"},
     {"disable-kube-proxy", "disable=proxy"},
+    {"no-flannel", "disable=network"},
     {"disable-scheduler", "disable=scheduler"},
     {"disable-agent", "components=control-plane"},
     {"etcd-disable-snapshots", "backup-interval=0"},
@@ -41,9 +87,10 @@ constexpr name_row flannel_backends[] = {{"none", "disable=network"},
 constexpr name_row setting_notes[] = {
     {"write-kubeconfig*",
      "the admin kubeconfig stays private; set kubeconfig to a user's file to add the context there"},
-    {"server token token-file agent-token*",
+    {"server token token-file agent-token* cluster-secret",
      "to join a cluster, set join-file to a file with the output of 'troupe token create'; on a server, also set "
      "roles: control-plane,worker"},
+    {"config", "pass that file to --k3s-config"},
     {"cluster-init", "not needed: every cluster can add control-plane nodes"},
     {"cluster-reset*", "see 'troupe store --help'"},
     {"data-dir", "Troupe needs its own directory; set data-dir to a new one if /var/lib/troupe is too small"},
@@ -51,7 +98,10 @@ constexpr name_row setting_notes[] = {
     {"private-registry disable-default-registry-endpoint system-default-registry",
      "set registry-hosts-dir and registry-auth-file, which 'troupe import' creates from registries.yaml"},
     {"advertise-address", "set node-ip, or api-vip for a shared address"},
-    {"advertise-port", "set api-port"},
+    {"advertise-port supervisor-port apiserver-port", "set api-port"},
+    {"apiserver-bind-address", "set api-address"},
+    {"prefer-bundled-bin", "not needed: a release prefers its bundled programs, unless you set prefer-programs"},
+    {"embedded-registry", "nodes do not share images; use a registry mirror, or 'troupe image load'"},
     {"cluster-dns", "the DNS address follows from service-cidr"},
     {"resolv-conf", "set upstreamNameservers in the ConfigMap kube-dns"},
     {"etcd-snapshot-schedule-cron", "set backup-interval to a duration, such as 6h"},
@@ -73,8 +123,8 @@ constexpr name_row setting_notes[] = {
     {"with-node-id", "set node-name to a unique name"},
     {"v vmodule log alsologtostderr", "set log-level"},
     {"secrets-encryption*", "a new cluster encrypts Secrets by default; see 'troupe store encryption'"},
-    {"selinux protect-kernel-defaults rootless snapshotter pause-image prefer-bundled-bin embedded-registry "
-     "egress-selector-mode service-node-port-range servicelb-namespace lb-server-port tls-san-security enable-pprof "
+    {"selinux protect-kernel-defaults rootless snapshotter pause-image disable-selinux disable-apiserver-lb "
+     "egress-selector-mode servicelb-namespace lb-server-port tls-san-security enable-pprof "
      "image-service-endpoint nonroot-devices node-internal-dns node-external-dns airgap-extra-registry",
      "Troupe has no equivalent"},
 };
@@ -94,19 +144,37 @@ translation from_assignment(const std::string& source, const std::string& assign
   return {source, setting, value};
 }
 
-translation translate_argument(const std::string& list, std::string argument, const words& known) {
+/// Returns the name and the value. As in k3s, an argument without a value is true.
+std::pair<std::string, std::string> split_argument(std::string argument) {
   argument.erase(0, argument.find_first_not_of('-'));
-  const auto [name, value] = kubectl::cut(argument, "=");
+  auto [name, value] = kubectl::cut(argument, "=");
+  return {kubectl::replace_all(name, "_", "-"), kubectl::has(argument, "=") ? value : "true"};
+}
+
+translation translate_argument(const std::string& list, const std::string& argument, const words& known) {
+  const auto [name, value] = split_argument(argument);
   const auto source = fmt::format("{} {}", list, name);
   const auto setting = kubectl::or_else(row_for(name, renamed_arguments), name);
   if (list == "kubelet-arg" && is_among(name, "config config-dir"))
-    return {.source = source,
-            .note = "a KubeletConfiguration is not read; use settings such as max-pods and shutdown-grace-period"};
+    return {.source = source, .note = "this KubeletConfiguration was not read; run 'troupe import' on its host"};
+  if (list == "kube-apiserver-arg" && name == "bind-address") return {.source = source, .note = "set api-address"};
+  if (name == "node-ip" && is_among(value, "0.0.0.0 ::"))
+    return {.source = source, .note = "the node chooses its addresses, unless you set node-ip"};
   if (name == "audit-log-path" && kubectl::has(value, "/rancher/k3s/"))
     return {source, name, "/var/log/troupe-audit.log"};
-  if (is_among(name, "config kubeconfig") || !kubectl::contains(known, setting))
-    return {.source = source, .note = "Troupe has no equivalent"};
-  return {source, setting, value};
+  if (is_among(list, translated_components) && !is_among(name, "config kubeconfig") &&
+      kubectl::contains(known, setting))
+    return {source, setting, setting == "node-name" ? kubectl::lower(value) : value};
+  const auto note = row_for(name, is_among(name, "v vmodule resolv-conf cluster-dns advertise-address")
+                                      ? std::span<const name_row>(setting_notes)
+                                      : std::span<const name_row>(argument_notes));
+  return {.source = source, .note = kubectl::or_else(note, "Troupe has no equivalent")};
+}
+
+std::string kubelet_field_value(const std::string& field, view value) {
+  if (field == "memorySwap") return value["swapBehavior"].text("NoSwap");
+  if (!value.value().is_object()) return kubectl::join(values_of(value), ",");
+  return kubectl::replace_all(kubectl::pairs_text(value), "=", field == "evictionHard" ? "<" : "=");
 }
 
 translation translate_disabled(const std::string& name) {
@@ -146,9 +214,30 @@ void merge_config(json::object& merged, const json::object& file) {
   }
 }
 
+void expand_kubelet_config(json::object& config, const kubelet_config_reader& read) {
+  if (!config.contains("kubelet-arg")) return;
+  auto arguments = values_of(config.at("kubelet-arg"));
+  json::object fields;
+  for (const std::string_view flag : {"config", "config-dir"})
+    std::erase_if(arguments, [&](const std::string& each) {
+      const auto [name, path] = split_argument(each);
+      const auto found = name == flag ? read(path) : std::nullopt;
+      if (found) merge_config(fields, *found);
+      return found.has_value();
+    });
+  for (const auto& each : fields) {
+    const std::string field = each.key();
+    const auto name = kubectl::or_else(row_for(field, kubelet_fields), field);
+    const auto overrides = [&](const std::string& argument) { return split_argument(argument).first == name; };
+    if (!is_among(field, "apiVersion kind") && std::ranges::none_of(arguments, overrides))
+      arguments.push_back(fmt::format("{}={}", name, kubelet_field_value(field, each.value())));
+  }
+  config["kubelet-arg"] = kubectl::array_of(arguments);
+}
+
 std::vector<translation> translate_setting(const std::string& name, view value, const words& known) {
   std::vector<translation> out;
-  if (name.starts_with("kube") && name.ends_with("-arg")) {
+  if (is_among(name, "kube* etcd-arg helm-controller-arg") && name.ends_with("-arg")) {
     for (const auto& each : values_of(value))
       out.push_back(translate_argument(name, each, known));
   } else if (is_among(name, "disable no-deploy")) {
@@ -273,6 +362,8 @@ std::string long_setting_name(const std::string& name) {
                                                           {"config-file", "config"},
                                                           {"d", "data-dir"},
                                                           {"i", "node-ip"},
+                                                          {"l", "log"},
+                                                          {"kubeconfig-group", "write-kubeconfig-group"},
                                                           {"o", "write-kubeconfig"},
                                                           {"s", "server"},
                                                           {"t", "token"},
@@ -311,6 +402,19 @@ void merge_flags(json::object& config, const words& command, std::vector<transla
 
 } // namespace
 
+words environment_files(const std::string& unit, const std::string& name) {
+  words out;
+  for (const auto& [key, value] : unit_assignments(unit)) {
+    if (key != "EnvironmentFile") continue;
+    const auto path = kubectl::replace_all(kubectl::trim(value), "%N", name);
+    if (path.empty())
+      out.clear();
+    else
+      out.push_back(path.substr(path.starts_with('-') ? 1 : 0));
+  }
+  return out;
+}
+
 std::vector<translation> merge_service(json::object& config, const std::string& unit,
                                        const std::string& environment_file) {
   words command;
@@ -326,8 +430,14 @@ std::vector<translation> merge_service(json::object& config, const std::string& 
   merge_flags(config, command, skipped);
   for (const auto& [key, value] : variables) {
     if (value.empty()) continue;
-    if (key.starts_with("K3S_"))
-      config.emplace(long_setting_name(kubectl::replace_all(kubectl::lower(key.substr(4)), "_", "-")), value);
+    const auto name =
+        key.starts_with("K3S_") ? long_setting_name(kubectl::replace_all(kubectl::lower(key.substr(4)), "_", "-")) : "";
+    if (is_among(name, settings_with_variables))
+      config.emplace(name, value);
+    else if (!name.empty())
+      skipped.push_back({.source = key, .note = "no documented option of k3s reads this variable"});
+    else if (key == "TZ" && !value.starts_with(':') && !value.starts_with('/'))
+      skipped.push_back({key, "time-zone", value});
     else if (key == "AWS_ACCESS_KEY_ID" || key == "AWS_SECRET_ACCESS_KEY")
       config.emplace(key == "AWS_ACCESS_KEY_ID" ? "etcd-s3-access-key" : "etcd-s3-secret-key", value);
     else

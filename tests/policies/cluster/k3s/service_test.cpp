@@ -26,4 +26,15 @@ ExecStart=/usr/local/bin/k3s \
   EXPECT_THROW((void)merge_service(config, "ExecStart=/wrapper", ""), kubectl::failure);
 }
 
+TEST(K3sService, OnlyTheVariablesThatK3sReadsApply) {
+  json::object config;
+  const auto rest =
+      merge_service(config, "ExecStart=k3s server", "K3S_DISABLE=coredns\nK3S_KUBECONFIG_GROUP=adm\nTZ=Asia/Tokyo");
+  EXPECT_EQ(config, kubectl::read_document("{write-kubeconfig-group: adm}").as_object());
+  EXPECT_EQ(rest.at(0).source, "K3S_DISABLE");
+  EXPECT_EQ(settings_of(rest), kubectl::read_document("{time-zone: Asia/Tokyo}").as_object());
+  EXPECT_EQ(environment_files("EnvironmentFile=/a\nEnvironmentFile=\nEnvironmentFile=-/etc/default/%N", "k3s"),
+            words(1, "/etc/default/k3s"));
+}
+
 } // namespace troupe::policies::k3s

@@ -33,6 +33,15 @@ TEST(K3sSettings, EachArgumentGetsItsEquivalent) {
   EXPECT_EQ(equivalent_of("typo", arguments, {}), "");
 }
 
+TEST(K3sSettings, AKubeletConfigurationBecomesArguments) {
+  auto config = read_document("{kubelet-arg: [config=/k, max-pods=7]}").as_object();
+  expand_kubelet_config(config, [](const std::string&) {
+    return read_document("{kind: K, maxPods: '9', evictionHard: {memory.available: 1Gi}, other: x}").as_object();
+  });
+  EXPECT_EQ(kubectl::join(view(config.at("kubelet-arg")).texts(), " "),
+            "max-pods=7 eviction-hard=memory.available<1Gi other=x");
+}
+
 TEST(K3sSettings, ACompleteS3DestinationIsTranslated) {
   auto config = read_document("{etcd-s3: 'true', etcd-s3-bucket: b, etcd-s3-folder: /f/, etcd-s3-access-key: a, "
                               "etcd-s3-region: r, node-name: MyHost, server: x}")
