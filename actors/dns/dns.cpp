@@ -88,7 +88,8 @@ void dns_state::place(dns_placement next) {
     drain_timer.cancel();
     if (std::exchange(phase, dns_phase::serving) == dns_phase::off) {
       const dependencies needs(self, directory);
-      for (const auto type : record_types) needs.follow(type);
+      for (const auto type : record_types)
+        needs.follow(type);
       needs.follow("nodes");
     }
     open();
@@ -121,9 +122,11 @@ void dns_state::continue_drain() {
 void dns_state::close() {
   phase = dns_phase::off;
   const dependencies needs(self, directory);
-  for (const auto type : record_types) needs.forget(roles::informer_of(type));
+  for (const auto type : record_types)
+    needs.forget(roles::informer_of(type));
   needs.forget(roles::informer_of("nodes"));
-  for (auto* table : {&services, &slices, &namespaces, &nodes}) table->clear();
+  for (auto* table : {&services, &slices, &namespaces, &nodes})
+    table->clear();
   synced.clear();
   nodes_synced = config.has_standby = false;
   index.reset();
@@ -131,6 +134,7 @@ void dns_state::close() {
   if (config.release_address) config.release_address(0);
   unavailable.clear();
   health::reporter(*self).set(health::dns_not_listening, config.address, "");
+  health::reporter(*self).clear_all(health::dns_settings_ignored);
   announce();
 }
 
@@ -141,6 +145,7 @@ void dns_state::rebuild() {
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces,
                                              policies::services::node_hosts_of(nodes));
   if (server.publish) server.publish(index);
+  health::reporter(*self).set(health::dns_settings_ignored, "coredns", text::join(index->coredns.warnings, "; "));
   causes.finish("DNS records updated", tracing::category::handler);
   const tracing::scope untraced({}, "announce");
   if (first) announce();

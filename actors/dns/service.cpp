@@ -79,6 +79,8 @@ wire::record to_record(const dns_record& r) {
 
 wire::message to_message(const wire::message& asked, const policies::services::dns_answer& answer,
                          const std::string& domain) {
+  if (answer.outcome == dns_outcome::failed) return wire::reply_to(asked, wire::rcode::server_failure);
+  if (answer.outcome == dns_outcome::refused) return wire::reply_to(asked, wire::rcode::refused);
   bool none = answer.outcome == policies::services::dns_outcome::no_name;
   auto out = wire::reply_to(asked, none ? wire::rcode::name_error : wire::rcode::no_error);
   out.authoritative = true;
@@ -208,34 +210,39 @@ void service::resolve(const wire::message& asked, bool stream, reply done) {
   auto index = index_.load();
   auto& q = asked.questions[0];
   auto answer = policies::services::answer_dns(*index, q.name, static_cast<std::uint16_t>(q.kind));
-  if (answer.outcome == dns_outcome::outside) return forward(asked, stream, std::move(done));
+  if (answer.outcome == dns_outcome::outside) return forward(asked, answer.rewritten, stream, std::move(done));
   auto out = to_message(asked, answer, index->domain);
   if (answer.follow.empty()) return done(std::move(out));
   follow(std::move(out), asked, answer.follow, stream, std::move(done));
 }
 
-wire::forwarder& service::forwarder_for(const std::string& name) {
+wire::forwarder& service::forwarder_for(const std::string& asked, const std::string& name) {
   const auto index = index_.load();
-  const auto* entry = index->custom.servers_for(name);
-  if (entry == nullptr) return forwarder_;
-  const auto& [domain, servers] = *entry;
+  const auto rule = policies::services::upstream_for(*index, asked, name);
+  if (!rule) return forwarder_;
+  const auto& servers = *rule->servers;
   wire::upstream_list upstreams;
   for (const auto& address : servers.addresses)
     upstreams.push_back(net::to_asio(policies::services::narrowed(address)));
   const wire::forwarder_config config{.port = servers.port};
-  auto& out = custom_forwarders_.try_emplace({domain, servers.port}, context_, config, ++seed_).first->second;
+  auto& out = custom_forwarders_.try_emplace({rule->id, servers.port}, context_, config, ++seed_).first->second;
   if (out.upstreams() != upstreams) out.use(std::move(upstreams));
   return out;
 }
 
-void service::forward(const wire::message& asked, bool stream, reply done) {
+void service::forward(const wire::message& asked, const std::string& rewritten, bool stream, reply done) {
   if (!asked.recursion_desired) return done(wire::reply_to(asked, wire::rcode::refused));
-  auto& forwarder = forwarder_for(asked.questions[0].name);
-  forwarder.ask(asked.questions[0], stream, [asked, done = std::move(done)](std::optional<wire::message> found) {
+  const auto& original = asked.questions[0];
+  const wire::question renamed{rewritten, original.kind, original.klass};
+  const auto& question = rewritten.empty() ? original : renamed;
+  auto& forwarder = forwarder_for(original.name, question.name);
+  forwarder.ask(question, stream, [asked, rewritten, done = std::move(done)](std::optional<wire::message> found) {
     auto out = wire::reply_to(asked, found ? found->code : wire::rcode::server_failure);
     if (found) {
       out.truncated = found->truncated;
       out.answers = std::move(found->answers);
+      for (auto& record : out.answers)
+        if (!rewritten.empty() && text::iequals(record.name, rewritten)) record.name = asked.questions[0].name;
       out.authorities = std::move(found->authorities);
       out.additionals = std::move(found->additionals);
     }
@@ -259,7 +266,7 @@ void service::follow(wire::message so_far, const wire::message& asked, const std
   auto index = index_.load();
   auto inner = policies::services::answer_dns(*index, name, static_cast<std::uint16_t>(next.questions[0].kind));
   if (inner.outcome == dns_outcome::outside)
-    forward(next, stream, std::move(join));
+    forward(next, inner.rewritten, stream, std::move(join));
   else // A name of the cluster that leads to a third one is left to the client, so that no circle is followed.
     join(to_message(next, inner, index->domain));
 }

@@ -30,16 +30,16 @@ using lookup_failure_handler = std::function<void(const std::string& name)>;
 struct service_config {
   text::ip_address address; ///< where it listens; added to the loopback interface
   std::uint16_t port = 53;
-  bool own_address = true;              ///< false: the caller adds the address
-  net::dns::upstream_list upstreams;    ///< for names outside the cluster
+  bool own_address = true;           ///< false: the caller adds the address
+  net::dns::upstream_list upstreams; ///< for names outside the cluster
   /// Who they are by now: asked from time to time on the service's thread. Null: they stay.
   std::function<net::dns::upstream_list()> look;
   std::chrono::milliseconds look_every{5000};
   std::uint16_t upstream_port = 53;
-  text::ip_address node_address{}; ///< A second listener for other hosts, unless it is unspecified
-  std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
-  lookup_failure_handler on_lookup_failure{}; ///< May be null.
-  bool external_network = false; ///< Pods may have addresses outside the cluster's CIDRs.
+  text::ip_address node_address{};                ///< A second listener for other hosts, unless it is unspecified
+  std::uint16_t cluster_port = 0;                 ///< Of that listener. If it is in use, a free one is taken.
+  lookup_failure_handler on_lookup_failure{};     ///< May be null.
+  bool external_network = false;                  ///< Pods may have addresses outside the cluster's CIDRs.
   std::vector<net::dns::server_sockets> shared{}; ///< Of the previous server. They must stay open during `start`.
   net::dns::response_observer on_response{};      ///< For the listener on `address`
 };
@@ -76,8 +76,8 @@ private:
   error_or<> listen(const service_config& config);
   void look_at_upstreams();
   void resolve(const net::dns::message& asked, bool stream, reply done);
-  net::dns::forwarder& forwarder_for(const std::string& name);
-  void forward(const net::dns::message& asked, bool stream, reply done);
+  net::dns::forwarder& forwarder_for(const std::string& asked, const std::string& name);
+  void forward(const net::dns::message& asked, const std::string& rewritten, bool stream, reply done);
   void follow(net::dns::message so_far, const net::dns::message& asked, const std::string& name, bool stream,
               reply done);
 
@@ -86,7 +86,7 @@ private:
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   net::dns::forwarder forwarder_;
-  /// By domain and port. Entries are never removed, because a forwarder must outlive its queries.
+  /// By rule and port. Entries are never removed, because a forwarder must outlive its queries.
   std::map<std::pair<std::string, std::uint16_t>, net::dns::forwarder> custom_forwarders_;
   std::uint64_t seed_;
   std::function<net::dns::upstream_list()> look_;

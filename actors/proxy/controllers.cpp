@@ -3,6 +3,7 @@
 #include "actors/proxy/hosts/serving_hosts.hpp"
 #include "actors/proxy/ingress/status.hpp"
 #include "actors/proxy/interface/gateways.hpp"
+#include "policies/api/services/corefile.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 
@@ -14,14 +15,20 @@ controller::binding dns_settings(const std::string& cluster_domain) {
   using policies::traffic::dns_service_key;
   using policies::traffic::services_type;
   static const api::group_resource config_maps_type{"", "configmaps"};
+  static const api::object_key coredns_key{"kube-system", "coredns-custom"};
   controller::binding out;
   out.name = "dns-settings";
   out.types = {config_maps_type, services_type};
   out.keys = [](const api::group_resource&, const informer::change& c, const controller::tables&,
                 const controller::enqueue& add) {
-    if ((c.after ? c.after : c.before)->key() == dns_service_key) add(dns_service_key);
+    const auto key = (c.after ? c.after : c.before)->key();
+    if (key == dns_service_key) add(dns_service_key);
+    if (key == dns_service_key || policies::services::is_coredns_config_map(key.ns, key.name)) add(coredns_key);
   };
   out.plan = [cluster_domain](const controller::tables& view, const api::object_key& key, api::time_point) {
+    if (key == coredns_key)
+      return policies::traffic::plan_coredns_settings(view.of(config_maps_type),
+                                                      view.of(services_type).find(dns_service_key));
     return policies::traffic::plan_dns_settings(view.of(config_maps_type).find(key), view.of(services_type).find(key),
                                                 cluster_domain);
   };

@@ -48,13 +48,16 @@ void add_endpoints(std::vector<dns_endpoint>& out, discoveryv1::endpoint_slice s
   }
 }
 
-/// The controller publishes only valid settings.
-custom_dns custom_dns_of(const api::object& service, std::string_view domain) {
-  boost::system::error_code error;
-  const auto data = api::json::parse(api::string_at(service.annotations(), {custom_dns_annotation}), error);
-  if (!data.is_object()) return {};
+void add_dns_settings(dns_index& index, const api::object& service) {
+  const auto data_of = [&](std::string_view annotation) {
+    boost::system::error_code error;
+    auto data = api::json::parse(api::string_at(service.annotations(), {annotation}), error);
+    return data.is_object() ? std::move(data.get_object()) : api::json::object();
+  };
   const auto address = corev1::service(service).spec().cluster_ip();
-  return parse_custom_dns(data.get_object(), domain, address).value_or(custom_dns{});
+  // The controller publishes these settings only if they are valid.
+  index.custom = parse_custom_dns(data_of(custom_dns_annotation), index.domain, address).value_or(custom_dns{});
+  index.coredns = parse_corefile(data_of(corefile_annotation), index.domain, address);
 }
 
 } // namespace
@@ -110,7 +113,7 @@ std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const a
   }
   for (auto& ns : namespaces)
     out->namespaces.insert(text::lower(ns->name()));
-  if (const auto own = services.find({"kube-system", "kube-dns"})) out->custom = custom_dns_of(*own, out->domain);
+  if (const auto own = services.find({"kube-system", "kube-dns"})) add_dns_settings(*out, *own);
   for (const auto& [name, addresses] : nodes)
     if (out->custom.hosts.try_emplace(name, addresses).second)
       for (const auto& address : addresses)
@@ -257,9 +260,8 @@ std::optional<ip_address> reverse_address(std::string_view name) {
   return labels.size() == 32 ? std::optional(ip_address::from_number(ip_family::ipv6, number)) : std::nullopt;
 }
 
-dns_answer answer_reverse(const dns_index& index, std::string_view asked, const ip_address& address,
-                          std::uint16_t type) {
-  const auto& names = index.names.contains(address) ? index.names : index.custom.host_names;
+dns_answer answer_reverse(const std::map<ip_address, std::string>& names, std::string_view asked,
+                          const ip_address& address, std::uint16_t type) {
   auto found = names.find(address);
   if (found == names.end()) return {};
   dns_answer out{dns_outcome::found, {}, {}, {}};
@@ -268,27 +270,24 @@ dns_answer answer_reverse(const dns_index& index, std::string_view asked, const 
 }
 
 /// As with CoreDNS's hosts plugin, other record types of a custom name exist but are empty.
-dns_answer answer_custom_host(asking& q, const std::string& name) {
-  const auto found = q.index.custom.hosts.find(name);
-  if (found == q.index.custom.hosts.end()) return {};
-  q.out.outcome = dns_outcome::found;
-  for (const auto& address : found->second)
+dns_answer answer_custom_host(asking& q, const std::vector<any_ip>* addresses) {
+  if (addresses == nullptr) return {};
+  for (const auto& address : *addresses)
     q.address(narrowed(address));
   return q.out;
 }
 
-} // namespace
-
-dns_answer answer_dns(const dns_index& index, std::string_view asked, std::uint16_t type) {
+dns_answer answer_builtin(const dns_index& index, std::string_view asked, std::uint16_t type) {
   auto name = text::lower(asked);
   if (const auto address = name.ends_with(".arpa") ? reverse_address(name) : std::nullopt)
-    return answer_reverse(index, asked, *address, type);
+    return answer_reverse(index.names.contains(*address) ? index.names : index.custom.host_names, asked, *address,
+                          type);
   asking q{index, std::string(asked), type};
   if (name == index.domain) {
     q.out.outcome = dns_outcome::found;
     return q.out;
   }
-  if (!name.ends_with("." + index.domain)) return answer_custom_host(q, name);
+  if (!name.ends_with("." + index.domain)) return answer_custom_host(q, index.custom.addresses_of(name));
   auto labels = labels_of(std::string_view(name).substr(0, name.size() - index.domain.size() - 1));
   auto last = labels.back();
   labels.pop_back();
@@ -301,6 +300,132 @@ dns_answer answer_dns(const dns_index& index, std::string_view asked, std::uint1
     if (asks(type, dns_type::txt)) q.out.answers.push_back({q.name, dns_type::txt, 0, 0, 0, "1.1.0"});
   }
   return q.out;
+}
+
+std::string with_groups(std::string content, const std::optional<cel::pattern>& regex, std::string_view name) {
+  if (!regex || content.find('{') == std::string::npos) return content;
+  std::size_t number = 0;
+  // A query may contain braces, which must not become references to later groups.
+  for (const auto group : regex->groups(name))
+    content = text::replace_all(content, fmt::format("{{{}}}", number++), text::replace_all(group, "{", "\\123"));
+  return content;
+}
+
+/// `name` and the result have a final dot.
+std::optional<std::string> apply_rewrite(const dns_rewrite& rule, const std::string& name) {
+  using match = dns_rewrite::match;
+  if (rule.regex && rule.regex->matches(name)) return with_groups(rule.to, rule.regex, name);
+  if (rule.kind == match::exact && name == rule.from) return rule.to;
+  if (rule.kind == match::prefix && name.starts_with(rule.from)) return rule.to + name.substr(rule.from.size());
+  if (rule.kind == match::suffix && name.ends_with(rule.from))
+    return name.substr(0, name.size() - rule.from.size()) + rule.to;
+  if (rule.kind == match::substring && name.find(rule.from) != std::string::npos)
+    return text::replace_all(name, rule.from, rule.to);
+  return std::nullopt;
+}
+
+std::string rewritten_name(const dns_server_block& block, std::string name) {
+  name += '.';
+  for (const auto& rule : block.rewrites)
+    if (auto next = apply_rewrite(rule, name)) {
+      name = std::move(*next);
+      if (rule.stop || name.size() > 254) break;
+    }
+  name.pop_back();
+  return name;
+}
+
+dns_answer answer_without_records(dns_outcome outcome) { return {outcome, {}, {}, {}}; }
+
+dns_answer answer_values(const std::string& name, std::uint16_t type, const std::vector<dns_value>& values,
+                         const std::optional<cel::pattern>& regex = {}) {
+  auto out = answer_without_records(dns_outcome::found);
+  for (const auto& value : values) {
+    if (!asks(type, value.type) && value.type != dns_type::cname) continue;
+    const auto content = with_groups(value.content, regex, name + ".");
+    if (!is_dns_value(value.type, content)) return answer_without_records(dns_outcome::failed);
+    out.answers.push_back({name, value.type, parse_address(content).value_or(ip_address()), 0, 0, content});
+    if (!asks(type, value.type)) out.follow = content;
+  }
+  return out;
+}
+
+/// A wildcard applies only directly below the closest name that exists (RFC 4592).
+dns_answer answer_from_zone(const dns_zone& zone, const std::string& name, std::uint16_t type) {
+  const auto* closest = closest_domain(zone, name);
+  const auto found = zone.find(closest && closest->first != name ? fmt::format("*.{}", closest->first) : name);
+  return found == zone.end() ? answer_without_records(dns_outcome::no_name) : answer_values(name, type, found->second);
+}
+
+/// Follows the order of CoreDNS's plugins, except that a missing `fallthrough` never hides other local records.
+dns_answer answer_from_block(const dns_index& index, const dns_server_block& block, const std::string& name,
+                             std::uint16_t type) {
+  const auto has_name = [&](const std::string& zone) { return is_in_domain(name, zone); };
+  bool closed = std::ranges::any_of(block.closed_zones, has_name) && !asks(type, dns_type::ptr);
+  for (const auto& rule : block.templates) {
+    if ((rule.type != dns_type::any && !asks(type, rule.type)) || std::ranges::none_of(rule.zones, has_name)) continue;
+    closed = closed || !rule.fallthrough;
+    if (rule.regex && !rule.regex->matches(name + ".")) continue;
+    return rule.outcome == dns_outcome::found ? answer_values(name, type, rule.answers, rule.regex)
+                                              : answer_without_records(rule.outcome);
+  }
+  if (const auto* addresses = block.custom.addresses_of(name); addresses && !index.custom.hosts.contains(name)) {
+    asking q{index, name, type};
+    return answer_custom_host(q, addresses);
+  }
+  auto out = answer_builtin(index, name, type);
+  if (out.outcome != dns_outcome::outside) return out;
+  if (const auto address = name.ends_with(".arpa") ? reverse_address(name) : std::nullopt;
+      address && block.custom.host_names.contains(*address))
+    return answer_reverse(block.custom.host_names, name, *address, type);
+  if (const auto* zone = closest_domain(block.zones, name)) return answer_from_zone(zone->second, name, type);
+  if (closed) out.outcome = dns_outcome::failed;
+  return out;
+}
+
+dns_answer answer_with_corefile(const dns_index& index, std::string_view asked, std::uint16_t type) {
+  const auto original = text::lower(asked);
+  const auto* entry = closest_domain(index.coredns.blocks, original);
+  if (entry == nullptr) return answer_builtin(index, asked, type);
+  const auto& [zone, block] = *entry;
+  const auto name = rewritten_name(block, original);
+  if (name != original && !is_dns_name(name)) return answer_without_records(dns_outcome::no_name);
+  auto out = answer_from_block(index, block, name, type);
+  if (out.outcome == dns_outcome::outside && !zone.empty() && !block.forwards) out.outcome = dns_outcome::failed;
+  if (out.outcome == dns_outcome::outside && name != original) out.rewritten = name;
+  for (auto& record : out.answers)
+    record.name = asked;
+  return out;
+}
+
+} // namespace
+
+dns_answer answer_dns(const dns_index& index, std::string_view name, std::uint16_t type) {
+  if (index.coredns.blocks.empty()) return answer_builtin(index, name, type);
+  constexpr int aliases_max = 8;
+  auto out = answer_with_corefile(index, name, type);
+  for (int i = 0; i < aliases_max && !out.follow.empty(); ++i) {
+    const auto next = answer_with_corefile(index, out.follow, type);
+    if (next.outcome == dns_outcome::outside) break;
+    out.answers.insert(out.answers.end(), next.answers.begin(), next.answers.end());
+    out.follow = next.follow;
+  }
+  return out;
+}
+
+std::optional<dns_upstream> upstream_for(const dns_index& index, std::string_view asked, std::string_view name) {
+  const auto* own = index.custom.servers_for(name);
+  const bool is_stub_domain = own && !own->first.empty();
+  if (!is_stub_domain && !index.coredns.blocks.empty())
+    for (const auto selector : {asked, name, std::string_view()}) {
+      const auto* block = closest_domain(index.coredns.blocks, text::lower(selector));
+      const auto* rule = block ? block->second.custom.servers_for(name) : nullptr;
+      if (rule == nullptr) continue;
+      if (rule->second.addresses.empty()) break;
+      return dns_upstream{block->first + " " + rule->first, &rule->second};
+    }
+  if (own == nullptr) return std::nullopt;
+  return dns_upstream{own->first, &own->second};
 }
 
 } // namespace troupe::policies::services

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/api/services/custom_dns.hpp"
+#include "policies/api/services/corefile.hpp"
 #include "policies/text/address.hpp"
 #include <map>
 #include <memory>
@@ -41,6 +41,7 @@ struct dns_index {
   std::set<std::string, std::less<>> namespaces; ///< those that exist
   std::map<ip_address, std::string> names;       ///< of addresses of services and headless endpoints
   custom_dns custom;
+  corefile coredns;
 };
 
 /// The service as the DNS sees it: headless endpoints are those that are ready, or all that are published.
@@ -53,15 +54,11 @@ using node_hosts = std::map<std::string, std::vector<any_ip>>;
 [[nodiscard]] node_hosts node_hosts_of(const api::object_table& nodes);
 
 /// All names of the cluster. A namespace without services exists all the same: pod names in it are answered.
-[[nodiscard]] std::shared_ptr<const dns_index> make_dns_index(std::string_view domain,
-                                                              const api::object_table& services,
-                                                              const api::object_table& slices,
-                                                              const api::object_table& namespaces,
-                                                              const node_hosts& nodes = {});
+[[nodiscard]] std::shared_ptr<const dns_index>
+make_dns_index(std::string_view domain, const api::object_table& services, const api::object_table& slices,
+               const api::object_table& namespaces, const node_hosts& nodes = {});
 
 // What names of a cluster mean: the Kubernetes DNS specification, version 1.1.0.
-
-enum class dns_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, txt = 16, aaaa = 28, srv = 33, any = 255 };
 
 /// `target` is a name for CNAME, PTR and SRV, text for TXT; without a last dot.
 struct dns_record {
@@ -72,19 +69,23 @@ struct dns_record {
   std::string target;
 };
 
-enum class dns_outcome {
-  outside,  ///< no name of this cluster: ask others
-  found,    ///< the answer may be empty: the name exists and has no such record
-  no_name,
-};
-
 struct dns_answer {
   dns_outcome outcome = dns_outcome::outside;
   std::vector<dns_record> answers, additionals;
-  std::string follow; ///< ExternalName: addresses of this name belong to the answer, too
+  std::string follow;      ///< ExternalName: addresses of this name belong to the answer, too
+  std::string rewritten{}; ///< If set, this name is forwarded instead of the name in the query.
 };
 
 /// `name` in any case, without a last dot; `type` is the number of the wire. Records have the name as it was asked.
 [[nodiscard]] dns_answer answer_dns(const dns_index& index, std::string_view name, std::uint16_t type);
+
+struct dns_upstream {
+  std::string id;              ///< Identifies the rule across changes of its servers.
+  const name_servers* servers; ///< Points into the index.
+};
+
+/// Returns the servers for `name`, which is `asked` after rewrites, or nothing for the servers of the host.
+[[nodiscard]] std::optional<dns_upstream> upstream_for(const dns_index& index, std::string_view asked,
+                                                       std::string_view name);
 
 } // namespace troupe::policies::services

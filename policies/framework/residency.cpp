@@ -1,6 +1,7 @@
 #include "policies/framework/residency.hpp"
 #include "policies/api/partial_object.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/api/services/corefile.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 
@@ -27,7 +28,8 @@ bool is_pinned(const api::group_resource& type, const api::object& whole) {
   if (!type.group.empty()) return false;
   if (type.resource == "configmaps")
     return whole.name() == "kube-root-ca.crt" || (whole.ns() == "kube-public" && whole.name() == "cluster-info") ||
-           (whole.ns() == "kube-system" && whole.name() == "kube-dns");
+           (whole.ns() == "kube-system" && whole.name() == "kube-dns") ||
+           services::is_coredns_config_map(whole.ns(), whole.name());
   const auto kind = api::secret_type(whole);
   // Ingresses and Gateways accept certificates from Secrets of any type.
   return kind == "kubernetes.io/service-account-token" || kind == "bootstrap.kubernetes.io/token" ||

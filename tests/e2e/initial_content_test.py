@@ -41,6 +41,10 @@ def test_a_new_cluster_starts_with_its_manifests_and_images(c):
         expect_equal(resolve(worker, "nas.lan"), "192.0.2.5")
         set_dns(hosts="192.0.2.6 nas.lan")
         wait_for("the new address", lambda: resolve(worker, "nas.lan") == "192.0.2.6")
+        rules = "--from-literal=a.override=log\nrewrite name regex .*[.]apps[.]test nas.lan"
+        k.run("create", "configmap", "coredns-custom", "--namespace=kube-system", rules)
+        wait_for("the rewrite", lambda: resolve(worker, "login.apps.test") == "192.0.2.6")
+        wait_for("the event", lambda: "DNSSettingsIgnored" in k.run("get", "events", "-A"))
 
         (manifests / "pin.yaml").write_text("{apiVersion: v1, kind: Secret, metadata: {name: pin}, stringData: {a: 987654321}}")
         wait_for("the event", lambda: "pin.yaml: Secret pin" in k.run("get", "events"))

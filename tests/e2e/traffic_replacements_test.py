@@ -177,5 +177,5 @@ def test_kube_proxy_and_coredns_take_over_and_hand_back(c: Any) -> None:
             expect_not_in("kube-proxy", host.run("nft", "list", "tables"))
         restart_with(fleet, "")
         wait_for("CoreDNS through our proxy", lambda: resolve(client, "coredns.test") == "192.0.2.53")
-        system.run("delete", "service", "kube-dns")
+        system.run("delete", "service/kube-dns", "configmap/coredns")
         expect_builtin_components(k, hosts, client)

@@ -73,6 +73,23 @@ std::optional<std::string_view> pattern::find(std::string_view text, std::size_t
   return std::string_view(found.data(), found.size());
 }
 
+std::vector<std::string_view> pattern::groups(std::string_view text) const {
+  const int count = compiled_->NumberOfCapturingGroups() + 1;
+  std::vector<re2::StringPiece> found(static_cast<std::size_t>(count));
+  if (!compiled_->Match({text.data(), text.size()}, 0, text.size(), RE2::UNANCHORED, found.data(), count)) return {};
+  std::vector<std::string_view> out;
+  out.reserve(found.size());
+  for (const auto& each : found)
+    out.emplace_back(each.data(), each.size());
+  return out;
+}
+
+std::optional<int> pattern::group_index(std::string_view name) const {
+  const auto& named = compiled_->NamedCapturingGroups();
+  const auto found = named.find(std::string(name));
+  return found == named.end() ? std::nullopt : std::optional(found->second);
+}
+
 const std::string& pattern::source() const noexcept { return compiled_->pattern(); }
 std::size_t pattern::size() const noexcept { return std::size_t(compiled_->ProgramSize()); }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace re2 {
 class RE2;
@@ -23,6 +24,9 @@ public:
   [[nodiscard]] bool matches(std::string_view text) const;
   /// The first match that begins at the byte `from` or later.
   [[nodiscard]] std::optional<std::string_view> find(std::string_view text, std::size_t from = 0) const;
+  /// Returns the first match followed by its groups, or an empty list.
+  [[nodiscard]] std::vector<std::string_view> groups(std::string_view text) const;
+  [[nodiscard]] std::optional<int> group_index(std::string_view name) const;
   [[nodiscard]] const std::string& source() const noexcept;
   /// The number of instructions: the work for each byte of a text, at worst.
   [[nodiscard]] std::size_t size() const noexcept;

@@ -8,6 +8,8 @@ namespace troupe::policies::services {
 
 namespace {
 
+constexpr std::string_view wildcard_label = "_wildcard.";
+
 class custom_dns_parser {
 public:
   custom_dns_parser(std::string_view cluster_domain, std::string_view dns_address)
@@ -45,10 +47,9 @@ private:
       if (!address || words.size() < 2)
         return tl::unexpected(fmt::format("\"{}\" is not an IP address followed by names", entry));
       for (std::size_t i = 1; i < words.size(); ++i) {
-        const auto name = domain_name(words[i]);
+        const auto name = domain_name(with_wildcard_labels(words[i]));
         if (!name) return tl::unexpected(name.error());
-        if (auto& known = result.hosts[*name]; std::ranges::count(known, *address) == 0) known.push_back(*address);
-        result.host_names.emplace(narrowed(*address), *name);
+        result.add_host(*name, *address);
       }
     }
     return {};
@@ -71,19 +72,7 @@ private:
     name_servers servers;
     for (const auto& item : list.get_array()) {
       const auto written = item.is_string() ? std::string(item.get_string()) : api::json::serialize(item);
-      const auto colon = parse_any_ip(written) ? std::string::npos : written.rfind(':');
-      const auto host = std::string(text::trim(std::string_view(written).substr(0, colon), "[]"));
-      const auto address = parse_any_ip(host);
-      const auto port =
-          text::parse_integer<std::uint16_t>(colon == std::string::npos ? "53" : written.substr(colon + 1));
-      if (!address || !port || *port == 0)
-        return tl::unexpected(fmt::format("\"{}\" is not an IP address with an optional port", written));
-      if (address == parse_any_ip(dns_address_) || address == parse_any_ip("0.0.0.0") || address == parse_any_ip("::"))
-        return tl::unexpected(host + " is cluster DNS itself");
-      if (!servers.addresses.empty() && *port != servers.port)
-        return troupe::failure("all servers in a list must use the same port");
-      servers.addresses.push_back(*address);
-      servers.port = *port;
+      if (auto added = servers.add(written, dns_address_); !added) return added;
     }
     result.forwarded[domain] = std::move(servers);
     return {};
@@ -94,13 +83,64 @@ private:
 
 } // namespace
 
+bool is_dns_name(std::string_view name) {
+  const auto is_allowed = [](char c) { return text::is_lower_alnum(c) || c == '-' || c == '_'; };
+  return name.size() <= 253 && std::ranges::all_of(text::split(name, '.'), [&](std::string_view label) {
+           return !label.empty() && label.size() <= 63 && std::ranges::all_of(label, is_allowed);
+         });
+}
+
+bool is_dns_value(dns_type type, std::string_view content) {
+  if (type == dns_type::txt) return true;
+  if (type == dns_type::cname || type == dns_type::ptr) return is_dns_name(content);
+  const auto address = parse_address(content);
+  return address && type == (address->v6 ? dns_type::aaaa : dns_type::a);
+}
+
+bool is_in_domain(std::string_view name, std::string_view domain) {
+  return domain.empty() || name == domain || (name.ends_with(domain) && name[name.size() - domain.size() - 1] == '.');
+}
+
+std::string with_wildcard_labels(std::string_view hosts) {
+  auto out = fmt::format(" {}", hosts);
+  for (const auto* wildcard : {" *.", "\t*."})
+    out = text::replace_all(out, wildcard, fmt::format(" {}", wildcard_label));
+  return out.substr(1);
+}
+
+error_or<> name_servers::add(std::string_view written, std::string_view dns_address) {
+  const auto colon = parse_any_ip(written) ? std::string_view::npos : written.rfind(':');
+  const auto host = text::trim(written.substr(0, colon), "[]");
+  const auto address = parse_any_ip(host);
+  const auto number =
+      text::parse_integer<std::uint16_t>(colon == std::string_view::npos ? "53" : written.substr(colon + 1));
+  if (!address || !number || *number == 0)
+    return troupe::failure(fmt::format("{:?} is not an IP address with an optional port", written.substr(0, 80)));
+  if (address == parse_any_ip(dns_address) || address == parse_any_ip("0.0.0.0") || address == parse_any_ip("::"))
+    return troupe::failure(fmt::format("{} is cluster DNS itself", host));
+  if (!addresses.empty() && *number != port) return troupe::failure("all servers in a list must use the same port");
+  addresses.push_back(*address);
+  port = *number;
+  return {};
+}
+
+void custom_dns::add_host(const std::string& name, const any_ip& address) {
+  const bool is_wildcard = name.starts_with(wildcard_label);
+  auto& known = is_wildcard ? wildcards[name.substr(wildcard_label.size())] : hosts[name];
+  if (std::ranges::count(known, address) == 0) known.push_back(address);
+  if (!is_wildcard) host_names.emplace(narrowed(address), name);
+}
+
+const std::vector<any_ip>* custom_dns::addresses_of(std::string_view name) const {
+  if (const auto found = hosts.find(name); found != hosts.end()) return &found->second;
+  text::take_until(name, '.');
+  const auto* found = closest_domain(wildcards, name);
+  return found ? &found->second : nullptr;
+}
+
 const std::pair<const std::string, name_servers>* custom_dns::servers_for(std::string_view name) const {
   if (forwarded.empty()) return nullptr;
-  const auto lower = text::lower(name);
-  for (std::string_view domain = lower;; domain.remove_prefix(std::min(domain.find('.'), domain.size() - 1) + 1)) {
-    if (const auto found = forwarded.find(domain); found != forwarded.end()) return &*found;
-    if (domain.empty()) return nullptr;
-  }
+  return closest_domain(forwarded, text::lower(name));
 }
 
 error_or<custom_dns> parse_custom_dns(const api::json::object& data, std::string_view cluster_domain,

@@ -696,6 +696,9 @@ inline constexpr problem_kind dns_not_listening{
 /// docs/reference/networking.md#dns-during-restarts.
 inline constexpr problem_kind dns_handover_failed{
     "DNSHandoverFailed", "DNS queries may have failed during a restart. End any process named troupe-dns.", {}, true};
+/// Cluster DNS skips a part of the ConfigMap coredns or coredns-custom.
+inline constexpr problem_kind dns_settings_ignored{
+    "DNSSettingsIgnored", "Correct or remove these lines of the ConfigMap in kube-system.", {}, true};
 /// The upstream DNS servers failed to resolve the target of an ExternalName Service.
 inline constexpr problem_kind external_name_not_resolved{
     "ExternalNameNotResolved", "Check that the node reaches its upstream DNS servers, and that they resolve the name."};

@@ -2,7 +2,7 @@
 #include "policies/api/editors/discovery_v1.hpp"
 #include "policies/api/editors/networking_v1.hpp"
 #include "policies/api/services/backends.hpp"
-#include "policies/api/services/custom_dns.hpp"
+#include "policies/api/services/corefile.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/discovery_v1.hpp"
@@ -254,7 +254,10 @@ controllers::plan plan_dns_settings(const api::object_ptr& config_map, const api
   // A Service with a selector belongs to another DNS server.
   if (!service || !corev1::service(*service).spec().selector().empty()) return out;
   const auto* data = config_map ? api::object_at(config_map->body(), {"data"}) : nullptr;
-  const auto wanted = data && !data->empty() ? api::json::serialize(*data) : std::string();
+  auto published = data ? json::object(*data, json::storage_ptr()) : json::object();
+  if (auto* hosts = published.if_contains("hosts"); hosts && hosts->is_string())
+    *hosts = services::with_wildcard_labels(hosts->get_string());
+  const auto wanted = published.empty() ? std::string() : json::serialize(published);
   if (wanted == api::string_at(service->annotations(), {services::custom_dns_annotation})) return out;
 
   auto body = controllers::editable(*service);
@@ -264,7 +267,7 @@ controllers::plan plan_dns_settings(const api::object_ptr& config_map, const api
     const auto parsed =
         wanted.size() > bytes_max
             ? failure("the data is larger than 128 KiB")
-            : services::parse_custom_dns(*data, cluster_domain, corev1::service(*service).spec().cluster_ip());
+            : services::parse_custom_dns(published, cluster_domain, corev1::service(*service).spec().cluster_ip());
     if (!parsed) {
       out.events.push_back({config_map, true, "InvalidDNSSettings", parsed.error().message()});
       return out;
@@ -274,6 +277,35 @@ controllers::plan plan_dns_settings(const api::object_ptr& config_map, const api
   auto write = controllers::update(services_type, std::move(body));
   if (config_map) write.on_success = {config_map, false, "DNSSettingsApplied", "Cluster DNS uses these settings"};
   out.then(std::move(write));
+  return out;
+}
+
+controllers::plan plan_coredns_settings(const api::object_table& config_maps, const api::object_ptr& service) {
+  controllers::plan out;
+  if (!service || !corev1::service(*service).spec().selector().empty()) return out;
+  json::object merged;
+  api::object_ptr last;
+  for (const auto* name : {"coredns", "coredns-custom"}) {
+    const auto config_map = config_maps.find({dns_service_key.ns, name});
+    const auto* data = config_map ? api::object_at(config_map->body(), {"data"}) : nullptr;
+    if (data == nullptr) continue;
+    last = config_map;
+    for (const auto& entry : *data)
+      merged[entry.key()] = entry.value();
+    if (const auto warnings = services::parse_corefile(*data).warnings; !warnings.empty())
+      out.events.push_back({config_map, true, "DNSSettingsIgnored", text::join(warnings, "; ")});
+  }
+  const auto wanted = merged.empty() ? std::string() : json::serialize(merged);
+  if (wanted == api::string_at(service->annotations(), {services::corefile_annotation})) return {};
+  if (wanted.size() > services::corefile_bytes_max) {
+    out.events.push_back({last, true, "InvalidDNSSettings", "coredns and coredns-custom together exceed 100 KiB"});
+    return out;
+  }
+  auto body = controllers::editable(*service);
+  auto& annotations = api::ensure_object(body, {"metadata", "annotations"});
+  annotations.erase(services::corefile_annotation);
+  if (!wanted.empty()) annotations[services::corefile_annotation] = wanted;
+  out.then(controllers::update(services_type, std::move(body)));
   return out;
 }
 

@@ -42,4 +42,9 @@ struct dns_access_view {
 [[nodiscard]] controllers::plan plan_dns_settings(const api::object_ptr& config_map, const api::object_ptr& service,
                                                   std::string_view cluster_domain);
 
+/// Copies the data of the ConfigMaps coredns and coredns-custom to another annotation of the Service, which may be
+/// null. A ConfigMap with unsupported parts gets a Warning Event.
+[[nodiscard]] controllers::plan plan_coredns_settings(const api::object_table& config_maps,
+                                                      const api::object_ptr& service);
+
 } // namespace troupe::policies::traffic

@@ -11,8 +11,9 @@ namespace asio = boost::asio;
 namespace wire = net::dns;
 constexpr std::uint32_t loopback = 0x7f000001;
 
-wire::message ask(std::uint16_t port, const std::string& name, bool recursion = true,
-                  const std::function<void()>& after_send = [] {}) {
+wire::message ask(
+    std::uint16_t port, const std::string& name, bool recursion = true,
+    const std::function<void()>& after_send = [] {}) {
   asio::io_context mine;
   asio::ip::udp::socket client(mine, asio::ip::udp::v4());
   client.connect({asio::ip::address_v4(loopback), port});
@@ -60,10 +61,12 @@ TEST(service_test, a_stub_domain_has_its_own_server_and_custom_hosts_come_first)
     return policies::services::parse_custom_dns(data, "cluster.local", "").value();
   };
   known->custom = parse({{"hosts", "10.0.0.1 a.corp b.corp c.other"}});
-  own->custom = parse({{"hosts", "10.0.0.2 b.corp"},
-                       {"stubDomains", "corp: ['127.0.0.1:" + std::to_string(stub->port()) + "']"}});
+  own->custom = parse(
+      {{"hosts", "10.0.0.2 b.corp"}, {"stubDomains", "corp: ['127.0.0.1:" + std::to_string(stub->port()) + "']"}});
+  own->coredns = policies::services::parse_corefile({{"a.override", "rewrite name alias.test a.corp"}});
   stub->publish(known);
   s->publish(own);
+  EXPECT_EQ(ask(s->port(), "alias.test").answers.at(0).name, "alias.test");
   EXPECT_EQ(ask(s->port(), "a.corp").answers.at(0).data, wire::a_data(0x0a000001));
   EXPECT_EQ(ask(s->port(), "b.corp").answers.at(0).data, wire::a_data(0x0a000002));
   EXPECT_EQ(ask(s->port(), "c.other").code, wire::rcode::server_failure);
@@ -94,15 +97,14 @@ TEST(service_test, other_upstreams_are_asked_once_the_host_has_them) {
   upstream->publish(index_with(R"({"clusterIP":"10.97.0.9"})"));
   std::atomic<bool> connected{false};
   auto look = [&] { return wire::upstream_list(connected ? 1 : 0, boost::asio::ip::address_v4(loopback)); };
-  auto s = start({.look = look,
-                  .look_every = std::chrono::milliseconds(5),
-                  .upstream_port = upstream->port()});
+  auto s = start({.look = look, .look_every = std::chrono::milliseconds(5), .upstream_port = upstream->port()});
   api::object_table none;
   s->publish(policies::services::make_dns_index("mine.test", none, none, none));
   EXPECT_EQ(ask(s->port(), "web.shop.svc.cluster.local").code, wire::rcode::server_failure) << "there is nobody to ask";
   connected = true;
   wire::message m;
-  for (int tries = 0; tries < 1000 && m.answers.empty(); ++tries) m = ask(s->port(), "web.shop.svc.cluster.local");
+  for (int tries = 0; tries < 1000 && m.answers.empty(); ++tries)
+    m = ask(s->port(), "web.shop.svc.cluster.local");
   EXPECT_EQ(m.answers.size(), 1u);
 }
 

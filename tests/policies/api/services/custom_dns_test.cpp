@@ -16,6 +16,14 @@ TEST(custom_dns, reads_a_hosts_file) {
   EXPECT_EQ(dns.host_names.at(0x0a000005), "nas.lan");
 }
 
+TEST(custom_dns, the_closest_name_or_wildcard_wins) {
+  const auto dns = parsed_dns({{"hosts", "10.0.0.1 *.lan\n10.0.0.2 *.apps.lan nas.lan"}}).value();
+  EXPECT_EQ(to_text(dns.addresses_of("apps.lan")->at(0)), "10.0.0.1");
+  EXPECT_EQ(to_text(dns.addresses_of("a.b.apps.lan")->at(0)), "10.0.0.2");
+  EXPECT_EQ(to_text(dns.addresses_of("nas.lan")->at(0)), "10.0.0.2");
+  EXPECT_EQ(dns.addresses_of("lan"), nullptr);
+}
+
 TEST(custom_dns, forwards_to_the_longest_domain) {
   const auto* stubs = R"({"corp": ["10.0.0.2", "fd00::2"], "consul.corp": ["[fd00::3]:8600", "10.0.0.3:8600"]})";
   const auto dns = parsed_dns({{"stubDomains", stubs}}).value();
@@ -29,7 +37,7 @@ TEST(custom_dns, an_error_names_the_key_and_the_cause) {
   const std::vector<std::array<std::string, 3>> cases{
       {"host", "", "host: unknown key"},
       {"hosts", "nas.lan 10.0.0.5", "is not an IP address followed by names"},
-      {"hosts", "10.0.0.5 *.lan", "is not a DNS name"},
+      {"hosts", "10.0.0.5 a.*.lan", "is not a DNS name"},
       {"hosts", "10.0.0.5 a.svc.cluster.local", "is in the cluster's domain"},
       {"stubDomains", "[10.0.0.2]", "expected a map"},
       {"stubDomains", "corp: 10.0.0.2", "expected a list"},
