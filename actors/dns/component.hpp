@@ -11,6 +11,7 @@ void declare_settings(settings::table& table);
 [[nodiscard]] child_list make_children(const process_config& host, const environment_ptr& env,
                                        const directory::directory_actor& directory,
                                        std::function<std::string()> resolv_conf,
-                                       std::function<saved_identity(const node_list&)> placed);
+                                       std::function<saved_identity(const node_list&)> placed,
+                                       std::string_view hosts_file);
 
 } // namespace troupe::actors::dns

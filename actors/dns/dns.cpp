@@ -36,14 +36,19 @@ void add_record_causes(tracing::batch_causes& causes, const informer::update& up
   }
 }
 
+policies::services::node_hosts served_host_names(const dns_state& state) {
+  auto out = state.config.machine_names;
+  out.merge(policies::services::node_hosts_of(state.nodes));
+  return out;
+}
+
 } // namespace
 
 dns_state::~dns_state() {
   if (!index || !server.hand_over) return;
   net::guarded("dns", [this] {
     server.hand_over({config.domain, policies::services::dns_clients_of(config.client_cidrs, members, nodes),
-                      std::move(services), std::move(slices), std::move(namespaces),
-                      policies::services::node_hosts_of(nodes)});
+                      std::move(services), std::move(slices), std::move(namespaces), served_host_names(*this)});
   });
 }
 
@@ -142,8 +147,7 @@ void dns_state::rebuild() {
   if (!is_synced()) return;
   const auto span = causes.begin("build records");
   const bool first = !index;
-  index = policies::services::make_dns_index(config.domain, services, slices, namespaces,
-                                             policies::services::node_hosts_of(nodes));
+  index = policies::services::make_dns_index(config.domain, services, slices, namespaces, served_host_names(*this));
   if (server.publish) server.publish(index);
   health::reporter(*self).set(health::dns_settings_ignored, "coredns", text::join(index->coredns.warnings, "; "));
   causes.finish("DNS records updated", tracing::category::handler);

@@ -196,7 +196,7 @@ kubelet_config real_kubelet_config(const node_inputs& inputs) {
   }
   config.logs_dir = logs_dir_of(host);
   config.node_logs_dir = "/var/log";
-  config.pods_api_dir = host.data_dir + "/pods-api";
+  config.pods_api_dir = standard_directory(host.data_dir).socket_directory("pods-api");
   config.seccomp_dir = host.data_dir + "/seccomp";
   config.seccomp_default = host.options.get<policies::hardening>().is_enabled();
   config.abilities.kernel = config.facts.kernel;
@@ -247,7 +247,8 @@ supervisor::child_spec real_node(const node_inputs_ptr& inputs) {
   const auto& name = inputs->host.node_name;
   const auto& data_dir = inputs->host.data_dir;
   const auto helpers = std::make_shared<node_helpers>();
-  const auto reported = std::make_shared<devices::pod_resources_config>(name, data_dir + "/pod-resources");
+  const auto reported = std::make_shared<devices::pod_resources_config>(
+      name, standard_directory(data_dir).socket_directory("pod-resources"));
   child_list all;
   const auto add = [&all](std::string child, std::function<any_actor(caf::actor_system&)> make) {
     all.push_back(helper_child(std::move(child), std::move(make)));
@@ -265,7 +266,7 @@ supervisor::child_spec real_node(const node_inputs_ptr& inputs) {
   });
   // "drivers" finds the sockets for these two, so it must restart with them.
   add("devices", [=](caf::actor_system& system) {
-    const devices::devices_config config{.home = data_dir + "/device-plugins"};
+    const devices::devices_config config{.home = standard_directory(data_dir).socket_directory("device-plugins")};
     return helpers->devices = reported->devices = spawn_blocking(system, *env, devices::devices, env, config);
   });
   add("resource_claims", [=](caf::actor_system& system) {

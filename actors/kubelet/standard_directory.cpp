@@ -108,6 +108,11 @@ error_or<> standard_directory::unmount_pod(std::string_view uid) const {
   return owns("pods") ? net::owned::directory(path_ + "/pods").unmount(uid) : error_or<>();
 }
 
+std::string standard_directory::socket_directory(const std::string& name) const {
+  constexpr std::size_t data_dir_max = 40; // A socket's path has at most 107 bytes, so 49 remain for its name.
+  return fmt::format("{}/{}", data_dir_.size() > data_dir_max && owns(name) ? path_ : data_dir_, name);
+}
+
 std::string standard_directory::path_for_plugin(const std::string& path, std::string_view endpoint) const {
   if (endpoint.starts_with("unix://")) endpoint.remove_prefix(std::string_view("unix://").size());
   const bool is_standard = endpoint.starts_with(path_ + "/") && !endpoint.starts_with(data_dir_ + "/") && owns("pods");

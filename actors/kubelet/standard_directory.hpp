@@ -26,6 +26,9 @@ public:
   /// Returns a path below the data directory in the form that a plugin knows. Its container mounts either this
   /// directory or the data directory, and the path of its socket tells which.
   [[nodiscard]] std::string path_for_plugin(const std::string& path, std::string_view endpoint) const;
+  /// Returns the path of a subdirectory with Unix sockets. It is below the data directory, unless that path is too
+  /// long.
+  [[nodiscard]] std::string socket_directory(const std::string& name) const;
 
 private:
   [[nodiscard]] bool owns(const std::string& name) const;

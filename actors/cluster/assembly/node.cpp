@@ -95,7 +95,9 @@ child_list traffic_children(const cluster_config& config, const environment_ptr&
   if (config.worker && !config.disables(component::load_balancer))
     out.push_back(cloud::address_speaker(config, directory));
   const auto placed = [config](const node_list& records) { return with_placement(config, records); };
-  add_children(out, dns::make_children(config, env, directory, [] { return kubelet::host_resolv_conf(); }, placed));
+  add_children(out, dns::make_children(
+                        config, env, directory, [] { return kubelet::host_resolv_conf(); }, placed,
+                        kubelet::text_of_file("/etc/hosts")));
   return out;
 }
 

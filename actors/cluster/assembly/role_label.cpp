@@ -10,28 +10,30 @@
 namespace troupe::actors::cluster {
 
 void role_label_state::label() {
-  const api::json::object patch{
-    {"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
+  const api::json::object patch{{"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
   const apiserver::client client(self->core(), api, config.call_timeout, apiserver::admin());
   auto of = ++attempt;
-  client.nodes().merge_patch("", config.node, patch)
-    .then(
-      [this, of](const shared<apiserver::reply>& r) {
-        if (of != attempt) return;
-        done = r->ok();
-        if (done) return default_object_written(*self, "nodes/" + config.node);
-        if (r->code != 404) default_object_failed(*self, "nodes/" + config.node, r->message());
-        else default_object_written(*self, "nodes/" + config.node); // There is no Node to label yet.
-        // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
-        if (r->code != 404 && r->code != 503)
-          spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());
-        retry();
-      },
-      [this, of](caf::error& error) {
-        if (of != attempt) return;
-        default_object_failed(*self, "nodes/" + config.node, text_of(error));
-        retry();
-      });
+  client.nodes()
+      .merge_patch("", config.node, patch)
+      .then(
+          [this, of](const shared<apiserver::reply>& r) {
+            if (of != attempt) return;
+            done = r->ok();
+            if (done) return default_object_written(*self, "nodes/" + config.node);
+            if (r->code != 404)
+              default_object_failed(*self, "nodes/" + config.node, r->message());
+            else
+              default_object_written(*self, "nodes/" + config.node); // There is no Node to label yet.
+            // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
+            if (r->code != 404 && r->code != 503)
+              spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());
+            retry();
+          },
+          [this, of](caf::error& error) {
+            if (of != attempt) return;
+            default_object_failed(*self, "nodes/" + config.node, text_of(error));
+            retry();
+          });
 }
 
 void role_label_state::retry() {

@@ -1,6 +1,7 @@
 #include "actors/kubelet/csi/driver_registry.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/kubelet/standard_directory.hpp"
 #include "net/csi/client.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
@@ -29,7 +30,7 @@ task<> run_periodic(caf::local_actor& self, task<> steps, std::string subject) {
 
 /// Returns the identity of each socket by its path.
 std::map<std::string, std::string> driver_registry::list_sockets() {
-  const auto root = config_.home + "/plugins_registry";
+  const auto root = kubelet::standard_directory(config_.home).socket_directory("plugins_registry");
   auto current = net::process::settled_version(root);
   if (current && current == listed_version_) return listing_;
   listing_.clear();

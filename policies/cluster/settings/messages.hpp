@@ -19,7 +19,7 @@ struct host_report {
   component_set flags_only{}; ///< The host ran these before it supported stored settings, so they ignore seeds.
   failed_values failure{};
   bool knows_extensions = false;
-  value_map host_bound{}; ///< The host's values of the settings in `catalog::host_bound`
+  value_map host_bound{};      ///< The host's values of the settings in `catalog::host_bound`
   std::int64_t generation = 0; ///< Hosts of generation 1 only set `knows_extensions`.
 
   [[nodiscard]] bool knows(std::string_view name) const;

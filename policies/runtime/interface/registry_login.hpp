@@ -13,9 +13,9 @@
 namespace troupe::policies::oci {
 
 struct registry_login {
-  std::string place; ///< "host[:port][/path]"; parts of the host may have wildcards: "*.example.com"
+  std::string place;          ///< "host[:port][/path]"; parts of the host may have wildcards: "*.example.com"
   std::string user, password; ///< Without a user, the password is an identity token, as in containerd.
-  std::size_t source = 0; ///< for who puts several documents together
+  std::size_t source = 0;     ///< for who puts several documents together
   friend bool operator==(const registry_login&, const registry_login&) = default;
 };
 
