@@ -137,22 +137,32 @@ def custom_definition() -> dict[str, Any]:
         properties[f"{kind}Defaulted"] = {"type": kind, "default": sample(name), **details}
     spec = {"type": "object", "x-kubernetes-preserve-unknown-fields": True, "properties": properties}
     schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
+    # v2 has other defaults than the storage version, and a field that the storage version drops.
+    other = {name: {key: value for key, value in each.items() if key != "default"} for name, each in properties.items()}
+    other["stringPlain"]["default"] = "b"
+    second = {"type": "object", "properties": {"spec": {**spec, "properties": other}, "unstored": {"type": "string"}}}
     return {
         "metadata": {"name": "samples.example.com"},
         "spec": {
             "group": "example.com",
             "scope": "Cluster",
             "names": {"plural": "samples", "kind": "Sample"},
-            "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
+            "versions": [
+                {"name": "v1", "served": True, "storage": True, "schema": schema},
+                {"name": "v2", "served": True, "storage": False, "schema": {"openAPIV3Schema": second}},
+            ],
         },
     }
 
 
 def custom_fields() -> Iterator[Field]:
     base = {"apiVersion": "example.com/v1", "kind": "Sample", "metadata": {"name": "NAME"}, "spec": {"other": 1}}
+    second = {**base, "apiVersion": "example.com/v2"}
+    yield Field(second, second, ("unstored",), states_of("string", "a"))
     for kind, (name, _) in CUSTOM_TYPES.items():
         for variant in ("Plain", "Nullable", "Defaulted", "Undeclared"):
-            yield Field(base, base, ("spec", kind + variant), states_of(name, sample(name)))
+            for each in (base, second):
+                yield Field(each, each, ("spec", kind + variant), states_of(name, sample(name)))
 
 
 def request_body(method: str, field: Field, state: str, current: dict[str, Any]) -> Any:

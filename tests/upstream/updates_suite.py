@@ -22,6 +22,7 @@ from .suite import RunTest
 from .transitions import CONTENT_TYPES, Field
 
 SETS = {"default": "each field with one method, which --seed chooses"}
+DRY_RUN = "dry-run"
 SHORT_WALK = ("empty", "absent", "set", "zero", "null")
 # Controllers inside kube-apiserver write the status of these kinds at any time.
 RECONCILED_KINDS = {"APIService", "CustomResourceDefinition", "FlowSchema"}
@@ -51,13 +52,21 @@ class Target:
         path = f"{collection}/{metadata['name'].replace('NAME', name)}"
         target = f"{path}/status" if field.path[0] == "status" else path
 
-        def send(verb: str, to: str, body: Any, form: str) -> Response:
+        def send(verb: str, to: str, body: Any, form: str, dry: bool = False) -> Response:
             query = "?fieldManager=test&fieldValidation=Strict" + ("&force=true" if form == "apply" else "")
+            query += "&dryRun=All" if dry else ""
             return self.server.request(verb, to + query, json.loads(json.dumps(body).replace("NAME", name)), CONTENT_TYPES[form])
 
         created = send("PATCH", path, field.base, method) if method == "apply" else send("POST", collection, field.base, "update")
         steps, current = [("create", created)], created.body
-        for state in states if created.status == 201 else ():
+        if method == DRY_RUN and created.status == 201:
+            steps.append(("dry create", send("POST", collection, field.base, "update", dry=True)))
+            for form in CONTENT_TYPES:
+                body = transitions.request_body(form, field, "set", self.server.request("GET", path).body)
+                steps.append((f"dry {form}", send("PUT" if form == "update" else "PATCH", path, body, form, dry=True)))
+            deleted = self.server.request("DELETE", path + "?dryRun=All")
+            steps.append(("dry delete", Response(deleted.status, {"kind": deleted.body.get("kind")}, [])))
+        for state in states if created.status == 201 and method != DRY_RUN else ():
             for _ in range(5):
                 body = transitions.request_body(method, field, state, current)
                 response = send("PUT" if method == "update" else "PATCH", target, body, method)
@@ -89,9 +98,12 @@ def comparable(response: Response) -> Response:
 class UpdatesSuite(ApiserverSuite):
     @functools.cached_property
     def cases(self) -> dict[str, tuple[Field, str]]:
-        return {
+        fields = (*transitions.custom_fields(), *transitions.builtin_fields())
+        labels = (Field(each.base, each.base, ("metadata", "labels"), {"set": {"dry": "run"}}) for each in fields)
+        dry_runs = {f"{each.base['kind']} {each.base['apiVersion']}: {DRY_RUN}": (each, DRY_RUN) for each in labels}
+        return dry_runs | {
             f"{field.base['kind']} {field.base['apiVersion']} {'.'.join(map(str, field.path))}: {method}": (field, method)
-            for field in (*transitions.custom_fields(), *transitions.builtin_fields())
+            for field in fields
             if field.path[0] != "status" or field.base["kind"] not in RECONCILED_KINDS
             for method in CONTENT_TYPES
         }
@@ -104,7 +116,9 @@ class UpdatesSuite(ApiserverSuite):
 
     def in_set(self, key: str, name: str) -> bool:
         field, method = name.split(": ")
-        return field.startswith("Sample ") or method == random.Random(f"{self.options.seed} {field}").choice(list(CONTENT_TYPES))
+        if method == DRY_RUN or field.startswith("Sample "):
+            return True
+        return method == random.Random(f"{self.options.seed} {field}").choice(list(CONTENT_TYPES))
 
     def result_of(self, name: str, ours: Steps, theirs: Steps) -> Result:
         """Reports the first step that differs, because later steps start from different objects."""

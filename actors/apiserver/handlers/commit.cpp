@@ -163,6 +163,14 @@ policies::pipeline::proposed_write proposal_of(const operation& op, const write_
           .deletes = op.evicts || op.what->what == verb::remove || op.what->what == verb::remove_collection};
 }
 
+/// A dry run sends no transaction, which would find the existing object.
+task<> require_unused_name(cache_client& caches, const operation& op, const api::object_key& key) {
+  if (op.what->what != verb::create) co_return;
+  co_await caches.start(op.type->storage);
+  const auto found = co_await caches.latest(op.type->storage, key);
+  if (found) throw status_error{api::already_exists(op.type->resource, key.name)};
+}
+
 /// Throws if a host has no room for the write.
 task<> require_capacity(const memory_budget& budget, cache_client& caches, const operation& op,
                         const write_intent& intent) {
@@ -204,9 +212,8 @@ struct committer::commitment {
 
 task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, write_intent& intent) {
   if (intent.body) value_or_throw(check_object_size(proposal_of(*op, intent)));
-  if (op->dry_run) co_return 0;
   const auto& budget = *env_.config().env->memory();
-  if (intent.body && budget.restrictions()) co_await require_capacity(budget, caches_, *op, intent);
+  if (intent.body && !op->dry_run && budget.restrictions()) co_await require_capacity(budget, caches_, *op, intent);
   invariant(intent.expected_revision == (intent.before ? intent.before->revision() : 0),
             "a write is conditional on the version that it was computed from");
   commitment c{op, intent, env_.steady_now() + move_timeout};
@@ -214,6 +221,10 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
   if (intent.body) {
     const auto storable = api::check_storable(*intent.body, intent.before ? &intent.before->body() : nullptr);
     if (!storable) throw status_error{api::bad_request("the object cannot be stored: " + storable.error().message())};
+  }
+  if (op->dry_run) {
+    if (!intent.before && !op->generated_name) co_await require_unused_name(caches_, *op, intent.key);
+    co_return 0;
   }
   const auto term = query(*op->what, policies::election::term_option);
   begin_store_phase(*op, intent);
@@ -273,6 +284,15 @@ task<> committer::convert_to_storage_version(const operation& op, write_intent& 
   auto converted = co_await reader_.convert(stored, std::move(objects));
   const auto object = value_or_throw(std::move(converted)).front();
   intent.body = {object.pointer(), &object->body()};
+}
+
+task<object_handle> committer::convert_to_request_version(const operation& op, const write_intent& intent,
+                                                          std::int64_t revision) {
+  std::vector<object_handle> objects(1, api::object::make(*intent.body, revision));
+  op.enter(request_phase::conversion);
+  auto converted = co_await reader_.convert(op.type, std::move(objects));
+  auto object = value_or_throw(std::move(converted)).front();
+  co_return object;
 }
 
 /// Sets the `shard` and `side` of the next transaction. Returns an error if that shard is not available.

@@ -17,6 +17,9 @@ public:
   /// fails, their controller corrects them. Returns the new revision, or nothing if a conflict has restarted or failed
   /// the operation. A dry run writes nothing and returns 0. Throws as `run_task` expects.
   task<std::optional<std::int64_t>> commit(const operation_ptr& op, write_intent& intent);
+  /// Returns a committed custom resource as a read would. The storage version may have dropped or added fields.
+  task<object_handle> convert_to_request_version(const operation& op, const write_intent& intent,
+                                                 std::int64_t revision);
   /// Serves a new leader's request to fence earlier terms.
   task<> fence_earlier_terms(operation_ptr op);
 

@@ -302,9 +302,14 @@ task<> write_pipeline::persist(write_ptr x) {
   intent.namespace_revision = x->current ? 0 : op->namespace_revision;
   const auto revision = co_await commits_.commit(op, intent);
   if (!revision) co_return;
+  const int code = x->current ? 200 : 201;
+  if (intent.body && op->type->custom && !op->type->storage_version) {
+    auto converted = co_await commits_.convert_to_request_version(*op, intent, *revision);
+    co_return op->finish(succeeded(std::move(converted), code));
+  }
   // The reply must be the only owner of the object, so that its encoding is not cached.
   auto written = served(*op->type, api::object::make(std::move(*x->body), *revision));
-  op->finish(succeeded(std::move(written), x->current ? 200 : 201));
+  op->finish(succeeded(std::move(written), code));
 }
 
 } // namespace troupe::actors::apiserver

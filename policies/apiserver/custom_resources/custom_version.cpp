@@ -134,8 +134,11 @@ std::string storage_hash(const api::object& definition, const api::group_version
   return text::encode_base64(text::sha256(name).substr(0, 8));
 }
 
-schema::descriptor descriptor_of(const api::object_ptr& definition, const json::object& declared) {
-  auto version = std::make_shared<const custom_version>(definition, declared);
+schema::descriptor descriptor_of(const api::object_ptr& definition, const json::object& declared,
+                                 const std::shared_ptr<std::deque<custom_version>>& versions) {
+  // The versions refer to each other, so they share one lifetime.
+  std::shared_ptr<const custom_version> version(versions,
+                                                &versions->emplace_back(definition, declared, versions.get()));
   schema::descriptor out;
   out.gvk = out.storage_kind = version->kind();
   out.resource = out.storage = {out.gvk.group, std::string(accepted_name(*definition, "plural"))};
@@ -178,8 +181,9 @@ struct custom_version::compiled {
   field_types fields;
 };
 
-custom_version::custom_version(api::object_ptr definition, const json::object& declared)
-    : definition_(std::move(definition)), declared_(declared),
+custom_version::custom_version(api::object_ptr definition, const json::object& declared,
+                               const std::deque<custom_version>* siblings)
+    : definition_(std::move(definition)), declared_(declared), siblings_(siblings),
       kind_{std::string(api::string_at(definition_->spec(), {"group"})),
             std::string(api::string_at(declared, {"name"})), std::string(accepted_name(*definition_, "kind"))},
       name_(published_name(kind_)), columns_(declared) {
@@ -201,6 +205,18 @@ const custom_version::compiled& custom_version::in_use() const {
   // Two threads may both make it; the first one's stays.
   auto made = std::make_unique<const compiled>(api::object_at(declared_, {"schema", "openAPIV3Schema"}));
   return compiled_.compare_exchange_strong(there, made.get()) ? *made.release() : *there;
+}
+
+const custom_version* custom_version::sibling(std::string_view api_version) const {
+  if (!siblings_) return nullptr;
+  for (const auto& each : *siblings_)
+    if (each.kind_.version == api_version.substr(api_version.find('/') + 1)) return &each;
+  return nullptr;
+}
+
+bool custom_version::is_stored() const {
+  return api::bool_at(declared_, {"storage"}) ||
+         api::string_set(api::array_at(definition_->status(), {"storedVersions"})).contains(kind_.version);
 }
 
 const structural& custom_version::root() const { return in_use().root; }
@@ -289,8 +305,9 @@ std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition
   // Objects of a built-in type of that name lie at the same keys of the store.
   if (schema::registry::builtin().find_stored(api::parse_group_resource(definition->name()))) return out;
   if (!holds(*definition, "NamesAccepted") && !holds(*definition, "Established")) return out;
+  const auto versions = std::make_shared<std::deque<custom_version>>();
   for (const auto& declared : validation::objects_in(api::array_at(definition->spec(), {"versions"})))
-    out.push_back(descriptor_of(definition, declared));
+    out.push_back(descriptor_of(definition, declared, versions));
   return out;
 }
 

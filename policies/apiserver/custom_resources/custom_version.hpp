@@ -37,8 +37,9 @@ struct structural;
 /// meets it: most types of a cluster are never used.
 class custom_version final : public schema::custom_schema {
 public:
-  /// `declared` is one of `spec.versions` of the definition.
-  custom_version(api::object_ptr definition, const api::json::object& declared);
+  /// `declared` is one of `spec.versions` of the definition. `siblings` holds all versions, including this one.
+  custom_version(api::object_ptr definition, const api::json::object& declared,
+                 const std::deque<custom_version>* siblings = nullptr);
   ~custom_version() override;
 
   [[nodiscard]] error_or<schema::conformed> conform(api::json::object body) const override;
@@ -53,6 +54,11 @@ public:
   /// What clients of this version are told; empty unless it is deprecated.
   [[nodiscard]] std::string deprecation_warning() const;
 
+  /// Returns null if the CRD has no such version.
+  [[nodiscard]] const custom_version* sibling(std::string_view api_version) const;
+  /// Whether the store can have objects in this version.
+  [[nodiscard]] bool is_stored() const;
+
   [[nodiscard]] const api::object& definition() const noexcept { return *definition_; }
   [[nodiscard]] const structural& root() const;
   [[nodiscard]] const schema::type_info& type() const noexcept { return type_; }
@@ -65,6 +71,7 @@ private:
 
   api::object_ptr definition_;
   const api::json::object& declared_;
+  const std::deque<custom_version>* siblings_;
   api::group_version_kind kind_;
   std::string name_;
   schema::type_info type_;

@@ -21,9 +21,16 @@ bool is_in_version(const schema::descriptor& type, const json::object& body) {
   return said.substr(said.find('/') + 1) == type.gvk.version;
 }
 
+/// Kubernetes applies the schema of the version that an object is stored in, before it converts the object.
+json::object with_stored_schema(const schema::descriptor& type, json::object body) {
+  const auto* version = version_of(type).sibling(api::string_at(body, {"apiVersion"}));
+  if (!version || !version->is_stored() || is_settled(body, version->root())) return body;
+  return schema::to_wire(body, version->type());
+}
+
 /// Of metadata a webhook may change labels and annotations; all else is as it was.
 error_or<json::object> accept_converted(const schema::descriptor& to, const api::object& original,
-                                        const json::value& converted, bool apply_defaults) {
+                                        const json::value& converted) {
   if (auto said = api::string_at(converted, {"apiVersion"}); said != to.gvk.api_version())
     return failure(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
   if (auto said = api::string_at(converted, {"kind"}); said != original.kind())
@@ -45,7 +52,7 @@ error_or<json::object> accept_converted(const schema::descriptor& to, const api:
   validation::check_annotations(complaints, validation::field_path("metadata.annotations"),
                                 api::object_at(metadata, {"annotations"}));
   if (!errors.empty()) return tl::unexpected(errors.front().field + ": " + errors.front().message());
-  auto conformed = apply_defaults ? to.custom->conform(std::move(out)) : prune(std::move(out), version_of(to).root());
+  auto conformed = prune(std::move(out), version_of(to).root());
   if (!conformed) return tl::unexpected(conformed.error());
   return std::move(conformed->body);
 }
@@ -63,8 +70,12 @@ bool has_converted_managers(const schema::descriptor& type, const api::object& o
 }
 
 json::object in_version_of(const schema::descriptor& to, json::object body) {
+  if (!is_in_version(to, body)) body = with_stored_schema(to, std::move(body));
   body["apiVersion"] = to.gvk.api_version();
-  return schema::to_wire(body, *to.type);
+  if (version_of(to).is_stored()) return schema::to_wire(body, *to.type);
+  // An object with malformed embedded metadata must stay readable.
+  if (auto pruned = prune(body, version_of(to).root())) return std::move(pruned->body);
+  return body;
 }
 
 api::object_ptr in_version_of(const schema::descriptor& to, const api::object_ptr& object) {
@@ -74,9 +85,14 @@ api::object_ptr in_version_of(const schema::descriptor& to, const api::object_pt
 
 conversion_review::conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid,
                                      bool apply_defaults)
-    : to_(std::move(to)), objects_(std::move(objects)), uid_(std::move(uid)), apply_defaults_(apply_defaults) {
-  for (std::size_t i = 0; i < objects_.size(); ++i)
-    if (objects_[i] && needs_webhook(*to_, objects_[i]->body())) sent_.push_back(i);
+    : to_(std::move(to)), objects_(std::move(objects)), uid_(std::move(uid)) {
+  for (std::size_t i = 0; i < objects_.size(); ++i) {
+    auto& object = objects_[i];
+    if (!object || !needs_webhook(*to_, object->body())) continue;
+    sent_.push_back(i);
+    if (apply_defaults)
+      object = api::object::make(with_stored_schema(*to_, json::object(object->body(), json::storage_ptr())));
+  }
 }
 
 routing::destination conversion_review::destination() const {
@@ -110,7 +126,7 @@ error_or<std::vector<api::object_ptr>> conversion_review::read(std::string_view 
     return failure(fmt::format("returned {} objects, expected {}", converted ? converted->size() : 0, sent_.size()));
   auto out = objects_;
   for (std::size_t i = 0; i < sent_.size(); ++i) {
-    auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i], apply_defaults_);
+    auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i]);
     if (!body) return failure(fmt::format("returned invalid converted object at index {}", i), body.error());
     out[sent_[i]] = api::object::make(std::move(*body));
   }

@@ -13,8 +13,8 @@ namespace troupe::policies::custom_resources {
 /// Whether an object has field managers whose version differs from that of `type` by a conversion webhook.
 [[nodiscard]] bool has_converted_managers(const schema::descriptor& type, const api::object& object);
 
-/// An object as a client of `to` sees it: in that version, with its defaults, without what it does not have. Most are
-/// that as they are. What needs the webhook must have been there.
+/// Returns the object in the version of `to`, without the fields that this version lacks. Only stored versions add
+/// defaults. If the object needs the conversion webhook, call that first.
 [[nodiscard]] api::object_ptr in_version_of(const schema::descriptor& to, const api::object_ptr& object);
 /// The same for a document that is about to be stored.
 [[nodiscard]] api::json::object in_version_of(const schema::descriptor& to, api::json::object body);
@@ -40,7 +40,6 @@ private:
   std::vector<api::object_ptr> objects_;
   std::vector<std::size_t> sent_; ///< places in `objects_`
   std::string uid_;
-  bool apply_defaults_;
 };
 
 } // namespace troupe::policies::custom_resources

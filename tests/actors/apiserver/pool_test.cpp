@@ -205,6 +205,15 @@ TEST_F(pool_test, an_exception_fails_its_call_at_once_and_the_worker_is_replaced
   EXPECT_EQ(call(get(admin(), accounts, {"a", "x"})).code, 200);
 }
 
+TEST_F(pool_test, a_dry_run_cannot_create_an_existing_object) {
+  start_api();
+  const auto real = create(admin(), config_maps, object(R"({"metadata":{"namespace":"a","name":"x"}})"));
+  auto dry = *real;
+  dry.query["dryRun"] = "All";
+  ASSERT_EQ(call(real).code, 201);
+  EXPECT_EQ(call(share(std::move(dry))).code, 409);
+}
+
 TEST_F(pool_test, a_dry_run_leaves_nothing) {
   start_api();
   auto c = *create(admin(), config_maps, object(R"({"metadata":{"namespace":"a","name":"x"}})"));

@@ -8,7 +8,8 @@ schema::descriptor_ptr second_version(std::string_view strategy) {
   return std::make_shared<schema::descriptor>(
       descriptors_of(
           backups_definition(
-              "[{name: v2, schema: {openAPIV3Schema: {properties: {spec: {properties: {to: {default: tape}}}}}}}]",
+              "[{name: v2, storage: true, "
+              "schema: {openAPIV3Schema: {properties: {spec: {properties: {to: {default: tape}}}}}}}]",
               fmt::format("conversion: {{strategy: {}, webhook: {{conversionReviewVersions: [v9, v1]}}}}", strategy)))
           .at(0));
 }
@@ -20,6 +21,19 @@ TEST(version_conversion, without_a_webhook_the_version_changes_and_the_schema_ap
   const auto shown = in_version_of(*to, old);
   EXPECT_EQ(shown->body(), backup("{to: tape}", "v2"));
   EXPECT_EQ(in_version_of(*to, shown), shown);
+}
+
+TEST(version_conversion, a_read_adds_only_the_defaults_of_the_stored_version) {
+  const auto to =
+      descriptors_of(backups_definition("[{name: v1, storage: true, schema: {openAPIV3Schema: {properties: {spec: "
+                                        "{properties: {old: {default: a}}}}}}}, "
+                                        "{name: v2, schema: {openAPIV3Schema: {properties: {spec: "
+                                        "{properties: {old: {}, new: {default: b}, dropped: {}}}}}}}]",
+                                        "conversion: {strategy: None}"))
+          .at(1);
+  const auto shown = in_version_of(to, api::object::make(backup("{dropped: c}")));
+  EXPECT_EQ(shown->body(), backup("{old: a}", "v2"));
+  EXPECT_EQ(in_version_of(to, shown)->body(), shown->body());
 }
 
 TEST(version_conversion, a_webhook_gets_what_needs_it_and_may_not_change_who_that_is) {
