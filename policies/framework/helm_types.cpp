@@ -74,6 +74,8 @@ bool is_own_definition(const api::object& definition) {
   return api::string_at(definition.labels(), {managed_by_label}) == "troupe";
 }
 
-bool is_chart_field(std::string_view name) { return spec_fields(true).contains(name); }
+bool is_spec_field(const api::group_resource& type, std::string_view name) {
+  return spec_fields(type == charts_type).contains(name);
+}
 
 } // namespace troupe::policies::helm

@@ -13,6 +13,6 @@ inline const api::group_resource charts_type{"helm.cattle.io", "helmcharts"},
 [[nodiscard]] std::vector<api::json::object> definitions();
 /// Whether Troupe created this CRD. Otherwise another controller handles its objects.
 [[nodiscard]] bool is_own_definition(const api::object& definition);
-[[nodiscard]] bool is_chart_field(std::string_view name);
+[[nodiscard]] bool is_spec_field(const api::group_resource& type, std::string_view name);
 
 } // namespace troupe::policies::helm

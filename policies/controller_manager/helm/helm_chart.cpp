@@ -5,6 +5,7 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
+#include <map>
 
 namespace troupe::policies::helm {
 
@@ -113,11 +114,12 @@ struct chart_planner {
     controllers::edit_metadata(job).set_in_labels(inputs_label, inputs_hash());
     api::set_at(job, {"spec", "backoffLimit"}, api::int_at(chart->spec(), {"backOffLimit"}, 1000));
     api::set_at(job, {"spec", "podReplacementPolicy"}, "Failed");
+    api::ensure_object(job, {"spec", "template", "metadata", "labels"})[chart_label] = key.name;
     api::set_at(job, {"spec", "template", "spec"}, pod.spec);
     write(controllers::create(jobs_type, std::move(job)));
     for (const auto& object : {chart, config})
       for (const auto& field : object ? object->spec() : no_config)
-        if (const std::string name = field.key(); !is_chart_field(name))
+        if (const std::string name = field.key(); !is_spec_field(object == chart ? charts_type : configs_type, name))
           out.events.push_back({object, true, "UnknownField", fmt::format("spec.{} is ignored", name)});
   }
 
@@ -200,6 +202,10 @@ struct chart_planner {
       revoke_access();
       return set_status("Invalid", "Set spec.chart or spec.chartContent");
     }
+    if (!chart->deleting() && api::string_at(chart->spec(), {"helmVersion"}) == "v2") {
+      revoke_access();
+      return set_status("Invalid", "Helm 2 is not supported; remove spec.helmVersion");
+    }
     set_status("Pending");
     start_job();
   }
@@ -242,7 +248,7 @@ constexpr std::string_view default_image = "rancher/klipper-helm:v0.9.8-build202
 constexpr std::string_view helm_script = R"sh(set -eu
 cd /tmp
 helm=$(command -v helm || command -v helm_v3) || { echo "The image has no helm command"; exit 1; }
-if [ "$0" = delete ]; then "$helm" uninstall "$NAME" --ignore-not-found "$@"; exit; fi
+if [ "$0" = delete ]; then "$helm" uninstall "$NAME" --ignore-not-found --wait "$@"; exit; fi
 case $CHART in *%{KUBERNETES_API}%*) echo "The API server serves no charts; use spec.chartContent"; exit 1; esac
 has_status() { "$helm" status "$NAME" 2>/dev/null | grep -Eq "^STATUS: ($1)"; }
 if [ "$FAILURE_POLICY" = abort ] && has_status 'failed|pending'; then
@@ -253,13 +259,16 @@ if has_status pending; then "$helm" rollback "$NAME"; fi
 for file in /chart/ca.pem /ca/*; do if [ -f "$file" ]; then cat "$file"; echo; fi; done >ca.pem
 ca=; if [ -s ca.pem ]; then ca=--ca-file=/tmp/ca.pem; fi
 if [ -f /chart/registry.json ]; then cat /chart/registry.json >"$HELM_REGISTRY_CONFIG"; fi
-with_login() { "$helm" "$@" $ca --username "$(cat /chart/username)" --password-stdin </chart/password; }
-if [ -n "$REPO" ] && [ -f /chart/username ]; then
+with_login() { "$helm" "$@" $ca --username "$(cat /auth/username)" --password-stdin </auth/password; }
+if [ -n "$REPO" ] && [ -f /auth/username ]; then
   with_login repo add --force-update source "$REPO" $INSECURE $PASS_CREDENTIALS
+elif [ -n "$REPO" ] && [ -f /auth/tls.crt ]; then
+  "$helm" repo add --force-update source "$REPO" $INSECURE $PASS_CREDENTIALS $ca \
+    --cert-file /auth/tls.crt --key-file /auth/tls.key
 elif [ -n "$REPO" ]; then
   "$helm" repo add --force-update source "$REPO" $INSECURE $ca
-elif [ -f /chart/username ]; then
-  set -- "$@" --username "$(cat /chart/username)" --password "$(cat /chart/password)"
+elif [ -f /auth/username ]; then
+  set -- "$@" --username "$(cat /auth/username)" --password "$(cat /auth/password)"
 fi
 for file in /chart/values-*; do if [ -f "$file" ]; then set -- "$@" --values "$file"; fi; done
 "$helm" upgrade --install --reset-values $ca $INSECURE $PASS_CREDENTIALS "$@" -- "$NAME" "$CHART"
@@ -319,9 +328,21 @@ void add_chart_source(pod_builder& pod, view spec) {
   if (spec["repoCA"] != "") pod.files["ca.pem"] = text::encode_base64(spec["repoCA"].text());
   if (spec["repoCAConfigMap.name"] != "")
     pod.add_volume("ca", "configMap", spec["repoCAConfigMap"].value().as_object());
-  for (const auto* key : {"username", "password"})
-    pod.add_secret_file(spec["authSecret"], key, key);
+  if (spec["authSecret.name"] != "")
+    pod.add_volume("auth", "secret", json::object{{"secretName", spec["authSecret.name"].text()}});
   pod.add_secret_file(spec["dockerRegistrySecret"], ".dockerconfigjson", "registry.json");
+}
+
+/// Helm splits a value at each comma that is not escaped yet.
+std::string escape_commas(std::string_view value) {
+  std::string out;
+  bool escaped = false;
+  for (const char c : value) {
+    if (c == ',' && !escaped) out += '\\';
+    out += c;
+    escaped = c == '\\' && !escaped;
+  }
+  return out;
 }
 
 void add_install_flags(pod_builder& pod, view spec) {
@@ -329,13 +350,19 @@ void add_install_flags(pod_builder& pod, view spec) {
   if (spec["createNamespace"].truth()) pod.add_argument("--create-namespace");
   if (spec["takeOwnership"].truth()) pod.add_argument("--take-ownership");
   if (spec["plainHTTP"].truth()) pod.add_argument("--plain-http");
-  for (const auto& [key, value] : spec["set"].members()) {
+  std::map<std::string, view> sorted; // Keys can overlap, and k3s passes them in this order.
+  for (const auto& [key, value] : spec["set"].members())
+    sorted.emplace(key, value);
+  for (const auto& [key, value] : sorted) {
     if (!value.value().is_string()) {
-      pod.add_argument(fmt::format("--set-json={}={}", key, json::serialize(value.value())));
+      // --set-json turns every number into a float, so it is only for the types that k3s rejects.
+      const bool needs_json = value.value().is_structured() || value.value().is_double();
+      pod.add_argument(
+          fmt::format("{}={}={}", needs_json ? "--set-json" : "--set", key, json::serialize(value.value())));
       continue;
     }
     const bool typed = kubectl::contains({"true", "false", "null"}, text::lower(value.text()));
-    const auto escaped = text::replace_all(text::replace_all(value.text(), "\\,", ","), ",", "\\,");
+    const auto escaped = escape_commas(value.text());
     pod.add_argument(fmt::format("{}={}={}", typed ? "--set" : "--set-string", key, escaped));
   }
 }
@@ -387,6 +414,7 @@ helm_pod pod_for(const api::object& chart, const json::object& config, const std
   if (spec["podSecurityContext"]) out["securityContext"] = spec["podSecurityContext"].value();
   if (spec["securityContext"]) container["securityContext"] = spec["securityContext"].value();
   container["image"] = spec["jobImage"].text(default_image);
+  container["imagePullPolicy"] = "IfNotPresent";
   container["command"] = pod.command;
   container["env"] = pod.variables;
   container["volumeMounts"] = pod.mounts;

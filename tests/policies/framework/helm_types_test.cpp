@@ -8,8 +8,9 @@ TEST(HelmTypes, OnlyLabeledDefinitionsAreOurs) {
   EXPECT_TRUE(is_own_definition(*api::object::make(definition)));
   api::erase_at(definition, {"metadata", "labels"});
   EXPECT_FALSE(is_own_definition(*api::object::make(definition)));
-  EXPECT_TRUE(is_chart_field("valuesContent"));
-  EXPECT_FALSE(is_chart_field("valueContent"));
+  EXPECT_TRUE(is_spec_field(charts_type, "set"));
+  EXPECT_FALSE(is_spec_field(configs_type, "set"));
+  EXPECT_FALSE(is_spec_field(charts_type, "valueContent"));
 }
 
 } // namespace troupe::policies::helm
