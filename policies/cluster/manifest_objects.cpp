@@ -5,10 +5,15 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <set>
 
 namespace troupe::policies::cluster {
 
 namespace {
+
+constexpr std::string_view skip_suffix = ".skip";
+
+std::string manifest_base_name(const manifest_file& file) { return file.name.substr(file.name.rfind('/') + 1); }
 
 error_or<std::vector<api::json::value>> parse_manifest(const std::string& content) try {
   return kubectl::read_manifests(content);
@@ -32,6 +37,7 @@ std::string manifest_identity(const api::json::object& object) {
 } // namespace
 
 bool is_manifest_name(std::string_view name) {
+  if (name.ends_with(skip_suffix)) name.remove_suffix(skip_suffix.size());
   const auto lower = text::lower(name);
   return !name.starts_with('.') && (lower.ends_with(".yaml") || lower.ends_with(".yml") || lower.ends_with(".json"));
 }
@@ -49,7 +55,16 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
     drop_server_fields(object);
     out.objects.push_back({file, std::move(title), std::move(object)});
   };
+  // As in k3s, a marker applies to the files of that name in every directory.
+  std::set<std::string> names;
+  for (const auto& file : files)
+    names.insert(manifest_base_name(file));
   for (const auto& file : files) {
+    if (file.name.ends_with(skip_suffix)) continue;
+    if (const auto marker = manifest_base_name(file).append(skip_suffix); names.contains(marker)) {
+      out.skipped.push_back({file.name, marker + " exists"});
+      continue;
+    }
     auto documents = file.content.and_then(parse_manifest);
     if (!documents) {
       out.errors.push_back({file.name, documents.error().message()});

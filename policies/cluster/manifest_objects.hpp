@@ -27,9 +27,10 @@ struct manifest_error {
 struct manifest_set {
   std::vector<manifest_object> objects;
   std::vector<manifest_error> errors;
+  std::vector<manifest_error> skipped{}; ///< Files that are deliberately not applied
 };
 
-/// Whether a file with this name is a manifest. Hidden files, which editors create, are not.
+/// Whether a file with this name is a manifest or its `.skip` marker. Hidden files, which editors create, are not.
 [[nodiscard]] bool is_manifest_name(std::string_view name);
 
 /// Returns Namespaces and CRDs first, and otherwise keeps the order. A file that cannot be parsed contributes no

@@ -71,8 +71,12 @@ public:
 
   [[nodiscard]] std::string version() const override {
     std::error_code error;
+    listing found;
+    scan(root_, found, error);
     std::string out;
-    for (const auto& path : paths(error)) {
+    for (const auto& entry : found.skipped)
+      out += entry.file + "\n";
+    for (const auto& path : found.files) {
       struct stat status{};
       ::stat(path.c_str(), &status);
       out +=
@@ -98,15 +102,49 @@ public:
     return !paths(error).empty();
   }
 
+  [[nodiscard]] std::vector<policies::cluster::manifest_error> skipped() const override {
+    std::error_code error; // `read` reports it.
+    listing found;
+    scan(root_, found, error);
+    return std::move(found.skipped);
+  }
+
 private:
-  std::set<fs::path> paths(std::error_code& error) const {
-    std::set<fs::path> out;
-    for (fs::recursive_directory_iterator it(root_, error), end; !error && it != end; it.increment(error)) {
+  struct listing {
+    std::set<fs::path> files;
+    std::vector<policies::cluster::manifest_error> skipped;
+  };
+
+  /// As in k3s, a path may cross one link to a directory. This rules out endless cycles.
+  void scan(const fs::path& directory, listing& out, std::error_code& error) const {
+    for (fs::recursive_directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
       const auto name = it->path().filename().string();
-      if (name.starts_with('.')) it.disable_recursion_pending();
-      if (policies::cluster::is_manifest_name(name)) out.insert(it->path());
+      const auto skip = [&](const char* reason) {
+        out.skipped.push_back({it->path().lexically_relative(root_).string(), reason});
+      };
+      std::error_code unreadable; // Such an entry is treated as a file.
+      if (name.starts_with('.')) {
+        it.disable_recursion_pending();
+        skip("the name starts with a dot");
+      } else if (it->is_directory(unreadable)) {
+        if (!it->is_symlink(unreadable)) continue;
+        if (directory == root_)
+          scan(it->path(), out, error);
+        else
+          skip("a link to a directory is not followed inside a linked directory");
+        if (error) return;
+      } else if (policies::cluster::is_manifest_name(name)) {
+        out.files.insert(it->path());
+      } else {
+        skip("the name does not end in .yaml, .yml or .json");
+      }
     }
-    return out;
+  }
+
+  std::set<fs::path> paths(std::error_code& error) const {
+    listing found;
+    scan(root_, found, error);
+    return std::move(found.files);
   }
 
   fs::path root_;
@@ -158,6 +196,7 @@ struct applier_state {
   void report_files();
   [[nodiscard]] api::json::object describe() const {
     return {{"objects", manifests.objects.size()},
+            {"skipped", listed(manifests.skipped, [](const auto& entry) { return entry.text(); })},
             {"errors", listed(errors, [](const auto& error) { return error.text(); })}};
   }
 
@@ -207,6 +246,10 @@ task<> applier_state::poll() {
   if (auto current = config.source->version(); current != version) {
     version = std::move(current);
     manifests = policies::cluster::collect_manifests(config.source->read());
+    for (auto& entry : config.source->skipped())
+      manifests.skipped.push_back(std::move(entry));
+    for (const auto& entry : manifests.skipped)
+      spdlog::warn("manifests: skipped file={} reason={}", entry.file, entry.cause);
     spdlog::info("manifests: loaded objects={}", manifests.objects.size());
     failed_passes = 0;
     due = {};

@@ -16,6 +16,8 @@ public:
   [[nodiscard]] virtual std::string version() const = 0;
   /// Returns the files in the order of their names.
   [[nodiscard]] virtual std::vector<policies::cluster::manifest_file> read() const = 0;
+  /// The entries that `read` leaves out, with the reasons.
+  [[nodiscard]] virtual std::vector<policies::cluster::manifest_error> skipped() const { return {}; }
 };
 
 /// The manifests in a directory and its subdirectories.

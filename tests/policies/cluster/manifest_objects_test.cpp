@@ -35,6 +35,13 @@ TEST(manifest_objects, a_bad_file_does_not_block_the_others) {
                                  StartsWith("d.yaml: each object needs"), "e.yaml: unreadable"));
 }
 
+TEST(manifest_objects, a_marker_skips_a_file) {
+  const auto set = collect_manifests({{"a.yaml.skip", "["}, {"sub/a.yaml", "["}});
+  EXPECT_THAT(set.errors, testing::IsEmpty());
+  ASSERT_EQ(set.skipped.size(), 1U);
+  EXPECT_EQ(set.skipped[0].text(), "sub/a.yaml: a.yaml.skip exists");
+}
+
 TEST(manifest_objects, ignores_the_files_of_editors) {
   EXPECT_TRUE(is_manifest_name("App.YML"));
   for (const auto* name : {".app.yaml", "app.yaml~", "app.yaml.swp", "README.md"})

@@ -1,9 +1,24 @@
+#include "actors/cluster/manifests/applier.hpp"
 #include "actors/cluster/manifests/transfer.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::cluster {
 namespace {
+
+TEST(manifest_export, follows_one_link_and_lists_skipped_entries) {
+  const storage::engine::test::scratch scratch;
+  const std::filesystem::path root(scratch.path());
+  const auto path = (root / "manifests").string();
+  const manifest_contents own{{"a.yaml.skip", ""}, {"README", ""}}, linked{{"b.yaml", "1"}};
+  ASSERT_TRUE(import_manifests(path, own).has_value());
+  ASSERT_TRUE(import_manifests((root / "other").string(), linked).has_value());
+  std::filesystem::create_directory_symlink("../other", root / "manifests/link");
+  std::filesystem::create_directory_symlink(".", root / "other/cycle");
+  const manifest_contents expected{{"a.yaml.skip", ""}, {"link/b.yaml", "1"}};
+  EXPECT_EQ(export_manifests(path).value(), expected);
+  EXPECT_EQ(manifest_directory(path)->skipped().size(), 2U);
+}
 
 TEST(manifest_import, adds_files_but_replaces_none) {
   const storage::engine::test::scratch scratch;
