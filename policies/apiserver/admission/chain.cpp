@@ -73,6 +73,7 @@ std::span<const plugin> chain() {
       {"PersistentVolumeClaimResize", {}, {}, check_claim_growth, {storage_classes}},
       {"DRAAdminAccess", {}, {}, check_device_access, {namespaces}},
       {"DRAExtendedResource", {}, {}, {}, {}, find_device_quota_inputs},
+      {"CoreDNSWarnings", find_dns_service, {}, check_coredns_config},
   };
   return all;
 }

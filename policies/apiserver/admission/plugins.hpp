@@ -28,6 +28,7 @@ void find_token_takers(const request& req, const lookup& view, references& out);
 void find_device_quota_inputs(const request& req, const lookup& view, references& out);
 void find_node(const request& req, references& out);
 void find_resized_node(const request& req, references& out);
+void find_dns_service(const request& req, references& out);
 void find_priority_class(const request& req, references& out);
 void find_runtime_class(const request& req, references& out);
 
@@ -58,6 +59,8 @@ void protect_storage(request& req);
 [[nodiscard]] outcome check_claim_growth(const request& req, const lookup& view);
 /// Claims get devices that others use only in namespaces that are labelled for it.
 [[nodiscard]] outcome check_device_access(const request& req, const lookup& view);
+/// Warns about the parts of CoreDNS's ConfigMaps that the built-in DNS server ignores. It never rejects a write.
+[[nodiscard]] outcome check_coredns_config(const request& req, const lookup& view);
 
 /// 403 in the words of admission: the name is that of the URL, of the object, or its generateName.
 [[nodiscard]] api::failure refuse(const request& req, std::string_view why);

@@ -1,4 +1,3 @@
-#include "policies/api/services/corefile.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/fields/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
@@ -30,14 +29,6 @@ void check_config_map_update(report& out, const json::object& body, const json::
   check_frozen(out, body, old, {"data", "binaryData"});
 }
 
-void warn_config_map(texts& out, const change& c) {
-  const corev1::config_map_field config(c.body);
-  if (!services::is_coredns_config_map(*config.metadata().ns(), *config.metadata().name())) return;
-  if (const auto* data = config.data().if_object())
-    for (const auto& warning : services::parse_corefile(*data).warnings)
-      out.push_back(warning);
-}
-
 constexpr column config_map_columns[] = {
     name_column,
     {"Data", "string", "", 0, "Number of entries.",
@@ -49,7 +40,6 @@ constexpr column config_map_columns[] = {
 
 kind config_map_kind() {
   return {.valid = {.always = check_config_map, .update = check_config_map_update},
-          .warn = warn_config_map,
           .columns = table_columns<config_map_columns>};
 }
 
