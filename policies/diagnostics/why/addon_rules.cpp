@@ -43,14 +43,6 @@ bool is_pending_with_event(const evidence& pod, std::string_view message) {
          });
 }
 
-bool is_down_after_error(corev1::pod pod, std::string_view container) {
-  const auto matches = [&](corev1::container_status each) {
-    return each.name() == container && !each.ready() &&
-           (each.state().terminated().reason() == "Error" || each.last_state().terminated().reason() == "Error");
-  };
-  return pod.status().container_statuses().find_if(matches) || pod.status().init_container_statuses().find_if(matches);
-}
-
 } // namespace
 
 void check_runtime_socket(findings& out) {
@@ -60,8 +52,7 @@ void check_runtime_socket(findings& out) {
     const auto path = mounted_runtime_socket(pod, container);
     if (path.empty()) continue;
     // Spegel also mounts containerd's content directory, and that volume can fail first.
-    const bool fails = is_down_after_error(pod, container.name()) ||
-                       is_pending_with_event(out.subject, fmt::format("{} is not", path)) ||
+    const bool fails = is_pending_with_event(out.subject, fmt::format("{} is not", path)) ||
                        is_pending_with_event(out.subject, "/io.containerd.");
     out.add_detailed(codes::needs_containerd, fails ? "" : harmless,
                      fmt::format("container {} mounts {} to reach the container runtime, but {}", container.name(),
@@ -78,14 +69,16 @@ void check_runtime_socket(findings& out) {
 
 optional_log_cause explain_by_node_layout(const log_context& at) {
   if (has_phrase(at.error.line, "failed to get arg root-dir|failed to get kubelet root dir"))
-    return log_cause{codes::no_kubelet_process,
-                     "Longhorn looks for a process named kubelet or k3s, and Troupe has neither",
-                     "Set csi.kubeletRootDir=/var/lib/kubelet in Longhorn's Helm values."};
-  // Chaos Mesh rejects container IDs that have the prefix of another runtime.
-  if (is_on_embedded_runtime(at.subject) &&
-      (has_phrase(at.error.line, runtime_socket_names) || has_phrase(at.error.line, ":// but got troupe:")))
     return log_cause{
-        codes::needs_containerd, no_runtime_socket, {}, mounted_runtime_socket(at.pod, at.container).empty()};
+        codes::no_kubelet_process, "Longhorn looks for a process named kubelet or k3s, and Troupe has neither",
+        "Set csi.kubeletRootDir=/var/lib/kubelet in Longhorn's Helm values. Without Helm, set the variable "
+        "KUBELET_ROOT_DIR to that path in the Deployment longhorn-driver-deployer."};
+  if (!is_on_embedded_runtime(at.subject)) return std::nullopt;
+  const bool has_mount = !mounted_runtime_socket(at.pod, at.container).empty();
+  // Chaos Mesh rejects container IDs that have the prefix of another runtime.
+  if (has_phrase(at.error.line, runtime_socket_names) || has_phrase(at.error.line, ":// but got troupe:") ||
+      (has_mount && has_phrase(at.error.line, "containerd|cri-o|cri.sock|docker.sock|container runtime")))
+    return log_cause{codes::needs_containerd, no_runtime_socket, {}, !has_mount};
   return std::nullopt;
 }
 

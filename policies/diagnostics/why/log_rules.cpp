@@ -105,7 +105,7 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
         cause->code == codes::custom_resolver && std::ranges::count(reasons, codes::lookup_failed, &reason::code) > 0;
     const bool is_weak = is_blocked || has_lookup_record || cause->code == codes::repeated_errors;
     if (has_crashed && (is_weak || std::ranges::count(reasons, cause->code, &reason::code) > 0) &&
-        cause->code != codes::trailing_newline)
+        cause->code != codes::trailing_newline && cause->code != codes::needs_containerd)
       return;
     return report(error, *cause,
                   is_weak       ? details::logged_symptom

@@ -30,7 +30,10 @@ struct addon_rules : logging_pod {
     {"name": "app", "state": {"terminated": {"exitCode": 1, "reason": "Error"}}}]})";
 };
 
-TEST_F(addon_rules, a_crash_is_explained_by_the_mount_or_the_log) {
+TEST_F(addon_rules, a_crash_needs_a_log_line_about_the_runtime) {
+  output = "fatal: the license has expired";
+  EXPECT_EQ(cause_with_mount("/run/containerd/containerd.sock", crashed), "Error");
+  output = "fatal: cannot create the containerd client";
   for (const auto* path : {"/run/containerd/containerd.sock", "/var/run/containerd/", "/run/k3s/containerd"})
     EXPECT_EQ(cause_with_mount(path, crashed), "NeedsContainerd") << path;
   EXPECT_EQ(cause_with_mount("/var/run/docker.sock", crashed), "Error");
