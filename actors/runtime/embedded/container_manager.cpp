@@ -87,6 +87,8 @@ error_or<std::vector<oci::device_node>> devices_at(const oci::device& given) {
     const auto name = it->path().filename();
     // The container has its own instances of these.
     if (name == "pts" || name == "shm" || name == "mqueue" || name == "console" || name == "ptmx") continue;
+    // LXC and udev keep whole file systems and databases here.
+    if (name == ".lxc" || name == ".lxd-mounts" || name == ".udev") continue;
     if (std::error_code removed; it->is_symlink(removed)) continue;
     // Other files, unplugged devices and directories that a user namespace cannot read are not errors.
     if (const auto below = devices_at({it->path().string(), (target / name).string(), given.permissions}))
