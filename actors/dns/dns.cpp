@@ -147,7 +147,8 @@ void dns_state::rebuild() {
   if (!is_synced()) return;
   const auto span = causes.begin("build records");
   const bool first = !index;
-  index = policies::services::make_dns_index(config.domain, services, slices, namespaces, served_host_names(*this));
+  index = policies::services::make_dns_index(config.domain, services, slices, namespaces, served_host_names(*this),
+                                             index.get());
   if (server.publish) server.publish(index);
   health::reporter(*self).set(health::dns_settings_ignored, "coredns", text::join(index->coredns.warnings, "; "));
   causes.finish("DNS records updated", tracing::category::handler);

@@ -55,8 +55,18 @@ namespace {
 using policies::services::dns_record;
 using policies::services::dns_type;
 
+std::vector<std::uint8_t> soa_data_of(std::string_view fields) {
+  auto out = wire::name_data(text::take_until(fields, ' '));
+  for (const auto octet : wire::name_data(text::take_until(fields, ' ')))
+    out.push_back(octet);
+  for (const auto number : text::split(fields, ' '))
+    for (const unsigned shift : {24U, 16U, 8U, 0U})
+      out.push_back(static_cast<std::uint8_t>(text::leading_number<std::uint32_t>(number) >> shift));
+  return out;
+}
+
 wire::record to_record(const dns_record& r) {
-  wire::record out{r.name, static_cast<wire::type>(r.type), 1, ttl, {}};
+  wire::record out{r.name, static_cast<wire::type>(r.type), 1, r.ttl, {}};
   switch (r.type) {
   case dns_type::a:
   case dns_type::aaaa:
@@ -64,6 +74,9 @@ wire::record to_record(const dns_record& r) {
     break;
   case dns_type::srv:
     out.data = wire::srv_data(0, r.weight, r.port, r.target);
+    break;
+  case dns_type::soa:
+    out.data = soa_data_of(r.target);
     break;
   case dns_type::txt:
     out.data = wire::txt_data(r.target);

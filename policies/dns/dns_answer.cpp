@@ -48,7 +48,8 @@ void add_endpoints(std::vector<dns_endpoint>& out, discoveryv1::endpoint_slice s
   }
 }
 
-void add_dns_settings(dns_index& index, const api::object& service) {
+void add_dns_settings(dns_index& index, const api::object_ptr& source, const dns_index* previous) {
+  const auto& service = *source;
   const auto data_of = [&](std::string_view annotation) {
     boost::system::error_code error;
     auto data = api::json::parse(api::string_at(service.annotations(), {annotation}), error);
@@ -57,7 +58,13 @@ void add_dns_settings(dns_index& index, const api::object& service) {
   const auto address = corev1::service(service).spec().cluster_ip();
   // The controller publishes these settings only if they are valid.
   index.custom = parse_custom_dns(data_of(custom_dns_annotation), index.domain, address).value_or(custom_dns{});
-  index.coredns = parse_corefile(data_of(corefile_annotation), index.domain, address);
+  // A Service with a selector belongs to another DNS server, and its annotation is no longer updated.
+  if (!corev1::service(service).spec().selector().empty()) return;
+  index.settings_source = source;
+  if (previous != nullptr && previous->settings_source == source)
+    index.coredns = previous->coredns;
+  else
+    index.coredns = parse_corefile(data_of(corefile_annotation), index.domain, address);
 }
 
 } // namespace
@@ -93,7 +100,7 @@ node_hosts node_hosts_of(const api::object_table& nodes) {
 
 std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const api::object_table& services,
                                                 const api::object_table& slices, const api::object_table& namespaces,
-                                                const node_hosts& nodes) {
+                                                const node_hosts& nodes, const dns_index* previous) {
   auto out = std::make_shared<dns_index>();
   out->domain = text::lower(domain);
   std::map<api::object_key, std::vector<api::object_ptr>> by_service;
@@ -113,7 +120,7 @@ std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const a
   }
   for (auto& ns : namespaces)
     out->namespaces.insert(text::lower(ns->name()));
-  if (const auto own = services.find({"kube-system", "kube-dns"})) add_dns_settings(*out, *own);
+  if (const auto own = services.find({"kube-system", "kube-dns"})) add_dns_settings(*out, own, previous);
   for (const auto& [name, addresses] : nodes)
     if (out->custom.hosts.try_emplace(name, addresses).second)
       for (const auto& address : addresses)
@@ -337,14 +344,20 @@ std::string rewritten_name(const dns_server_block& block, std::string name) {
 
 dns_answer answer_without_records(dns_outcome outcome) { return {outcome, {}, {}, {}}; }
 
+dns_answer with_ttl(dns_answer answer, std::uint32_t ttl) {
+  for (auto& record : answer.answers)
+    record.ttl = ttl;
+  return answer;
+}
+
 dns_answer answer_values(const std::string& name, std::uint16_t type, const std::vector<dns_value>& values,
                          const std::optional<cel::pattern>& regex = {}) {
   auto out = answer_without_records(dns_outcome::found);
   for (const auto& value : values) {
     if (!asks(type, value.type) && value.type != dns_type::cname) continue;
     const auto content = with_groups(value.content, regex, name + ".");
-    if (!is_dns_value(value.type, content)) return answer_without_records(dns_outcome::failed);
-    out.answers.push_back({name, value.type, parse_address(content).value_or(ip_address()), 0, 0, content});
+    if (regex && !is_dns_value(value.type, content)) return answer_without_records(dns_outcome::failed);
+    out.answers.push_back({name, value.type, parse_address(content).value_or(ip_address()), 0, 0, content, value.ttl});
     if (!asks(type, value.type)) out.follow = content;
   }
   return out;
@@ -353,7 +366,8 @@ dns_answer answer_values(const std::string& name, std::uint16_t type, const std:
 /// A wildcard applies only directly below the closest name that exists (RFC 4592).
 dns_answer answer_from_zone(const dns_zone& zone, const std::string& name, std::uint16_t type) {
   const auto* closest = closest_domain(zone, name);
-  const auto found = zone.find(closest && closest->first != name ? fmt::format("*.{}", closest->first) : name);
+  const auto owner = closest && closest->first != name ? fmt::format("*.{}", closest->first) : name;
+  const auto found = zone.find(text::trim(owner, "."));
   return found == zone.end() ? answer_without_records(dns_outcome::no_name) : answer_values(name, type, found->second);
 }
 
@@ -361,23 +375,24 @@ dns_answer answer_from_zone(const dns_zone& zone, const std::string& name, std::
 dns_answer answer_from_block(const dns_index& index, const dns_server_block& block, const std::string& name,
                              std::uint16_t type) {
   const auto has_name = [&](const std::string& zone) { return is_in_domain(name, zone); };
-  bool closed = std::ranges::any_of(block.closed_zones, has_name) && !asks(type, dns_type::ptr);
+  bool closed = std::ranges::any_of(block.hosts_zones, has_name) &&
+                std::ranges::none_of(block.hosts_fallthrough_zones, has_name) && !asks(type, dns_type::ptr);
   for (const auto& rule : block.templates) {
     if ((rule.type != dns_type::any && !asks(type, rule.type)) || std::ranges::none_of(rule.zones, has_name)) continue;
-    closed = closed || !rule.fallthrough;
+    closed = closed || std::ranges::none_of(rule.fallthrough_zones, has_name);
     if (rule.regex && !rule.regex->matches(name + ".")) continue;
     return rule.outcome == dns_outcome::found ? answer_values(name, type, rule.answers, rule.regex)
                                               : answer_without_records(rule.outcome);
   }
   if (const auto* addresses = block.custom.addresses_of(name); addresses && !index.custom.hosts.contains(name)) {
     asking q{index, name, type};
-    return answer_custom_host(q, addresses);
+    return with_ttl(answer_custom_host(q, addresses), block.hosts_ttl);
   }
   auto out = answer_builtin(index, name, type);
   if (out.outcome != dns_outcome::outside) return out;
   if (const auto address = name.ends_with(".arpa") ? reverse_address(name) : std::nullopt;
       address && block.custom.host_names.contains(*address))
-    return answer_reverse(block.custom.host_names, name, *address, type);
+    return with_ttl(answer_reverse(block.custom.host_names, name, *address, type), block.hosts_ttl);
   if (const auto* zone = closest_domain(block.zones, name)) return answer_from_zone(zone->second, name, type);
   if (closed) out.outcome = dns_outcome::failed;
   return out;
@@ -393,8 +408,10 @@ dns_answer answer_with_corefile(const dns_index& index, std::string_view asked, 
   auto out = answer_from_block(index, block, name, type);
   if (out.outcome == dns_outcome::outside && !zone.empty() && !block.forwards) out.outcome = dns_outcome::failed;
   if (out.outcome == dns_outcome::outside && name != original) out.rewritten = name;
-  for (auto& record : out.answers)
+  for (auto& record : out.answers) {
     record.name = asked;
+    record.ttl = std::min(record.ttl, block.ttl_max);
+  }
   return out;
 }
 

@@ -42,6 +42,7 @@ struct dns_index {
   std::map<ip_address, std::string> names;       ///< of addresses of services and headless endpoints
   custom_dns custom;
   corefile coredns;
+  api::object_ptr settings_source; ///< The Service that `coredns` was parsed from
 };
 
 /// The service as the DNS sees it: headless endpoints are those that are ready, or all that are published.
@@ -54,19 +55,21 @@ using node_hosts = std::map<std::string, std::vector<any_ip>>;
 [[nodiscard]] node_hosts node_hosts_of(const api::object_table& nodes);
 
 /// All names of the cluster. A namespace without services exists all the same: pod names in it are answered.
+/// `previous` must have the same domain. It saves compiling an unchanged Corefile again.
 [[nodiscard]] std::shared_ptr<const dns_index>
 make_dns_index(std::string_view domain, const api::object_table& services, const api::object_table& slices,
-               const api::object_table& namespaces, const node_hosts& nodes = {});
+               const api::object_table& namespaces, const node_hosts& nodes = {}, const dns_index* previous = nullptr);
 
 // What names of a cluster mean: the Kubernetes DNS specification, version 1.1.0.
 
-/// `target` is a name for CNAME, PTR and SRV, text for TXT; without a last dot.
+/// `target` is a name for CNAME, NS, PTR and SRV, text for TXT, and seven words for SOA. Names have no final dot.
 struct dns_record {
   std::string name;
   dns_type type = dns_type::a;
   ip_address address; ///< Of an A or AAAA record
   std::uint16_t port = 0, weight = 0;
   std::string target;
+  std::uint32_t ttl = cluster_dns_ttl;
 };
 
 struct dns_answer {

@@ -1,5 +1,6 @@
 #include "policies/api/services/corefile.hpp"
 #include "policies/text/strings.hpp"
+#include <iterator>
 #include <set>
 #include <span>
 #include <utility>
@@ -99,6 +100,29 @@ error_or<corefile_words> zone_names(std::span<const std::string> written, const 
   return out;
 }
 
+/// Without arguments, `fallthrough` applies to the root zone.
+error_or<corefile_words> fallthrough_zones_of(const corefile_directive& plugin) {
+  for (const auto& option : plugin.body)
+    if (option.words[0] == "fallthrough") return zone_names(option.from(1), "");
+  return corefile_words();
+}
+
+/// Accepts seconds, or the units of zone files as in "1h30m".
+error_or<> read_dns_seconds(std::string_view written, std::uint32_t& out) {
+  constexpr std::uint64_t factors[] = {1, 60, 3600, 86400, 604800};
+  std::uint64_t total = 0;
+  for (auto rest = written; !rest.empty();) {
+    const auto number = text::parse_integer<std::uint32_t>(text::take_while(rest, text::is_digit));
+    const auto suffix = text::take_while(rest, text::is_letter);
+    const auto unit = keyword_index(suffix.empty() ? "s" : suffix, "s m h d w");
+    if (!number || !unit) return bad_word(written, "is not a number of seconds");
+    total += *number * factors[*unit];
+    if (total > UINT32_MAX) return bad_word(written, "is too large");
+  }
+  out = static_cast<std::uint32_t>(total);
+  return {};
+}
+
 std::string absolute_dns_name(std::string_view name, const std::string& origin) {
   if (name == "@") return origin;
   return text::lower(text::trim(name, ".")) + (name.ends_with('.') || origin.empty() ? "" : "." + origin);
@@ -112,23 +136,39 @@ error_or<dns_type> dns_type_named(std::string_view name) {
   return types[*index];
 }
 
-/// Skips the owner, the TTL and the class of a record.
-std::span<const std::string> type_and_data(const corefile_words& record) {
+/// Skips the owner and the class of a record. Sets `ttl` if the record has one.
+std::span<const std::string> type_and_data(const corefile_words& record, std::uint32_t& ttl) {
   auto rest = std::span(record).subspan(1);
-  while (!rest.empty() && (text::is_digit(rest[0][0]) || text::iequals(rest[0], "IN")))
+  while (!rest.empty() && (text::iequals(rest[0], "IN") || read_dns_seconds(rest[0], ttl)))
     rest = rest.subspan(1);
   return rest;
 }
 
-error_or<dns_value> read_dns_value(std::span<const std::string> words, const std::string& origin, bool has_groups) {
+error_or<dns_value> read_dns_value(std::span<const std::string> words, const std::string& origin, std::uint32_t ttl,
+                                   bool has_groups) {
   const auto type = dns_type_named(words.empty() ? std::string() : words[0]);
   if (!type) return troupe::failure(type.error());
   if (words.size() != 2) return troupe::failure("a record must have exactly one value");
   const bool is_name = *type == dns_type::cname || *type == dns_type::ptr;
-  dns_value out{*type, is_name ? absolute_dns_name(words[1], origin) : words[1]};
+  dns_value out{*type, is_name ? absolute_dns_name(words[1], origin) : words[1], ttl};
+  // Each query expands the groups, which can make the value much longer.
+  if (out.content.size() > (has_groups ? 255U : 4096U)) return bad_word(words[1], "is too long");
   if (has_groups && out.content.find('{') != std::string::npos) return out;
   if (!is_dns_value(out.type, out.content)) return bad_word(words[1], "is not valid for this record type");
   return out;
+}
+
+error_or<dns_value> read_soa_or_ns(std::span<const std::string> words, const std::string& origin, std::uint32_t ttl) {
+  const bool is_soa = text::iequals(words[0], "SOA");
+  if (words.size() != (is_soa ? 8U : 2U)) return bad_word(words[0], "has the wrong number of values");
+  corefile_words fields;
+  for (const auto& word : words.subspan(1)) {
+    std::uint32_t number = 0;
+    if (fields.size() >= 2 && !read_dns_seconds(word, number)) return bad_word(word, "is not a 32-bit number");
+    fields.push_back(fields.size() < 2 ? absolute_dns_name(word, origin) : std::to_string(number));
+    if (!is_dns_name(fields.back())) return bad_word(word, "is not a DNS name");
+  }
+  return dns_value{is_soa ? dns_type::soa : dns_type::ns, text::join(fields, " "), ttl};
 }
 
 error_or<dns_value> read_template_answer(std::string_view source, std::string_view type,
@@ -156,21 +196,30 @@ error_or<dns_value> read_template_answer(std::string_view source, std::string_vi
   }
   const auto words = split_dns_line(record.append(source), ';');
   if (words.empty()) return troupe::failure("the answer is empty");
-  return read_dns_value(type_and_data(words), "", regex.has_value());
+  auto ttl = coredns_default_ttl;
+  const auto rest = type_and_data(words, ttl);
+  return read_dns_value(rest, "", ttl, regex.has_value());
 }
 
 error_or<> add_zone_record(dns_zone& zone, const std::string& apex, const std::string& origin,
-                           const corefile_words& record) {
+                           const corefile_words& record, std::uint32_t& ttl) {
   const auto owner = absolute_dns_name(record[0], origin);
-  const auto rest = type_and_data(record);
+  const auto rest = type_and_data(record, ttl);
   if (!is_in_domain(owner, apex) || owner.size() > 253) return bad_word(owner, "is not a name in the zone");
-  if (owner == apex && !rest.empty() && keyword_index(rest[0], "SOA NS")) return {};
-  const auto value = read_dns_value(rest, origin, false);
+  const bool describes_zone = owner == apex && !rest.empty() && keyword_index(rest[0], "SOA NS");
+  const auto value = describes_zone ? read_soa_or_ns(rest, origin, ttl) : read_dns_value(rest, origin, ttl, false);
   if (!value) return troupe::failure(value.error());
   zone[owner].push_back(*value);
   for (std::string_view name = owner; name.size() > apex.size(); text::take_until(name, '.'))
     zone.try_emplace(std::string(name));
   return {};
+}
+
+bool is_default_root_block(const dns_server_block& block) {
+  const auto has_servers = [](const auto& rule) { return !rule.second.addresses.empty(); };
+  return block.rewrites.empty() && block.templates.empty() && block.zones.empty() && block.custom.hosts.empty() &&
+         block.custom.wildcards.empty() && std::ranges::none_of(block.custom.forwarded, has_servers) &&
+         block.hosts_zones == block.hosts_fallthrough_zones;
 }
 
 class corefile_parser {
@@ -179,12 +228,18 @@ public:
       : data_(data), cluster_domain_(cluster_domain), dns_address_(dns_address) {}
 
   corefile parse() {
+    // k3s imports the overrides into a block that has `cache 30`.
+    if (!data_.contains("Corefile")) ttl_limits_[""] = cluster_dns_ttl;
     for (const auto& entry : data_)
       unused_.emplace(std::string_view(entry.key()));
     // CoreDNS imports files in the order of their names.
     for (const auto& key : corefile_words(unused_.begin(), unused_.end()))
       if (key == "Corefile" || key.ends_with(".server") || key.ends_with(".override")) add_key(key);
+    if (is_default_root_block(result_.blocks[""])) result_.blocks.erase("");
+    for (const auto& [zone, limit] : ttl_limits_)
+      if (result_.blocks.contains(zone)) result_.blocks[zone].ttl_max = limit;
     unused_.erase("NodeHosts");
+    unused_.erase("Corefile-backup"); // kubeadm leaves this key after an upgrade.
     for (const auto& key : unused_)
       report(key, 0, troupe::failure("it does not end in .server or .override, and no supported plugin reads it"));
     return std::move(result_);
@@ -204,7 +259,7 @@ private:
   /// Blocks and files are parsed once for each of their zones, so the size of the input does not limit the work.
   error_or<> spend(std::size_t bytes) {
     spent_ += bytes;
-    if (spent_ > 20 * corefile_bytes_max) return troupe::failure("the configuration is too large");
+    if (spent_ > 5 * corefile_bytes_max) return troupe::failure("the configuration is too large");
     return {};
   }
 
@@ -275,9 +330,10 @@ private:
     if (name == "hosts") return add_hosts(plugin);
     if (name == "file") return add_file(plugin);
     if (name == "forward") return add_forward(plugin);
+    if (name == "cache") return add_cache(plugin);
     if (name == "kubernetes") return check_kubernetes(plugin);
     // These are in the default Corefiles, and change no records.
-    if (is_custom_import(plugin) || keyword_index(name, "cache errors health loadbalance loop prometheus ready reload"))
+    if (is_custom_import(plugin) || keyword_index(name, "errors health loadbalance loop prometheus ready reload"))
       return {};
     return bad_word(name, "is not a supported plugin; use rewrite, template, hosts, file or forward");
   }
@@ -287,15 +343,29 @@ private:
       if (!keyword_index(option.words[0], known)) report(key_, option.line, bad_word(option.words[0]));
   }
 
+  error_or<> add_cache(const corefile_directive& plugin) {
+    report_options_except(plugin, "disable");
+    if (plugin.words.size() > 2) return troupe::failure("a cache for selected zones is not supported");
+    auto& limit = ttl_limits_[zone_];
+    limit = coredns_default_ttl;
+    return plugin.words.size() == 2 ? read_dns_seconds(plugin.words[1], limit) : error_or<>();
+  }
+
   error_or<> check_kubernetes(const corefile_directive& plugin) {
-    report_options_except(plugin, "pods fallthrough ttl upstream");
-    for (const auto& option : plugin.body)
-      if (option.words[0] == "pods" && option.words.back() != "insecure")
-        report(key_, option.line, bad_word(option.words.back()));
+    result_.blocks.try_emplace(zone_); // The rules of the root block do not apply to this zone.
+    const auto is_reverse = [](std::string_view name) { return text::trim(name, ".").ends_with(".arpa"); };
+    for (const auto& option : plugin.body) {
+      const auto line = text::join(option.words, " ");
+      const bool forwards_reverse = line.starts_with("fallthrough ") && std::ranges::all_of(option.from(1), is_reverse);
+      if (!forwards_reverse && line != "pods insecure" && line != "ttl 30" && option.words[0] != "upstream")
+        report(key_, option.line, bad_word(line));
+    }
+    // Default Corefiles have this line, whatever the domain of this cluster is.
+    if (text::join(plugin.from(1), " ") == "cluster.local in-addr.arpa ip6.arpa") return {};
     auto domain = cluster_domain_;
     for (const auto& each : plugin.from(1)) {
       const auto zone = text::trim(each, ".");
-      if (zone.ends_with(".arpa")) continue;
+      if (is_reverse(zone)) continue;
       if (domain.empty()) domain = zone;
       if (!text::iequals(zone, domain)) return bad_word(each, "is not the cluster's domain; use rewrite name suffix");
     }
@@ -344,13 +414,14 @@ private:
     const auto zones = zone_names(plugin.from(3), zone_);
     if (!type || !zones) return troupe::failure(type ? zones.error() : type.error());
     report_options_except(plugin, "match answer rcode fallthrough upstream");
-    dns_template common{.type = *type, .zones = *zones};
+    const auto fallthrough = fallthrough_zones_of(plugin);
+    if (!fallthrough) return troupe::failure(fallthrough.error());
+    dns_template common{.type = *type, .zones = *zones, .fallthrough_zones = *fallthrough};
     corefile_words matches, answers;
     for (const auto& option : plugin.body) {
       const auto& name = option.words[0];
       if (name == "match") matches.insert(matches.end(), option.words.begin() + 1, option.words.end());
       if (name == "answer") answers.insert(answers.end(), option.words.begin() + 1, option.words.end());
-      if (name == "fallthrough") common.fallthrough = true;
       if (name != "rcode") continue;
       constexpr dns_outcome outcomes[] = {dns_outcome::found, dns_outcome::no_name, dns_outcome::failed,
                                           dns_outcome::refused};
@@ -358,6 +429,7 @@ private:
       if (!code) return bad_word(option.words.back());
       common.outcome = outcomes[*code];
     }
+    if (answers.size() > 32) return troupe::failure("a template can have at most 32 answers");
     if (auto spent = spend(matches.size() * bytes_of(plugin)); !spent) return spent;
     // Each expression numbers its groups differently, so it gets a template of its own.
     std::vector<dns_template> rules(std::max<std::size_t>(matches.size(), 1), common);
@@ -395,9 +467,11 @@ private:
   error_or<> add_hosts(const corefile_directive& plugin) {
     const auto zones = zone_names(plugin.from(2), zone_);
     if (!zones) return troupe::failure(zones.error());
-    bool fallthrough = false, has_entries = false;
+    const auto fallthrough = fallthrough_zones_of(plugin);
+    if (!fallthrough) return troupe::failure(fallthrough.error());
+    bool has_entries = false;
     for (const auto& option : plugin.body) {
-      fallthrough = fallthrough || option.words[0] == "fallthrough";
+      if (option.words[0] == "ttl") report(key_, option.line, read_dns_seconds(option.words.back(), block().hosts_ttl));
       if (keyword_index(option.words[0], "fallthrough ttl reload")) continue;
       has_entries = true;
       report(key_, option.line, add_host(option.words, *zones));
@@ -411,7 +485,8 @@ private:
       for (const auto line : text::split(content.value_or(""), '\n'))
         report(key, ++number, add_host(split_dns_line(line, '#'), *zones));
     }
-    if (!fallthrough) block().closed_zones.insert(block().closed_zones.end(), zones->begin(), zones->end());
+    std::ranges::copy(*zones, std::back_inserter(block().hosts_zones));
+    std::ranges::copy(*fallthrough, std::back_inserter(block().hosts_fallthrough_zones));
     return {};
   }
 
@@ -420,6 +495,9 @@ private:
     zone.try_emplace(apex);
     std::string origin = apex, owner = "@";
     corefile_words record;
+    // Without $TTL, a record inherits the TTL of the previous one.
+    std::optional<std::uint32_t> zone_ttl;
+    auto ttl = coredns_default_ttl;
     bool continues = false;
     std::size_t number = 0;
     for (const auto line : text::split(content, '\n')) {
@@ -431,13 +509,19 @@ private:
         else
           record.push_back(word);
       }
-      if (continues || record.size() < 2 || record[0] == "$TTL") continue;
-      if (record[0] == "$ORIGIN") {
+      if (continues || record.size() < 2) continue;
+      ttl = zone_ttl.value_or(ttl);
+      if (text::iequals(record[0], "$TTL")) {
+        report(key, number, read_dns_seconds(record[1], ttl));
+        zone_ttl = ttl;
+        continue;
+      }
+      if (text::iequals(record[0], "$ORIGIN")) {
         origin = absolute_dns_name(record[1], origin).substr(0, 254);
         continue;
       }
       owner = absolute_dns_name(record[0], origin).substr(0, 254) + ".";
-      report(key, number, add_zone_record(zone, apex, origin, record));
+      report(key, number, add_zone_record(zone, apex, origin, record, ttl));
     }
     if (continues) report(key, number, troupe::failure("a closing parenthesis is missing"));
     return zone;
@@ -477,7 +561,10 @@ private:
     }
     if (uses_default && !servers.addresses.empty())
       return troupe::failure("list either /etc/resolv.conf or addresses, not both");
-    report_options_except(plugin, "except expire health_check max_concurrent max_fails policy prefer_udp");
+    report_options_except(plugin, "except max_concurrent policy");
+    for (const auto& option : plugin.body)
+      if (option.words[0] == "policy" && option.words.back() != "sequential")
+        report(key_, option.line, bad_word(option.words.back(), "is not supported; servers are tried in order"));
     block().forwards = true;
     auto& forwarded = block().custom.forwarded;
     if ((uses_default || !servers.addresses.empty()) && forwarded[*domain].addresses.empty())
@@ -492,6 +579,8 @@ private:
   const api::json::object& data_;
   std::string_view cluster_domain_, dns_address_;
   std::set<std::string> unused_;
+  /// By zone. A cache alone must not create a block, because a block without records fails every query.
+  std::map<std::string, std::uint32_t> ttl_limits_;
   std::string key_, zone_;
   std::size_t spent_ = 0, patterns_ = 0;
   corefile result_;

@@ -9,6 +9,7 @@ namespace troupe::policies::services {
 inline constexpr std::string_view corefile_annotation = "troupe.dev/coredns";
 /// Both DNS annotations together must stay below the limit of 256 KiB.
 inline constexpr std::size_t corefile_bytes_max = 100 << 10;
+inline constexpr std::uint32_t coredns_default_ttl = 3600;
 
 [[nodiscard]] constexpr bool is_coredns_config_map(std::string_view ns, std::string_view name) {
   return ns == "kube-system" && (name == "coredns" || name == "coredns-custom");
@@ -25,6 +26,7 @@ struct dns_rewrite {
 struct dns_value {
   dns_type type = dns_type::a;
   std::string content; ///< In a template, "{1}" stands for the first group of the match.
+  std::uint32_t ttl = coredns_default_ttl;
 };
 
 struct dns_template {
@@ -33,7 +35,7 @@ struct dns_template {
   std::optional<cel::pattern> regex{};
   std::vector<dns_value> answers{};
   dns_outcome outcome = dns_outcome::found;
-  bool fallthrough = false;
+  std::vector<std::string> fallthrough_zones{};
 };
 
 /// Every name between a record and the zone's origin has an entry.
@@ -44,7 +46,9 @@ struct dns_server_block {
   std::vector<dns_template> templates;
   custom_dns custom; ///< An empty list of servers stands for the default servers.
   std::map<std::string, dns_zone, std::less<>> zones;
-  std::vector<std::string> closed_zones; ///< Those of `hosts` without `fallthrough`
+  std::vector<std::string> hosts_zones, hosts_fallthrough_zones;
+  std::uint32_t hosts_ttl = coredns_default_ttl;
+  std::uint32_t ttl_max = UINT32_MAX; ///< Set by `cache`
   bool forwards = false;
 };
 

@@ -12,7 +12,20 @@ namespace troupe::policies::services {
 
 inline constexpr std::string_view custom_dns_annotation = "troupe.dev/custom-dns";
 
-enum class dns_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, txt = 16, aaaa = 28, srv = 33, any = 255 };
+/// In seconds, as in the default Corefiles of kubeadm and kind.
+inline constexpr std::uint32_t cluster_dns_ttl = 30;
+
+enum class dns_type : std::uint16_t {
+  a = 1,
+  ns = 2,
+  cname = 5,
+  soa = 6,
+  ptr = 12,
+  txt = 16,
+  aaaa = 28,
+  srv = 33,
+  any = 255
+};
 
 enum class dns_outcome {
   outside, ///< The query must be forwarded.

@@ -73,6 +73,54 @@ TEST(corefile, resolves_the_common_forms) {
   EXPECT_EQ(answer_dns(index, "git.old", 1).rewritten, "git.example.com");
 }
 
+TEST(corefile, the_defaults_of_k3s_and_kubeadm_change_nothing) {
+  const api::json::object data{{"NodeHosts", ""}, {"Corefile-backup", ""}, {"Corefile", R"(.:53 {
+      errors
+      health { lameduck 5s }
+      ready
+      kubernetes cluster.local in-addr.arpa ip6.arpa {
+        pods insecure
+        fallthrough in-addr.arpa ip6.arpa
+        ttl 30
+      }
+      hosts /etc/coredns/NodeHosts {
+        ttl 60
+        reload 15s
+        fallthrough
+      }
+      prometheus :9153
+      forward . /etc/resolv.conf { max_concurrent 1000 }
+      cache 30 { disable success cluster.local }
+      loop
+      reload
+      loadbalance
+      import /etc/coredns/custom/*.override
+    }
+    import /etc/coredns/custom/*.server)"}};
+  for (const auto* domain : {"", "cluster.local", "home.test"}) {
+    const auto parsed = parse_corefile(data, domain);
+    EXPECT_THAT(parsed.warnings, testing::IsEmpty());
+    EXPECT_TRUE(parsed.blocks.empty());
+  }
+}
+
+TEST(corefile, serves_ttls_fallthrough_zones_and_the_records_of_the_apex) {
+  const auto index = index_with_corefile(
+      {{"a.override", "template IN A all.test { answer \"{{ .Name }} 60 A 10.0.0.1\" }"},
+       {"a.server", "lan { hosts { 10.0.0.2 nas.lan\n ttl 7\n fallthrough open.lan }\n forward . 10.0.0.53 }"},
+       {"b.server", "home { file db }"},
+       {"db", "$TTL 1h30m\n@ SOA ns admin 1 2 3 4 1m\n NS ns\na 9 A 10.0.0.3\nb A 10.0.0.4"}});
+  EXPECT_THAT(index.coredns.warnings, testing::IsEmpty());
+  EXPECT_EQ(answer_dns(index, "all.test", 1).answers.at(0).ttl, 30U);
+  EXPECT_EQ(answer_dns(index, "nas.lan", 1).answers.at(0).ttl, 7U);
+  EXPECT_EQ(answer_dns(index, "a.home", 1).answers.at(0).ttl, 9U);
+  EXPECT_EQ(answer_dns(index, "b.home", 1).answers.at(0).ttl, 5400U);
+  EXPECT_EQ(answer_dns(index, "home", 2).answers.at(0).target, "ns.home");
+  EXPECT_EQ(answer_dns(index, "home", 6).answers.at(0).target, "ns.home admin.home 1 2 3 4 60");
+  EXPECT_EQ(answer_dns(index, "x.open.lan", 1).outcome, dns_outcome::outside);
+  EXPECT_EQ(answer_dns(index, "x.lan", 1).outcome, dns_outcome::failed);
+}
+
 TEST(corefile, forwards_with_the_server_block_of_the_original_name) {
   const auto index = index_with_corefile(home_lab_dns());
   EXPECT_EQ(upstream_for(index, "db.alias.test", "db.consul").value().servers->port, 8600);
@@ -88,6 +136,9 @@ TEST(corefile, warns_about_each_part_that_it_skips) {
       {"a.override", "forward . tls://10.0.0.1", "is not an IP address"},
       {"a.override", "forward . 10.0.0.1 { force_tcp }", "force_tcp"},
       {"a.override", "template IN A { answer \"a A {{ .Remote }}\" }", ".Remote"},
+      {"a.override", "kubernetes { ttl 5 }", "ttl 5"},
+      {"a.override", "kubernetes { fallthrough }", "fallthrough"},
+      {"a.override", "cache { serve_stale }", "serve_stale"},
       {"a.server", "lan { file db }", "is not a key"},
       {"a.server", "lan:5353 { errors }", "port 53"},
       {"a.server", "lan {", "closing brace"},
