@@ -84,6 +84,15 @@ def test_versions_by_webhook_and_after_a_restart(outer: Kubectl) -> None:
         expect_equal(specs("v2"), [{"host": "b", "port": "3"}, {"host": "a", "port": "1"}])
         expect_equal(len(server.seen), calls)
 
+        # An update is not written if the storage version drops its only change.
+        narrow, wide = (version(name, {}, storage=name == "v1", subresources={"status": {}}) for name in ("v1", "v2"))
+        narrow["schema"]["openAPIV3Schema"]["properties"]["status"] = {"type": "object"}
+        wide["schema"]["openAPIV3Schema"]["properties"]["status"] = {"type": "object", "properties": {"a": text}}
+        define(k, definition("lossy.example.com", [narrow, wide]))
+        k.apply(backup("lossy.example.com/v2", "b"))
+        patch = ("patch", "backups.v2.lossy.example.com", "b", "--subresource=status", "--type=merge", '-p={"status":{"a":"1"}}')
+        wait_for("two updates with the same timestamp", lambda: k.json(*patch) == k.json(*patch))
+
 
 def test_admission(outer: Kubectl) -> None:
     released = threading.Event()

@@ -8,6 +8,7 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/apiserver/pipeline/growth.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
 #include "policies/framework/election/term.hpp"
@@ -17,6 +18,7 @@
 #include "policies/framework/tracing/workload_wait.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
+#include "policies/text/json_equality.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
@@ -171,6 +173,18 @@ task<> require_unused_name(cache_client& caches, const operation& op, const api:
   if (found) throw status_error{api::already_exists(op.type->resource, key.name)};
 }
 
+/// Whether the conversion to the storage version has undone an update, for example by dropping a default. Writing it
+/// would trigger the controller that sent it again, endlessly.
+task<bool> is_already_stored(cache_client& caches, const operation& op, const write_intent& intent) {
+  if (!intent.before || intent.before->generation() != api::int_at(*intent.body, {"metadata", "generation"}) ||
+      policies::pipeline::is_storage_migration(op.what->who.name, op.manager))
+    co_return false;
+  const auto stored = co_await caches.latest(op.type->storage, intent.key);
+  const auto proposed = api::object::make(*intent.body, intent.expected_revision);
+  const bool same = stored && text::equal_json(stored->body(), proposed->body());
+  co_return same;
+}
+
 /// Throws if a host has no room for the write.
 task<> require_capacity(const memory_budget& budget, cache_client& caches, const operation& op,
                         const write_intent& intent) {
@@ -217,7 +231,11 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
   invariant(intent.expected_revision == (intent.before ? intent.before->revision() : 0),
             "a write is conditional on the version that it was computed from");
   commitment c{op, intent, env_.steady_now() + move_timeout};
-  if (op->type->custom && intent.body && !op->type->storage_version) co_await convert_to_storage_version(*op, intent);
+  if (op->type->custom && intent.body && !op->type->storage_version) {
+    co_await convert_to_storage_version(*op, intent);
+    const bool is_no_op = co_await is_already_stored(caches_, *op, intent);
+    if (is_no_op) co_return intent.expected_revision;
+  }
   if (intent.body) {
     const auto storable = api::check_storable(*intent.body, intent.before ? &intent.before->body() : nullptr);
     if (!storable) throw status_error{api::bad_request("the object cannot be stored: " + storable.error().message())};
