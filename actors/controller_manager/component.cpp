@@ -7,6 +7,7 @@
 #include "actors/framework/controller/child.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/settings/table.hpp"
+#include "net/process/process.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/views/certificates_v1.hpp"
 #include "policies/api/views/core_v1.hpp"
@@ -19,7 +20,7 @@
 namespace troupe::actors::controller {
 
 /// Follows no objects until the cluster has the type HelmChart.
-[[nodiscard]] binding helm_charts();
+[[nodiscard]] binding helm_charts(const policies::helm::proxy_settings& proxy);
 
 namespace helm = policies::helm;
 
@@ -27,6 +28,11 @@ namespace {
 
 helm::table_source helm_tables(const tables& view) {
   return [&view](const api::group_resource& type) -> const api::object_table& { return view.of(type); };
+}
+
+helm::proxy_settings helm_proxy(const process_config& host) {
+  return {net::process::inherited({"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"}),
+          ".svc,." + host.domain + "," + host.cluster_cidr + "," + host.service_cidr};
 }
 
 std::vector<api::group_resource> helm_types(const policies::schema::registry& types) {
@@ -39,7 +45,7 @@ std::vector<api::group_resource> helm_types(const policies::schema::registry& ty
 
 } // namespace
 
-binding helm_charts() {
+binding helm_charts(const helm::proxy_settings& proxy) {
   return {.name = "helm",
           .types = {},
           .keys =
@@ -47,8 +53,8 @@ binding helm_charts() {
                 for (const auto& key : helm::affected_charts(helm_tables(view), type, c.after ? *c.after : *c.before))
                   add(key);
               },
-          .plan = [](const tables& view, const api::object_key& key,
-                     api::time_point now) { return helm::plan_chart(helm_tables(view), key, now); },
+          .plan = [proxy](const tables& view, const api::object_key& key,
+                          api::time_point now) { return helm::plan_chart(helm_tables(view), key, now, proxy); },
           .more_types = helm_types,
           .keys_of = helm::charts_type};
 }
@@ -226,7 +232,7 @@ child_list make_children(const process_config& host, const environment_ptr& env,
     add(make);
   add([zone = host.options.get<cron_options>().time_zone] { return cron_job(zone); });
   add(device_taint_eviction);
-  add(helm_charts);
+  add([proxy = helm_proxy(host)] { return helm_charts(proxy); });
   add([env] { return with_batches(disruption(env)); });
   add([env] { return policy_status(env); });
   add([config = host.options.get<node_control>()] { return with_batches(node_lifecycle(config)); });

@@ -1,4 +1,5 @@
 #include "policies/controller_manager/helm/helm_chart.hpp"
+#include "policies/api/cel/network_address.hpp"
 #include "policies/api/cli/text.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
@@ -42,10 +43,17 @@ kubectl::words watched_secrets(const table_source& tables, const api::object_key
   return out;
 }
 
+std::string url_hostname(std::string_view address) {
+  const auto complete = fmt::format("{}{}", address.find("://") == std::string_view::npos ? "http://" : "", address);
+  const auto url = cel::parse_url(complete);
+  return url ? std::string(url->hostname) : std::string();
+}
+
 struct chart_planner {
   const table_source& tables;
   const api::object_key& key;
   api::time_point now;
+  const proxy_settings& proxy;
   api::object_ptr chart = tables(charts_type).find(key), config = tables(configs_type).find(key);
   std::string binding_name = fmt::format("{}{}:{}", binding_prefix, key.ns, key.name);
   controllers::plan out{};
@@ -97,6 +105,32 @@ struct chart_planner {
     write(controllers::create(bindings_type, std::move(body)));
   }
 
+  /// The variables are in the Job's Secret, because the URL of a proxy can contain a password.
+  void add_proxy_files(json::object& files) {
+    auto direct = proxy.cluster_destinations;
+    for (const auto& variable : proxy.variables) {
+      const auto [spelling, value] = kubectl::cut(variable, "=");
+      const auto name = text::upper(spelling), host = url_hostname(value);
+      if (value.empty() || files.contains(name)) continue;
+      const bool is_loopback = host == "localhost" || host == "::1" || host.starts_with("127.");
+      if (name == "NO_PROXY")
+        direct.append(",").append(value);
+      else if (is_loopback && !api::bool_at(chart->spec(), {"bootstrap"}))
+        out.events.push_back(
+            {chart, true, "ProxyIgnored",
+             fmt::format("Helm connects directly, because a pod cannot reach the loopback address in {}", spelling)});
+      else
+        files[name] = text::encode_base64(value);
+    }
+    if (!files.contains("HTTP_PROXY") && !files.contains("HTTPS_PROXY")) return;
+    // A proxy cannot resolve the short name of a Service.
+    for (const auto url : {api::string_at(chart->spec(), {"repo"}), api::string_at(chart->spec(), {"chart"})})
+      if (const auto host = url_hostname(url);
+          url.find("://") != std::string_view::npos && host.find('.') == std::string::npos)
+        direct.append(",").append(host);
+    files["NO_PROXY"] = text::encode_base64(direct);
+  }
+
   void start_job() {
     // The hash keeps an existing ServiceAccount from getting the permissions.
     const auto account = fmt::format("helm-{}-{}", key.name, short_hash(chart->uid()));
@@ -105,6 +139,7 @@ struct chart_planner {
                              tables(endpoints_type).find({"default", "kubernetes"}));
     auto secret = dependent("v1", "Secret", account);
     secret["data"] = pod.files;
+    if (!chart->deleting()) add_proxy_files(secret["data"].as_object());
     // The old Secret may be partial, and an update step needs the complete object.
     if (const auto old = tables(secrets_type).find({key.ns, account}))
       out.then(controllers::remove(secrets_type, *old));
@@ -117,6 +152,9 @@ struct chart_planner {
     api::ensure_object(job, {"spec", "template", "metadata", "labels"})[chart_label] = key.name;
     api::set_at(job, {"spec", "template", "spec"}, pod.spec);
     write(controllers::create(jobs_type, std::move(job)));
+    if (!chart->deleting() && api::string_at(chart->spec(), {"helmVersion"}) == "v2")
+      out.events.push_back(
+          {chart, true, "UnsupportedVersion", "spec.helmVersion is ignored; the Job does not use Helm 2"});
     for (const auto& object : {chart, config})
       for (const auto& field : object ? object->spec() : no_config)
         if (const std::string name = field.key(); !is_spec_field(object == chart ? charts_type : configs_type, name))
@@ -202,10 +240,6 @@ struct chart_planner {
       revoke_access();
       return set_status("Invalid", "Set spec.chart or spec.chartContent");
     }
-    if (!chart->deleting() && api::string_at(chart->spec(), {"helmVersion"}) == "v2") {
-      revoke_access();
-      return set_status("Invalid", "Helm 2 is not supported; remove spec.helmVersion");
-    }
     set_status("Pending");
     start_job();
   }
@@ -231,8 +265,9 @@ std::vector<api::object_key> affected_charts(const table_source& tables, const a
   return out;
 }
 
-controllers::plan plan_chart(const table_source& tables, const api::object_key& key, api::time_point now) {
-  chart_planner planner{tables, key, now};
+controllers::plan plan_chart(const table_source& tables, const api::object_key& key, api::time_point now,
+                             const proxy_settings& proxy) {
+  chart_planner planner{tables, key, now, proxy};
   planner.run();
   return std::move(planner.out);
 }
@@ -250,6 +285,8 @@ cd /tmp
 helm=$(command -v helm || command -v helm_v3) || { echo "The image has no helm command"; exit 1; }
 if [ "$0" = delete ]; then "$helm" uninstall "$NAME" --ignore-not-found --wait "$@"; exit; fi
 case $CHART in *%{KUBERNETES_API}%*) echo "The API server serves no charts; use spec.chartContent"; exit 1; esac
+for name in HTTP_PROXY HTTPS_PROXY; do if [ -f /chart/$name ]; then export "$name=$(cat /chart/$name)"; fi; done
+if [ -f /chart/NO_PROXY ]; then export "NO_PROXY=$(cat /chart/NO_PROXY),${KUBERNETES_SERVICE_HOST:-}"; fi
 has_status() { "$helm" status "$NAME" 2>/dev/null | grep -Eq "^STATUS: ($1)"; }
 if [ "$FAILURE_POLICY" = abort ] && has_status 'failed|pending'; then
   echo "The last operation failed and failurePolicy is abort; run 'helm rollback' or 'helm uninstall'"; exit 1

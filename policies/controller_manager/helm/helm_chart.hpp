@@ -12,11 +12,18 @@ inline const api::group_resource jobs_type{"batch", "jobs"}, secrets_type{"", "s
 
 using table_source = std::function<const api::object_table&(const api::group_resource&)>;
 
+struct proxy_settings {
+  std::vector<std::string>
+      variables{}; ///< The node's proxy variables as "NAME=value". The first spelling of a name wins.
+  std::string cluster_destinations{}; ///< The cluster's domains and CIDRs, in the format of NO_PROXY
+};
+
 /// Returns the HelmCharts that a change of this object may affect.
 [[nodiscard]] std::vector<api::object_key> affected_charts(const table_source& tables, const api::group_resource& type,
                                                            const api::object& changed);
 /// Runs one Job at a time for a HelmChart. Its ServiceAccount is a cluster administrator until the Job finishes.
-[[nodiscard]] controllers::plan plan_chart(const table_source& tables, const api::object_key& key, api::time_point now);
+[[nodiscard]] controllers::plan plan_chart(const table_source& tables, const api::object_key& key, api::time_point now,
+                                           const proxy_settings& proxy = {});
 
 struct helm_pod {
   api::json::object spec{};

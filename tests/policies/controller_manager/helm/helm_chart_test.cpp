@@ -1,4 +1,5 @@
 #include "policies/controller_manager/helm/helm_chart.hpp"
+#include "policies/text/base64.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 
@@ -16,7 +17,7 @@ struct HelmChart : testing::Test {
   void settle() {
     const table_source tables = [&](const auto& type) -> const api::object_table& { return w.table(type); };
     for (int i = 0; i < 6; ++i)
-      w.run(plan_chart(tables, key, w.now));
+      w.run(plan_chart(tables, key, w.now, proxy));
     EXPECT_EQ(controllers::steps_of(plan_chart(tables, key, w.now)), "");
   }
   void complete(const std::string& job) {
@@ -30,6 +31,7 @@ struct HelmChart : testing::Test {
     EXPECT_TRUE(w.table(bindings_type).empty());
   }
   controllers::world w;
+  proxy_settings proxy;
   api::object_key key{"n", "a"};
 };
 
@@ -42,6 +44,26 @@ TEST_F(HelmChart, EachChangeRunsOneJobWithTemporaryPermissions) {
   w.remove(charts_type, key);
   complete("helm-delete-a");
   EXPECT_TRUE(w.table(charts_type).empty());
+}
+
+TEST_F(HelmChart, RequestingHelm2OnlyWarns) {
+  w.edit(charts_type, key, [](auto& body) { api::set_at(body, {"spec", "helmVersion"}, "v2"); });
+  complete("helm-install-a");
+  EXPECT_TRUE(w.events.at(0).starts_with("Warning UnsupportedVersion"));
+}
+
+TEST_F(HelmChart, TheJobGetsTheProxiesThatItCanReach) {
+  proxy.variables = {"HTTP_PROXY=127.0.0.1:3128", "https_proxy=http://a:b@proxy.test", "no_proxy=.lan"};
+  proxy.cluster_destinations = ".svc";
+  w.edit(charts_type, key, [](auto& body) { api::set_at(body, {"spec", "repo"}, "https://museum:8443"); });
+  settle();
+  ASSERT_EQ(w.table(secrets_type).size(), 1U);
+  for (const auto& secret : w.table(secrets_type)) {
+    EXPECT_EQ(api::string_at(secret->body(), {"data", "HTTP_PROXY"}), "");
+    EXPECT_EQ(api::string_at(secret->body(), {"data", "HTTPS_PROXY"}), text::encode_base64("http://a:b@proxy.test"));
+    EXPECT_EQ(api::string_at(secret->body(), {"data", "NO_PROXY"}), text::encode_base64(".svc,.lan,museum"));
+  }
+  EXPECT_TRUE(w.events.at(0).starts_with("Warning ProxyIgnored"));
 }
 
 TEST_F(HelmChart, AStalledJobIsReportedOnce) {
