@@ -60,7 +60,10 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
   for (const auto& file : files)
     names.insert(manifest_base_name(file));
   for (const auto& file : files) {
-    if (file.name.ends_with(skip_suffix)) continue;
+    if (file.name.ends_with(skip_suffix)) {
+      if (!file.content) out.errors.push_back({file.name, file.content.error().message()});
+      continue;
+    }
     if (const auto marker = manifest_base_name(file).append(skip_suffix); names.contains(marker)) {
       out.skipped.push_back({file.name, marker + " exists"});
       continue;
@@ -70,6 +73,7 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
       out.errors.push_back({file.name, documents.error().message()});
       continue;
     }
+    out.parsed_files.insert(file.name);
     for (auto& document : *documents)
       add(file.name, std::move(document.as_object()));
   }
@@ -80,6 +84,31 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
     const auto kind = api::string_at(object.body, {"kind"});
     return kind == "Namespace" || kind == "CustomResourceDefinition";
   });
+  return out;
+}
+
+manifest_inventory compare_inventory(const api::json::array& earlier, const manifest_set& current) {
+  manifest_inventory out;
+  std::set<std::string> identities;
+  for (const auto& object : current.objects) {
+    identities.insert(manifest_identity(object.body));
+    api::json::object entry;
+    entry["file"] = object.file;
+    for (const auto* field : {"apiVersion", "kind"})
+      entry[field] = api::string_at(object.body, {field});
+    for (const auto* field : {"namespace", "name"})
+      api::ensure_object(entry, {"metadata"})[field] = api::string_at(object.body, {"metadata", field});
+    out.defined.emplace_back(std::move(entry));
+  }
+  for (const auto& entry : earlier) {
+    if (!entry.is_object() || identities.contains(manifest_identity(entry.get_object()))) continue;
+    const std::string file(api::string_at(entry, {"file"}));
+    const auto is_about_file = [&](const manifest_error& error) { return error.file == file; };
+    if (std::ranges::any_of(current.errors, is_about_file) || std::ranges::any_of(current.skipped, is_about_file))
+      out.defined.push_back(entry);
+    else if (current.parsed_files.contains(file))
+      out.removed.push_back(entry);
+  }
   return out;
 }
 

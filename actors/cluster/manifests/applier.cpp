@@ -11,6 +11,9 @@
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/error.hpp"
+#include "policies/text/json_equality.hpp"
+#include "storage/files/replace.hpp"
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
@@ -109,7 +112,25 @@ public:
     return std::move(found.skipped);
   }
 
+  [[nodiscard]] api::json::array load_inventory() const override {
+    std::ifstream file(inventory_path());
+    std::string line;
+    if (!std::getline(file, line)) return {};
+    const auto saved = api::parse_or_empty(line);
+    if (saved.empty()) spdlog::warn("manifests: inventory_damaged file={}", inventory_path().string());
+    return api::list_at(saved, {"objects"});
+  }
+
+  [[nodiscard]] error_or<> save_inventory(const api::json::array& entries) const override {
+    api::json::object saved;
+    saved["objects"] = entries;
+    return storage::files::with_message(storage::files::replace(
+        inventory_path(), text::valid_utf8(api::json::serialize(saved)), storage::files::durability::power_failure));
+  }
+
 private:
+  [[nodiscard]] fs::path inventory_path() const { return root_.parent_path() / "manifest-objects.json"; }
+
   struct listing {
     std::set<fs::path> files;
     std::vector<policies::cluster::manifest_error> skipped;
@@ -192,6 +213,10 @@ struct applier_state {
   task<> poll();
   task<error_or<>> apply(const api::json::object& object);
   void pass_ended();
+  /// Lists one health problem for each object that was removed from its file but still exists.
+  task<> report_removed_objects();
+  /// Returns nothing if the API cannot tell at the moment.
+  task<std::optional<bool>> is_left_over(const api::json::object& entry);
   /// Lists one health problem for each file that has errors.
   void report_files();
   [[nodiscard]] api::json::object describe() const {
@@ -210,6 +235,8 @@ struct applier_state {
   std::map<std::string, std::string> reported; ///< The errors of each subject that has a health problem
   std::optional<std::string> version;          ///< Of the files in `manifests`
   policies::cluster::manifest_set manifests;
+  api::json::array inventory;
+  std::set<std::string> left_over;                       ///< The subjects of the problems of `report_removed_objects`
   std::vector<policies::cluster::manifest_error> errors; ///< Of the last pass
   int failed_passes = 0;                                 ///< In a row
   caf::actor_clock::time_point due;                      ///< The next pass, if no file changes
@@ -243,6 +270,7 @@ task<error_or<>> applier_state::apply(const api::json::object& object) {
 
 /// The timer is set at the end, so passes never overlap.
 task<> applier_state::poll() {
+  if (!version) inventory = config.source->load_inventory();
   if (auto current = config.source->version(); current != version) {
     version = std::move(current);
     manifests = policies::cluster::collect_manifests(config.source->read());
@@ -267,8 +295,55 @@ task<> applier_state::poll() {
       if (!applied) errors.push_back({object.file, fmt::format("{}: {}", object.title, applied.error())});
     }
     if (api) pass_ended();
+    co_await report_removed_objects();
   }
   poll_timer.start(manifest_poll_interval);
+}
+
+task<std::optional<bool>> applier_state::is_left_over(const api::json::object& entry) {
+  const auto call = apply_call(entry, *env->types());
+  if (!call || !api) co_return std::nullopt;
+  const auto& target = **call;
+  // A cluster-scoped object stays the same if its manifest names another namespace.
+  const auto title = fmt::format("{} {}", api::string_at(entry, {"kind"}), target.name);
+  if (target.ns.empty() && std::ranges::count(manifests.objects, title, &policies::cluster::manifest_object::title) > 0)
+    co_return false;
+  const apiserver::resource_path path{target.group, target.version, target.resource};
+  const api::object_key key{target.ns, target.name};
+  const auto request = apiserver::get(apiserver::admin(), path, key);
+  const apiserver::client server(self->core(), api, apply_timeout);
+  try {
+    const auto reply = co_await server.execute(request);
+    if (reply->ok() || reply->code == 404) co_return reply->ok();
+    spdlog::warn("manifests: lookup_failed object={} status={}", title, reply->code);
+  } catch (const request_error& error) {
+    spdlog::warn("manifests: lookup_failed object={} error={}", title, text_of(error.cause()));
+  }
+  co_return std::nullopt;
+}
+
+task<> applier_state::report_removed_objects() {
+  auto next = policies::cluster::compare_inventory(inventory, manifests);
+  const health::reporter problems(*self);
+  auto resolved = std::exchange(left_over, {});
+  for (const auto& entry : next.removed) {
+    const auto remains = co_await is_left_over(entry.get_object());
+    if (remains.value_or(true)) next.defined.push_back(entry);
+    if (!remains.value_or(false)) continue;
+    const auto ns = api::string_at(entry, {"metadata", "namespace"});
+    const auto subject = fmt::format("{} {}{}{}", api::string_at(entry, {"kind"}), ns, ns.empty() ? "" : "/",
+                                     api::string_at(entry, {"metadata", "name"}));
+    problems.raise(health::manifest_object_not_deleted, subject,
+                   fmt::format("the object was removed from {}, but still exists", api::string_at(entry, {"file"})));
+    left_over.insert(subject);
+    resolved.erase(subject);
+  }
+  for (const auto& subject : resolved)
+    problems.clear(health::manifest_object_not_deleted, subject);
+  if (text::equal_json(inventory, next.defined)) co_return;
+  inventory = std::move(next.defined);
+  if (const auto saved = config.source->save_inventory(inventory); !saved)
+    spdlog::warn("manifests: inventory_not_saved error={}", saved.error().message());
 }
 
 void applier_state::pass_ended() {

@@ -18,6 +18,9 @@ public:
   [[nodiscard]] virtual std::vector<policies::cluster::manifest_file> read() const = 0;
   /// The entries that `read` leaves out, with the reasons.
   [[nodiscard]] virtual std::vector<policies::cluster::manifest_error> skipped() const { return {}; }
+  /// The saved entries of a `manifest_inventory`. They reveal the edits that were made while the node was stopped.
+  [[nodiscard]] virtual api::json::array load_inventory() const { return {}; }
+  [[nodiscard]] virtual error_or<> save_inventory(const api::json::array& /*entries*/) const { return {}; }
 };
 
 /// The manifests in a directory and its subdirectories.

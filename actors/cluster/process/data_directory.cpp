@@ -84,11 +84,22 @@ bool is_troupe_entry(const std::string& name) {
       "certs.d",  "device-plugins",    "dra",  "images",    "layers",  "logs",  "pki",     scheduled_backups_name,
       "plugins",  "plugins_registry",  "pods", "restoring", "seccomp", "store", "volumes", "pod-resources",
       "pods-api", drill_directory_name};
-  constexpr std::string_view files[] = {"cluster.json",       "config.json",     "image-access.json",
-                                        "image-imports.json", "kubeconfig",      "lock",
-                                        "removed.json",       "clock",           reset_marker,
-                                        "roster.json",        "troupe.log",      initializing_marker,
-                                        "external-network",   "stored-settings", "memory-pressure"};
+  constexpr std::string_view files[] = {"cluster.json",
+                                        "config.json",
+                                        "image-access.json",
+                                        "image-imports.json",
+                                        "manifest-objects.json",
+                                        "kubeconfig",
+                                        "lock",
+                                        "removed.json",
+                                        "clock",
+                                        reset_marker,
+                                        "roster.json",
+                                        "troupe.log",
+                                        initializing_marker,
+                                        "external-network",
+                                        "stored-settings",
+                                        "memory-pressure"};
   // Temporary and rotated files add a suffix, as in cluster.json.new and troupe.log.1.
   const auto is_version_of = [&](std::string_view file) { return (name + '.').starts_with(std::string(file) + '.'); };
   const auto is_numbered = [&](std::string_view prefix) {

@@ -339,6 +339,12 @@ inline constexpr problem_kind manifests_left_behind{
     "Check that an API server host has the files in <data-dir>/manifests, and then delete them on NAME.",
     {},
     true};
+/// An object was removed from a file in the manifests directory. Unlike k3s, Troupe does not delete it.
+inline constexpr problem_kind manifest_object_not_deleted{
+    "ManifestObjectNotDeleted",
+    "Delete the object with kubectl. To keep it, add it to a file again, or rename its former file.",
+    {},
+    true};
 /// The API has rejected an object that Troupe creates at startup.
 inline constexpr problem_kind default_object_rejected{"DefaultObjectRejected",
                                                       "Remove the cause, and then restart this node."};

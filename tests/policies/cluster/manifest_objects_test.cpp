@@ -35,6 +35,21 @@ TEST(manifest_objects, a_bad_file_does_not_block_the_others) {
                                  StartsWith("d.yaml: each object needs"), "e.yaml: unreadable"));
 }
 
+TEST(manifest_objects, an_object_is_removed_only_from_a_valid_file) {
+  const std::string secret = "{apiVersion: v1, kind: Secret, metadata: {name: s}}";
+  const std::string other = "{apiVersion: v1, kind: Secret, metadata: {name: other}}";
+  const auto earlier = compare_inventory({}, collect_manifests({{"a.yaml", secret}})).defined;
+  const auto with = [&](const std::vector<manifest_file>& files) {
+    return compare_inventory(earlier, collect_manifests(files));
+  };
+  ASSERT_EQ(earlier.size(), 1U);
+  EXPECT_EQ(with({{"a.yaml", other}}).removed, earlier);
+  EXPECT_EQ(with({{"a.yaml", "# empty"}}).removed, earlier);
+  EXPECT_EQ(with({{"a.yaml", "["}}).defined, earlier);
+  EXPECT_TRUE(with({{"a.yaml", other}, {"b.yaml", secret}}).removed.empty());
+  EXPECT_TRUE(with({{"b.yaml", other}}).removed.empty());
+}
+
 TEST(manifest_objects, a_marker_skips_a_file) {
   const auto set = collect_manifests({{"a.yaml.skip", "["}, {"sub/a.yaml", "["}});
   EXPECT_THAT(set.errors, testing::IsEmpty());

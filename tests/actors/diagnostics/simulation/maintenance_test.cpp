@@ -115,6 +115,14 @@ TEST_F(host_maintenance_test, manifests_are_applied_restored_and_reported) {
   EXPECT_TRUE(lists_problem(host.system(), "ManifestsNotApplied"));
   source->content = "{apiVersion: v1, kind: ConfigMap, metadata: {name: kept}}";
   EXPECT_TRUE(w.pass_until([&] { return !lists_problem(host.system(), "ManifestsNotApplied"); }, 65s));
+
+  const auto warns = [&] { return lists_problem(host.system(), "ManifestObjectNotDeleted"); };
+  EXPECT_FALSE(warns());
+  source->content = "{apiVersion: v1, kind: ConfigMap, metadata: {name: other}}";
+  EXPECT_TRUE(w.pass_until(warns, 5s));
+  EXPECT_THAT(list("configmaps"), testing::HasSubstr("kept"));
+  host.call(apiserver::remove(apiserver::admin(), {"", "v1", "configmaps"}, {"default", "kept"}), 5s, [](auto*) {});
+  EXPECT_TRUE(w.pass_until([&] { return !warns(); }, 65s));
 }
 
 TEST_F(host_maintenance_test, the_virtual_ip_moves_within_two_seconds_and_needs_a_quorum) {
