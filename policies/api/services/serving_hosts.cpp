@@ -42,10 +42,18 @@ std::set<std::uint16_t> ingress_ports_of(corev1::node node) {
   return out;
 }
 
+namespace {
+
+bool is_default_node_port(std::int64_t port) { return port >= 30'000 && port <= 32'767; }
+
+} // namespace
+
 std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
   constexpr std::int64_t ssh = 22;
   if (tcp ? port == cluster_dns_port : std::ranges::count(cluster_udp_ports, port) > 0)
     return "is in use by the cluster itself";
+  // Otherwise a later node port, even a random one, would displace the Service.
+  if (is_default_node_port(port)) return "is reserved for node ports";
   if (tcp && port == ssh) return "is reserved for SSH";
   return {};
 }
@@ -67,13 +75,15 @@ std::string_view reserved_addresses::conflict(const ip_address& address, bool tc
   for (auto& range : ranges)
     if (range.contains(widened(address))) return "is in the Service CIDR or the pod CIDR";
   if (!nodes.contains(address)) return {};
+  if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
   if (auto found = ingress_ports.find(address);
       tcp && !from_balancer && found != ingress_ports.end() && found->second.contains(port))
     return "serves Ingresses";
-  return port_conflict(tcp, port);
+  return fixed_port_use(tcp, port);
 }
 
-std::string_view reserved_addresses::port_conflict(bool tcp, std::uint16_t port) const {
+std::string_view reserved_addresses::node_port_conflict(bool tcp, std::uint16_t port) const {
+  if (is_default_node_port(port)) return {};
   return tcp && tcp_ports.contains(port) ? "is in use by the cluster itself" : fixed_port_use(tcp, port);
 }
 
@@ -83,8 +93,10 @@ std::set<api::object_key> node_port_index::update(const api::object_key& key, co
     const auto spec = corev1::service(*service).spec();
     const bool is_exposed = spec.type() == "LoadBalancer" || !spec.external_ips().empty();
     for (const auto each : spec.ports()) {
+      if (each.protocol() == "SCTP") continue;
       const bool tcp = each.protocol() != "UDP";
-      if (each.node_port() != 0) next.allocated.emplace(tcp, each.node_port());
+      if (each.node_port() != 0 && !is_default_node_port(each.node_port()))
+        next.allocated.emplace(tcp, each.node_port());
       if (is_exposed) next.exposed.emplace(tcp, each.port());
     }
   }

@@ -65,12 +65,12 @@ struct reserved_addresses {
   /// balancer grants them only to a Gateway or before the first Ingress exists.
   [[nodiscard]] std::string_view conflict(const ip_address& address, bool tcp, std::uint16_t port,
                                           bool from_balancer) const;
-  /// Why the port is reserved on all node addresses; empty if it is free.
-  [[nodiscard]] std::string_view port_conflict(bool tcp, std::uint16_t port) const;
+  /// Why a node port outside the default range cannot be served; empty if it can.
+  [[nodiscard]] std::string_view node_port_conflict(bool tcp, std::uint16_t port) const;
   bool operator==(const reserved_addresses&) const = default;
 };
 
-/// The allocated node ports. Only these are reserved, because the configured range can cover nearly all ports.
+/// The allocated node ports outside the default range. A wider range can cover all ports, so it is not reserved.
 class node_port_index {
 public:
   /// `service` is null if it was deleted. Returns the Services that expose a port that became allocated or free.

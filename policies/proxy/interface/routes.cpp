@@ -148,7 +148,7 @@ private:
 
   bool is_node_port_free(const ip_address& any, const port_rules& p) {
     if (!view_.reserved) return true;
-    const auto reason = view_.reserved->port_conflict(p.proto == protocol::tcp, p.node_port);
+    const auto reason = view_.reserved->node_port_conflict(p.proto == protocol::tcp, p.node_port);
     if (!reason.empty()) report_reserved(any, p.node_port, p, reason);
     return reason.empty();
   }

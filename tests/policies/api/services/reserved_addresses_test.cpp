@@ -13,7 +13,7 @@ TEST(reserved_addresses_test, no_service_captures_them) {
   reserved.add_node(*object_of(R"({"metadata": {"annotations": {"troupe.dev/ingress-ports": "80,443"}}, "status": {
     "addresses": [{"address": "192.0.2.2"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})"));
   node_port_index node_ports;
-  const auto holder = service_of(R"({"type":"NodePort","ports":[{"port":80,"nodePort":30080}]})");
+  const auto holder = service_of(R"({"type":"NodePort","ports":[{"port":80,"nodePort":1010}]})");
   EXPECT_TRUE(node_ports.update({"a", "holder"}, holder.get()).empty());
   struct destination {
     std::string address;
@@ -26,6 +26,7 @@ TEST(reserved_addresses_test, no_service_captures_them) {
                              {"192.0.2.2", 8472, "UDP", false, false},  {"192.0.2.2", 30080, "TCP", false, false},
                              {"192.0.2.2", 443, "TCP", false, true},    {"192.0.2.2", 81, "TCP", true, true},
                              {"192.0.2.8", 6440, "TCP", true, true},    {"10.96.0.1", 443, "TCP", false, false},
+                             {"192.0.2.2", 1010, "TCP", false, false},  {"192.0.2.2", 1010, "UDP", true, true},
                              {"10.200.0.1", 80, "TCP", false, false},   {"10.244.1.5", 80, "TCP", false, false}};
   for (auto& [address, port, proto, as_external_ip, as_balancer] : all) {
     const auto spec = R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","ports":[{"protocol":")" + proto +
@@ -50,7 +51,7 @@ TEST(reserved_addresses_test, a_node_port_does_not_capture_the_api_server) {
   EXPECT_TRUE(found.problems.contains("AddressReserved"));
 }
 
-TEST(reserved_addresses_test, a_node_port_is_reserved_only_while_it_is_allocated) {
+TEST(reserved_addresses_test, a_low_node_port_is_reserved_only_while_it_is_allocated) {
   node_port_index index;
   const auto balancer = service_of(R"({"type":"LoadBalancer","ports":[{"port":1010}]})");
   const auto holder = service_of(R"({"type":"NodePort","ports":[{"port":80,"nodePort":1010}]})");

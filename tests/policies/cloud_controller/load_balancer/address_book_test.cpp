@@ -52,7 +52,7 @@ TEST_F(address_book_test, without_a_pool_a_port_of_the_ready_nodes_is_one_servic
 
 TEST_F(address_book_test, ports_that_the_cluster_needs_are_refused_and_taken_back) {
   book.reserve({}, {6443});
-  for (int port : {6443, 10250, 22})
+  for (int port : {6443, 10250, 22, 30000, 32767})
     EXPECT_TRUE(ask(service("one", port)).starts_with(fmt::format("port {}/TCP of the nodes is ", port)));
   ask(service("one", 8443));
   ask(service("one", 6443));
