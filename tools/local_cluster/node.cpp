@@ -34,7 +34,8 @@ const std::string& program_path() {
 
 std::vector<std::string> node_environment() {
   auto out = process::inherited({"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy",
-                                 "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR", "TZ"});
+                                 "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"});
+  out.emplace_back("TZ=UTC"); // As in kind and k3d, CronJobs do not follow the machine's zone.
   // The machine's disk and memory are not the node's to manage, and a loaded image cannot be pulled again.
   out.insert(out.end(), {"TROUPE_CLUSTERS_DIR=" + clusters_directory(), "TROUPE_EVICTION_HARD=none",
                          "TROUPE_IMAGE_GC_HIGH_THRESHOLD=100"});

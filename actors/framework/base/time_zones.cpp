@@ -28,6 +28,11 @@ std::optional<absl::TimeZone> load_time_zone(const std::string& name) {
   return absl::LoadTimeZone(path, &zone) ? std::optional(zone) : std::nullopt;
 }
 
+bool may_be_time_zone(const std::string& name) {
+  std::error_code error;
+  return !std::filesystem::is_directory(time_zone_directory(), error) || load_time_zone(name).has_value();
+}
+
 namespace {
 
 /// The file is a link into the database, or a copy. Returns `path` itself if no zone matches.
@@ -52,9 +57,15 @@ std::string zone_name_of_file(const std::string& path) {
 
 error_or<std::string> host_time_zone() {
   const char* variable = std::getenv("TZ");
-  std::string name = variable != nullptr ? variable : "/etc/localtime";
+  return resolve_time_zone(variable != nullptr ? variable : "localtime");
+}
+
+error_or<std::string> resolve_time_zone(std::string name) {
   if (name.starts_with(':')) name.erase(0, 1);
+  if (name == "localtime") name = "/etc/localtime";
   if (name.starts_with('/')) name = zone_name_of_file(name);
+  // Other hosts may lack these copies of the database.
+  if (name.starts_with("posix/") || name.starts_with("right/")) name.erase(0, name.find('/') + 1);
   if (name.empty() || name == "Etc/UTC") name = "UTC";
   if (!load_time_zone(name))
     return troupe::failure(fmt::format("{} matches no zone in {}", name, time_zone_directory()));

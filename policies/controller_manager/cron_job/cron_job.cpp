@@ -92,9 +92,20 @@ private:
     if (may_start()) start(*starts.due, *zone);
   }
 
+  /// A missing package on one host must not stop all CronJobs.
+  absl::TimeZone default_zone() {
+    if (view_.default_zone == "UTC") return absl::UTCTimeZone();
+    if (const auto found = view_.zone(std::string(view_.default_zone))) return *found;
+    tell(true, "UnknownTimeZone",
+         fmt::format("the schedule uses UTC, because the controller manager's host lacks the cluster's time-zone {}; "
+                     "install or update tzdata there",
+                     view_.default_zone));
+    return absl::UTCTimeZone();
+  }
+
   std::optional<absl::TimeZone> zone() {
     auto name = std::string(spec_.time_zone().value_or(""));
-    if (name.empty()) name = view_.default_zone;
+    if (name.empty()) return default_zone();
     if (name == "UTC") return absl::UTCTimeZone();
     auto found = view_.zone(name);
     if (!found) tell(true, "UnknownTimeZone", fmt::format("invalid timeZone: \"{0}\": unknown time zone {0}", name));

@@ -1,3 +1,4 @@
+#include "actors/apiserver/context.hpp"
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/settings/catalog.hpp"
 #include "net/discovery/secret.hpp"
@@ -119,6 +120,22 @@ TEST(stored_rows, a_cluster_keeps_the_zone_of_its_first_host_and_hides_it_from_o
   const stored_settings::local_copy copy{.applied = {zone}};
   EXPECT_NE(encode(copy).find(R"("extensions2":{"time-zone")"), std::string::npos);
   EXPECT_TRUE(stored_settings::decode_local_copy(encode(copy), "", 0).value() == copy);
+}
+
+TEST(stored_rows, a_host_starts_with_a_stored_zone_that_it_lacks) {
+  cluster_config config;
+  EXPECT_TRUE(apply_settings(config, {{"time-zone", "Europe/Atlantis"}}).has_value());
+  EXPECT_FALSE(settings_catalog().parse("time-zone", "Europe/Atlantis").has_value());
+}
+
+TEST(stored_rows, default_tolerations_reach_the_api_server) {
+  cluster_config config;
+  const stored_settings::value_map values{{"default-not-ready-toleration-seconds", "0"},
+                                          {"default-unreachable-toleration-seconds", "20"}};
+  ASSERT_TRUE(apply_settings(config, values).has_value());
+  EXPECT_EQ(config.options.get<apiserver::server_context>().tolerations.not_ready, 0U);
+  EXPECT_EQ(config.options.get<apiserver::server_context>().tolerations.unreachable, 20U);
+  EXPECT_FALSE(settings_catalog().parse("default-not-ready-toleration-seconds", "-1").has_value());
 }
 
 TEST(stored_rows, values_are_validated_like_flags) {

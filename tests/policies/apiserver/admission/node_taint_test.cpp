@@ -28,4 +28,15 @@ TEST(node_taint, pods_stay_for_five_minutes_on_a_lost_node) {
   EXPECT_EQ(api::array_at(w.body, {"spec", "tolerations"})->size(), 1u);
 }
 
+TEST(node_taint, each_default_toleration_has_its_own_setting) {
+  world w;
+  w.set(R"({"metadata":{"name":"p"},"spec":{}})");
+  w.req.tolerations = {.not_ready = 10, .unreachable = 20};
+  EXPECT_EQ(w.mutated(), "");
+  const auto& tolerations = api::list_at(w.body, {"spec", "tolerations"});
+  EXPECT_EQ(api::string_at(tolerations.at(0), {"key"}), "node.kubernetes.io/not-ready");
+  EXPECT_EQ(api::int_at(tolerations.at(0), {"tolerationSeconds"}), 10);
+  EXPECT_EQ(api::int_at(tolerations.at(1), {"tolerationSeconds"}), 20);
+}
+
 } // namespace troupe::policies::admission

@@ -73,6 +73,14 @@ TEST_F(cron_job, the_default_zone_applies_without_a_time_zone) {
   EXPECT_EQ(jobs(), "30");
 }
 
+TEST_F(cron_job, a_missing_default_zone_is_reported_and_replaced_by_utc) {
+  default_zone = "Europe/Kyiv";
+  make("'schedule':'30 12 * * *'");
+  EXPECT_EQ(next().events.at(0).reason, "UnknownTimeZone");
+  pass(31min);
+  EXPECT_EQ(jobs(), "30");
+}
+
 TEST_F(cron_job, starts_jobs_when_their_time_has_come) {
   make("");
   EXPECT_EQ(next().requeue_after, 30s) << "the wall clock may jump before the next start";
