@@ -35,37 +35,27 @@ constexpr patch_rule patch_rules[] = {{"apiServer.certSANs", "tls-san"},
                                       {"networking.podSubnet", "cluster-cidr"},
                                       {"networking.serviceSubnet", "service-cidr"},
                                       {"nodeRegistration.kubeletExtraArgs.node-labels", "node-label"},
-                                      {"nodeRegistration.kubeletExtraArgs.register-with-taints", "node-taint"},
-                                      {"imageGCHighThresholdPercent", "image-gc-high-threshold"},
-                                      {"imageGCLowThresholdPercent", "image-gc-low-threshold"},
-                                      {"memorySwap.swapBehavior", "swap-behavior"},
-                                      {"staticPodPath", "pod-manifest-path"}};
+                                      {"nodeRegistration.kubeletExtraArgs.register-with-taints", "node-taint"}};
 
 /// Troupe's settings of these names mean something else, or a local cluster does not let one component set them.
 constexpr std::string_view unrelated_settings[] = {"config", "kubeconfig", "node-ip", "cluster-domain"};
 
-/// Most settings have the name of the component's argument, or of the KubeletConfiguration's field in kebab case.
-std::string setting_for(const kubeadm_patch& patch, const std::string& field) {
+/// Most settings have the name of the component's argument.
+std::string setting_for(const std::string& field) {
   for (const auto& rule : patch_rules)
     if (rule.field == field) return std::string(rule.setting);
   std::string name;
   for (const std::string_view prefix : {"nodeRegistration.kubeletExtraArgs.", "apiServer.extraArgs.",
                                         "controllerManager.extraArgs.", "scheduler.extraArgs."})
     if (field.starts_with(prefix)) name = field.substr(prefix.size());
-  if (patch.kind == "KubeletConfiguration")
-    for (const char c : field) {
-      if (text::is_upper(c)) name += '-';
-      name += text::to_lower(c);
-    }
   static const auto known = node_setting_names();
   return std::ranges::count(known, name) > 0 && std::ranges::count(unrelated_settings, name) == 0 ? name : "";
 }
 
-void translate_scalar(kubeadm_patch& out, const std::string& field, std::string_view value) {
+void add_patch_flag(kubeadm_patch& out, const std::string& field, const std::string& setting, std::string_view value) {
   const auto report = [&](const std::string& entry) {
     if (std::ranges::count(out.other_fields, entry) == 0) out.other_fields.push_back(entry);
   };
-  const auto setting = setting_for(out, field);
   if (setting.empty()) return report(field);
   if (value.empty()) return;
   // A path may exist only on the node.
@@ -80,35 +70,26 @@ std::string scalar_text(const api::json::value& value) {
   return value.is_string() ? std::string(value.get_string()) : api::json::serialize(value);
 }
 
-/// Writes a list or a map of a KubeletConfiguration in the syntax of the kubelet's flags.
-std::string as_kubelet_argument(const std::string& field, const api::json::value& value) {
-  std::vector<std::string> parts;
-  if (value.is_array()) std::ranges::transform(value.get_array(), std::back_inserter(parts), scalar_text);
-  const char separator = field == "evictionHard" || field == "evictionSoft" ? '<' : '=';
-  if (value.is_object())
-    for (const auto& entry : value.get_object())
-      parts.push_back(fmt::format("{}{}{}", std::string_view(entry.key()), separator, scalar_text(entry.value())));
-  return text::join(parts, ",");
-}
-
 void translate_field(kubeadm_patch& out, const std::string& field, const api::json::value& value) {
   if (value.is_null() || field == "kind" || field == "apiVersion" || field == "metadata") return;
   const auto member = [&](std::string_view name) { return api::string_at(value, {name}); };
   const auto child = [&](std::string_view name) {
     return fmt::format("{}{}{}", field, field.empty() ? "" : ".", name);
   };
-  if (value.is_structured() && out.kind == "KubeletConfiguration" && !setting_for(out, field).empty()) {
-    translate_scalar(out, field, as_kubelet_argument(field, value));
+  if (const auto kubelet = policies::k3s::translate_kubelet_field(field, value);
+      out.kind == "KubeletConfiguration" && !kubelet.setting.empty()) {
+    add_patch_flag(out, field, kubelet.setting, kubelet.value);
   } else if (value.is_array()) {
     if (field == "nodeRegistration.taints") out.taints.emplace();
     for (const auto& item : value.get_array())
       translate_field(out, field, item);
   } else if (!value.is_object()) {
-    translate_scalar(out, field, scalar_text(value));
+    add_patch_flag(out, field, setting_for(field), scalar_text(value));
   } else if (field == "nodeRegistration.taints" && out.taints) {
     out.taints->push_back(fmt::format("{}={}:{}", member("key"), member("value"), member("effect")));
   } else if (field.ends_with("Args") && !member("name").empty()) { // kubeadm's v1beta4 has lists instead of maps.
-    translate_scalar(out, child(member("name")), member("value"));
+    const auto argument = child(member("name"));
+    add_patch_flag(out, argument, setting_for(argument), member("value"));
   } else if (field != "apiServer.extraVolumes") {
     for (const auto& entry : value.get_object())
       translate_field(out, child(entry.key()), entry.value());

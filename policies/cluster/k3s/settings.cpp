@@ -214,6 +214,10 @@ void merge_config(json::object& merged, const json::object& file) {
   }
 }
 
+translation translate_kubelet_field(const std::string& field, view value) {
+  return {field, row_for(field, kubelet_fields), kubelet_field_value(field, value)};
+}
+
 void expand_kubelet_config(json::object& config, const kubelet_config_reader& read) {
   if (!config.contains("kubelet-arg")) return;
   auto arguments = values_of(config.at("kubelet-arg"));
@@ -227,10 +231,11 @@ void expand_kubelet_config(json::object& config, const kubelet_config_reader& re
     });
   for (const auto& each : fields) {
     const std::string field = each.key();
-    const auto name = kubectl::or_else(row_for(field, kubelet_fields), field);
+    const auto translated = translate_kubelet_field(field, each.value());
+    const auto name = kubectl::or_else(translated.setting, field);
     const auto overrides = [&](const std::string& argument) { return split_argument(argument).first == name; };
     if (!is_among(field, "apiVersion kind") && std::ranges::none_of(arguments, overrides))
-      arguments.push_back(fmt::format("{}={}", name, kubelet_field_value(field, each.value())));
+      arguments.push_back(fmt::format("{}={}", name, translated.value));
   }
   config["kubelet-arg"] = kubectl::array_of(arguments);
 }

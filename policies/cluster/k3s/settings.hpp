@@ -20,6 +20,8 @@ struct translation {
 /// Applies a later file to `merged`. A key replaces the earlier value, unless it ends with "+".
 void merge_config(json::object& merged, const json::object& file);
 [[nodiscard]] bool is_true(view value);
+/// Translates a top-level field of a KubeletConfiguration. The patches of kind use this too.
+[[nodiscard]] translation translate_kubelet_field(const std::string& field, view value);
 /// Returns the fields of a KubeletConfiguration file or directory, or nothing if the path does not exist.
 using kubelet_config_reader = std::function<std::optional<json::object>(const std::string& path)>;
 /// Replaces `config` and `config-dir` in `kubelet-arg` by one argument for each field. Other arguments take precedence.
