@@ -7,6 +7,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
@@ -100,7 +101,8 @@ std::uint16_t unused_port() {
 void await_cluster(const cluster_spec& spec, std::string (*pending)(api_client&, const cluster_spec&),
                    const endpoint& server) {
   const auto client = unwrap(api_client::open(server, 5s));
-  for (const auto deadline = std::chrono::steady_clock::now() + 2min;; std::this_thread::sleep_for(50ms)) {
+  policies::queueing::backoff delays(2ms, 20ms);
+  for (const auto deadline = std::chrono::steady_clock::now() + 2min;; std::this_thread::sleep_for(delays.next())) {
     const auto state = pending(*client, spec);
     if (state.empty()) return;
     if (std::chrono::steady_clock::now() > deadline)

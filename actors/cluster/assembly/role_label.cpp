@@ -9,6 +9,13 @@
 
 namespace troupe::actors::cluster {
 
+namespace {
+
+/// Below this delay, retries poll for the Node's registration. From here on, they back off.
+constexpr caf::timespan label_polling_max = std::chrono::milliseconds(250);
+
+} // namespace
+
 void role_label_state::label() {
   const api::json::object patch{{"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
   const apiserver::client client(self->core(), api, config.call_timeout, apiserver::admin());
@@ -25,8 +32,10 @@ void role_label_state::label() {
             else
               default_object_written(*self, "nodes/" + config.node); // There is no Node to label yet.
             // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
-            if (r->code != 404 && r->code != 503)
+            if (r->code != 404 && r->code != 503) {
               spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());
+              delay = std::max(delay, label_polling_max);
+            }
             retry();
           },
           [this, of](caf::error& error) {
@@ -38,7 +47,8 @@ void role_label_state::label() {
 
 void role_label_state::retry() {
   // The node's start waits for the label, so the delay stays a fraction of the time that registration has taken.
-  delay = std::clamp<caf::timespan>(delay * 4 / 3, config.retry_delay, config.retry_delay_max);
+  delay = std::clamp<caf::timespan>(delay < label_polling_max ? delay * 9 / 8 : delay * 2, config.retry_delay,
+                                    config.retry_delay_max);
   self->after("label", delay, [this, failed = attempt] {
     if (failed == attempt && api && !done) label();
   });

@@ -8,7 +8,7 @@ namespace troupe::actors::cluster {
 
 struct role_label_config {
   std::string node; ///< name of this node, which runs pods and belongs to the control plane
-  caf::timespan call_timeout{std::chrono::seconds(5)}, retry_delay{std::chrono::milliseconds(5)},
+  caf::timespan call_timeout{std::chrono::seconds(5)}, retry_delay{std::chrono::milliseconds(2)},
       retry_delay_max{std::chrono::seconds(30)};
 };
 

@@ -122,6 +122,8 @@ node_readiness readiness_of_node(blocking_client& client, const cluster_config& 
   if (!out.problem.empty()) return out;
   if (config.runs(component::apiserver) && !node.labels().contains("node-role.kubernetes.io/control-plane"))
     out.pending = "the node does not have its control-plane label yet";
+  // Controllers on another host may be down, which must not delay this start.
+  if (!config.runs(component::controller_manager) || config.minimal_controllers) return out;
   for (const auto taint : corev1::node(node).spec().taints())
     if (hint.empty() && taint.key() == "node.kubernetes.io/not-ready")
       out.pending = "the node still has the taint node.kubernetes.io/not-ready";
