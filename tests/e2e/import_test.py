@@ -28,6 +28,9 @@ def test_from_a_cluster(k: Kubectl) -> None:
         expect_not_in("shop", target.names("namespaces"))
 
         expect_in("configmap/of-the-distribution", report)
+        expect_in("every cluster creates its own", report)
+        expect_not_in("kube-root-ca.crt", report)
+        expect_in("kube-root-ca.crt", imported(target, *line, "--check", "-o", "json").stdout)
 
         created = "\n".join(row for row in imported(target, *line).stdout.splitlines() if not row.startswith("skipped"))
         for own in (
@@ -48,6 +51,10 @@ def test_from_a_cluster(k: Kubectl) -> None:
         expect_equal(shop.run("get", kinds, "-o", "name"), source.run("get", kinds, "-o", "name"))
         expect_equal(shop.json("get", "cm", "notes")["data"], source.json("get", "cm", "notes")["data"])
         expect_in("\n0 to create", imported(target, *line, "--from-namespace", "shop").stdout)
+        source.run("delete", "cm", "notes")
+        for scope in ((), ("--from-namespace", "shop")):
+            rows = imported(target, *line, *scope, "--check").stdout.splitlines()
+            expect_equal([row.split()[1:3] for row in rows if row.startswith("extra")], [["shop", "configmap/notes"]])
         expect_in("the same cluster", imported(source, *line, status=1).stderr)
 
 
@@ -90,6 +97,18 @@ def test_nothing_is_created_before_all_is_checked(k: Kubectl) -> None:
     imported(k, *line, "--force", stdin=objects)
     expect_in("good", k.names("configmaps"))
     expect_in("specify either files", imported(k, status=1).stderr)
+
+
+def test_conflicts_between_new_objects_are_found(k: Kubectl) -> None:
+    name, labels = f"{k.namespace}-new", {"pod-security.kubernetes.io/enforce": "baseline"}
+    namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
+    spec = {"type": "NodePort", "ports": [{"port": 80, "nodePort": 30047}]}
+    services = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": each}, "spec": spec} for each in "ab"]
+    objects = manifest([namespace, pod("plain"), pod("host", spec={"hostPID": True}), *services])
+    report = imported(k, "-n", name, "-f", "-", "--check", stdin=objects, status=1).stdout
+    expect_in('violates PodSecurity "baseline:latest"', report)
+    expect_in(f"the Service {name}/a also has the node port 30047", report)
+    expect_in("3 to create, 0 already present, 2 refused", report)
 
 
 def test_classes_of_k3s_are_added_and_missing_ones_are_reported(k: Kubectl) -> None:

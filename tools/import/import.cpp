@@ -10,12 +10,14 @@
 #include "policies/text/base64.hpp"
 #include "storage/files/replace.hpp"
 #include "tools/import/k3s_config.hpp"
+#include "tools/import/leftovers.hpp"
 #include "tools/import/local_validation.hpp"
 #include "tools/import/report.hpp"
 #include "tools/import/volume_import.hpp"
 #include "tools/kubectl/command.hpp"
 #include <algorithm>
 #include <map>
+#include <set>
 #include <span>
 #include <stdexcept>
 #include <thread>
@@ -41,19 +43,6 @@ struct candidate {
   words changes{};                   ///< The fields in which the existing object differs
 };
 using candidates = std::vector<candidate>;
-
-json::object report_row(std::string_view verdict, const item& what, const std::string& reason) {
-  return json::object{{"verdict", verdict},
-                      {"namespace", what.ns},
-                      {"object", what.title()},
-                      {"reason", reason},
-                      {"file", what.source}};
-}
-
-item identity_of(view object, const std::string& file = {}) {
-  return {builtin(object["apiVersion"].text(), object["kind"].text()), object["metadata.namespace"].text(),
-          object["metadata.name"].text(), file};
-}
 
 bool requests_address(view object) {
   return object["kind"] == "Service" &&
@@ -82,6 +71,10 @@ candidate candidate_of(const json::value& object) {
     remarks.emplace_back("no selector matches the built-in ingress proxy; to allow it, add an ipBlock for the nodes");
   if (what.type.kind == "HelmChart" && has(seen["spec.chart"].text(), "%{KUBERNETES_API}%"))
     remarks.emplace_back("the API server serves no charts; put the archive in spec.chartContent");
+  if (const auto component = replaced_component(seen); !component.empty())
+    remarks.push_back(fmt::format("it conflicts with a built-in component unless Troupe runs with --disable {}; set "
+                                  "that, or uninstall this add-on",
+                                  component));
   if (k3s::lacks_chart_version(seen)) remarks.emplace_back("it has no version, so Helm installs the latest one");
   if (const auto address = seen["status.loadBalancer.ingress"].item(0)["ip"];
       address && what.type.kind == "Service" && !requests_address(seen))
@@ -108,9 +101,7 @@ void drop_system_objects(std::vector<json::value>& objects, json::array& skipped
     if (!is_system_namespace(ns) || is_chart(each) || is_input || belongs_to_user(each) ||
         k3s::is_local_path_claim(each))
       return false;
-    const auto advice =
-        "it is in a system namespace; if it is yours, apply it with kubectl or use --from-namespace " + ns;
-    skipped.push_back(report_row("skipped", identity_of(each), or_else(skip_reason(each), advice)));
+    skipped.push_back(report_row("skipped", identity_of(each), system_skip_reason(each)));
     return true;
   });
 }
@@ -143,8 +134,7 @@ std::vector<json::value> objects_of_cluster(session& target, json::array& skippe
   for (const auto& type : preferred_versions(source.types(true))) {
     if (!contains(type.verbs, "list") || (!named.empty() && !type.namespaced)) continue;
     if (!contains(type.verbs, "create") || is_cluster_state(type.resource_name())) {
-      skipped.push_back(
-          report_row("skipped", item{type, "", "*"}, "this kind describes the state of the source cluster"));
+      skipped.push_back(report_row("skipped", item{type, "", "*"}, routine_skip::cluster_state));
       continue;
     }
     for (const auto& ns : named.empty() ? words(1) : named)
@@ -175,8 +165,7 @@ void export_cluster(session& s) {
   if (std::filesystem::exists(file)) fail("{} already exists; delete it, or choose another file", file.string());
   const auto done = storage::files::replace(file, content, storage::files::durability::power_failure);
   if (!done) throw failure(done.error().message);
-  print_report(s.flags, json::object{{"file", file.string()}, {"exported", objects.size()}, {"items", skipped}},
-               {"verdict", "namespace", "object", "reason"});
+  print_object_report(s.flags, json::object{{"file", file.string()}, {"exported", objects.size()}, {"items", skipped}});
   inform(s.flags, "Exported {} objects to {}. Keep it private, because it contains Secrets.\n", objects.size(),
          file.string());
 }
@@ -210,7 +199,7 @@ public:
       return fmt::format("{} is not copied, because {}", k3s::directory_of(object),
                          with_data_ ? "no imported PVC uses it" : "of --empty-volumes");
     if (needs_data(object) || (!object["metadata.uid"] && !is_bundled_chart(object))) return {};
-    if (object["kind"] == "Endpoints" && selecting_.contains(key(object))) return "it is recreated for its Service";
+    if (object["kind"] == "Endpoints" && selecting_.contains(key(object))) return routine_skip::recreated;
     return skip_reason(object);
   }
 
@@ -290,7 +279,7 @@ void add_k3s_classes(session& s, candidates& all, bool source_has_helm) {
 }
 
 /// Each object becomes a candidate, the volume of a candidate, or a row in `skipped`.
-candidates gather(session& s, json::array& skipped) {
+candidates gather(session& s, json::array& skipped, json::array& leftovers) {
   std::vector<json::value> objects;
   if (s.flags.given("from-kubeconfig") || s.flags.given("from-context")) objects = objects_of_cluster(s, skipped);
   words sources(objects.size());
@@ -299,6 +288,7 @@ candidates gather(session& s, json::array& skipped) {
     sources.push_back(std::move(each.source));
   }
   pin_chart_versions(s, objects);
+  leftovers = find_leftovers(s, objects, skipped);
   const source_index source(objects, !s.flags.on("empty-volumes"));
   candidates out;
   for (std::size_t i = 0; i < objects.size(); ++i) {
@@ -565,7 +555,7 @@ void check(session& s, const candidate_index& all, space_budget& space, candidat
   check_providers(s, all, one);
 }
 
-void report_objects(const session& s, const candidates& all, const json::array& skipped) {
+void report_objects(const session& s, const candidates& all, const json::array& skipped, const json::array& leftovers) {
   auto rows = skipped;
   std::size_t refused = 0, existing = 0;
   for (const auto& each : all) {
@@ -587,17 +577,16 @@ void report_objects(const session& s, const candidates& all, const json::array& 
     for (const auto& text : each.exists ? words() : each.remarks)
       add("differs", text);
   }
+  rows.insert(rows.end(), leftovers.begin(), leftovers.end());
   json::array errors;
   for (const auto& each : s.failures)
     errors.emplace_back(each.message);
-  print_report(s.flags,
-               json::object{{"items", rows},
-                            {"errors", errors},
-                            {"toCreate", all.size() - refused - existing},
-                            {"present", existing},
-                            {"refused", refused},
-                            {"skipped", skipped.size()}},
-               {"verdict", "namespace", "object", "reason"});
+  print_object_report(s.flags, json::object{{"items", rows},
+                                            {"errors", errors},
+                                            {"toCreate", all.size() - refused - existing},
+                                            {"present", existing},
+                                            {"refused", refused},
+                                            {"skipped", skipped.size()}});
   inform(s.flags, "{} to create, {} already present, {} refused, {} skipped\n", all.size() - refused - existing,
          existing, refused, skipped.size());
   if (const auto changed = std::ranges::count_if(all, [](auto& each) { return !each.changes.empty(); }); changed != 0)
@@ -693,8 +682,8 @@ void import_selected(session& s) {
     fail("specify either files with -f, or a cluster with --from-kubeconfig or --from-context\n"
          "See 'troupe import --help' for usage.");
   if (s.flags.given("export")) return export_cluster(s);
-  json::array skipped;
-  auto all = gather(s, skipped);
+  json::array skipped, leftovers;
+  auto all = gather(s, skipped, leftovers);
   std::ignore = s.types(true); // The verdicts must not rest on what an earlier command has seen.
   candidate_index index(all);
   space_budget space;
@@ -708,7 +697,7 @@ void import_selected(session& s) {
     }
     s.server().on_warning = [](const std::string&) {}; // They are told once, in the report.
   }
-  report_objects(s, all, skipped);
+  report_objects(s, all, skipped, leftovers);
   if (std::ranges::any_of(all, [](auto& each) { return each.needs_data && !each.refusal.empty(); }))
     throw failure::verbatim("Nothing was created. Fix the refused PVCs, or use --empty-volumes to import no data.");
   const bool clean =

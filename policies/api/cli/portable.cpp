@@ -85,6 +85,8 @@ bool is_part_of_distribution(view object) {
     return true;
   if (is_from_user_manifest(object) || is_from_user_release(object)) return false;
   if (k3s_owner(object, "gvk").starts_with("k3s.cattle.io/")) return true;
+  // With servicelb-namespace, these are outside kube-system.
+  if (kind == "DaemonSet") return object["metadata.labels"].member("svccontroller.k3s.cattle.io/svcname") != "";
   if (kind == "IngressClass")
     return name == "traefik" &&
            object["metadata.annotations"].member("meta.helm.sh/release-namespace") == "kube-system";
@@ -94,6 +96,55 @@ bool is_part_of_distribution(view object) {
   return kind.starts_with("ClusterRole") &&
          (name.starts_with("system:") || name.starts_with("kubeadm:") || name.starts_with("k3s-") ||
           name == "kindnet" || name.starts_with("local-path-provisioner-"));
+}
+
+/// These objects in kube-system have no label or owner that identifies them.
+bool is_from_control_plane(view object) {
+  static const auto names =
+      split("extension-apiserver-authentication kube-apiserver-legacy-service-account-token-tracking "
+            "cluster-dns bootstrap-signer generic-garbage-collector horizontal-pod-autoscaler persistent-volume-binder "
+            "pod-garbage-collector root-ca-cert-publisher token-cleaner legacy-service-account-token-cleaner svclb",
+            ' ');
+  const auto kind = object["kind"].text(), name = object["metadata.name"].text();
+  if (object["metadata.labels"] || object["metadata.annotations"]) return false;
+  return (kind == "ServiceAccount" && name.ends_with("-controller")) ||
+         ((kind == "ServiceAccount" || kind == "ConfigMap") && contains(names, name));
+}
+
+/// Whether k3s or kubeadm writes this line. Lines that cannot change a DNS response are not compared in detail.
+bool is_default_corefile_line(const std::string& line) {
+  static const auto directives = split("} errors health lameduck ready kubernetes fallthrough ttl reload prometheus "
+                                       "max_concurrent cache disable loop loadbalance",
+                                       ' ');
+  return line.empty() || contains(directives, cut(line, " ").first) ||
+         line.starts_with("import /etc/coredns/custom/") ||
+         contains({".:53", "pods insecure", "hosts /etc/coredns/NodeHosts", "forward . /etc/resolv.conf"}, line);
+}
+
+/// Returns an empty string unless the object is the ConfigMap of CoreDNS and may have changes of the user.
+std::string coredns_skip_reason(view object) {
+  if (object["kind"] != "ConfigMap" || object["metadata.name"] != "coredns") return {};
+  for (const auto& each : split(object["data.Corefile"].text(), '\n'))
+    if (const auto line = trim(each.substr(0, each.find_first_of("#{"))); !is_default_corefile_line(line))
+      return fmt::format("its Corefile was edited, first at {}; to keep the changes, apply it with kubectl",
+                         quote(line));
+  return object["data.NodeHosts"] ? "if you added names to its NodeHosts, apply it with kubectl" : "";
+}
+
+/// `reference` names an image or a chart.
+std::string component_of_add_on(const std::string& reference) {
+  constexpr std::pair<std::string_view, std::string_view> add_ons[] = {
+      {"network", "cilium calico/node tigera/operator tigera-operator flannel kube-router kube-ovn weave-kube antrea "
+                  "antrea-agent-ubuntu"},
+      {"proxy", "kube-proxy"},
+      {"dns", "coredns mirrored-coredns-coredns"},
+      {"load-balancer", "metallb metallb/speaker"}};
+  auto path = "/" + reference;
+  path = path.substr(0, path.find_first_of(":@", path.rfind('/')));
+  for (const auto& [component, names] : add_ons)
+    for (const auto& name : split(names, ' '))
+      if (path.ends_with("/" + name)) return std::string(component);
+  return {};
 }
 
 bool has_run_to_end(view object) {
@@ -121,6 +172,10 @@ void add_changed_fields(words& out, const std::string& path, view wanted, view p
 }
 
 } // namespace
+
+bool routine_skip::includes(std::string_view reason) {
+  return contains({cluster_state, cluster_default, distribution, finished, recreated}, reason);
+}
 
 bool belongs_to_user(view object) {
   if (object["kind"] == "Secret") return skip_reason(object).empty();
@@ -151,16 +206,16 @@ bool is_cluster_state(std::string_view resource) {
 std::string skip_reason(view object) {
   const auto kind = object["kind"].text();
   if (object["metadata.deletionTimestamp"]) return "it is being deleted";
-  if (is_cluster_default(object)) return "every cluster creates its own";
-  if (is_part_of_distribution(object)) return "it is part of the source's Kubernetes distribution";
-  if (has_run_to_end(object)) return "it has finished";
-  if (k3s_owner(object, "gvk").starts_with("helm.cattle.io/")) return "the Helm controller recreates it";
+  if (is_cluster_default(object)) return routine_skip::cluster_default;
+  if (is_part_of_distribution(object)) return or_else(coredns_skip_reason(object), routine_skip::distribution);
+  if (has_run_to_end(object)) return routine_skip::finished;
+  if (k3s_owner(object, "gvk").starts_with("helm.cattle.io/")) return routine_skip::recreated;
   if (kind == "Secret" &&
       (object["type"] == "kubernetes.io/service-account-token" || object["type"] == "bootstrap.kubernetes.io/token"))
     return "its token is valid only in the source cluster; create a new one if a client needs it";
   if (kind == "EndpointSlice" &&
       object["metadata.labels"].member("endpointslice.kubernetes.io/managed-by").text().ends_with("controller.k8s.io"))
-    return "it is recreated for its Service";
+    return routine_skip::recreated;
   if (const auto provisioner = object["metadata.annotations"].member("pv.kubernetes.io/provisioned-by");
       provisioner && kind == "PersistentVolume")
     return fmt::format("the data of volumes from {} is not copied", provisioner);
@@ -169,7 +224,26 @@ std::string skip_reason(view object) {
   const bool has_state =
       kind == "Secret" || kind == "ConfigMap" || (kind == "PersistentVolumeClaim" && owner["kind"] != "Pod");
   if (!owner || has_state) return {};
+  if (contains({"v1", "apps/v1", "batch/v1"}, owner["apiVersion"].text()) && owner["kind"] != "Node")
+    return routine_skip::recreated;
   return fmt::format("the controller of {} {} manages it", owner["kind"], owner["name"]);
+}
+
+std::string system_skip_reason(view object) {
+  if (auto reason = or_else(skip_reason(object), coredns_skip_reason(object)); !reason.empty()) return reason;
+  if (is_from_control_plane(object)) return routine_skip::distribution;
+  return "it is in a system namespace; if it is yours, apply it with kubectl or use --from-namespace " +
+         object["metadata.namespace"].text();
+}
+
+std::string replaced_component(view object) {
+  auto out = object["kind"] == "HelmChart" ? component_of_add_on(object["spec.chart"].text()) : "";
+  for (const auto container : object["spec.template.spec.containers"].items())
+    if (out.empty()) out = component_of_add_on(container["image"].text());
+  // In another namespace, CoreDNS usually serves the LAN.
+  if (out == "dns" && object["spec.targetNamespace"].text(object["metadata.namespace"].text()) != "kube-system")
+    return {};
+  return out;
 }
 
 std::vector<std::string> changed_fields(view wanted, view present, bool has_defaults) {

@@ -51,6 +51,42 @@ TEST(KubectlPortable, SecretsInKubeSystemBelongToTheUserUnlessK3sCreatedThem) {
   EXPECT_FALSE(is_kept("name: k3s-serving"));
 }
 
+TEST(KubectlPortable, OnlyObjectsThatNeedNoActionAreRoutine) {
+  const std::pair<const char*, bool> cases[] = {
+      {"{kind: Pod, metadata: {ownerReferences: [{apiVersion: apps/v1, controller: true}]}}", true},
+      {"{kind: Pod, metadata: {ownerReferences: [{apiVersion: example.com/v1, controller: true}]}}", false},
+      {"{kind: DaemonSet, metadata: {labels: {svccontroller.k3s.cattle.io/svcname: web}}}", true},
+      {"{kind: ServiceAccount, metadata: {name: job-controller}}", true},
+      {"{kind: ServiceAccount, metadata: {name: my-controller, labels: {a: b}}}", false},
+      {"{kind: Secret, type: kubernetes.io/service-account-token}", false}};
+  for (const auto& [object, routine] : cases)
+    EXPECT_EQ(routine_skip::includes(system_skip_reason(read_document(object))), routine) << object;
+}
+
+TEST(KubectlPortable, AnEditedCorefileIsReported) {
+  auto config = read_document("{kind: ConfigMap, metadata: {name: coredns, annotations: "
+                              "{objectset.rio.cattle.io/owner-gvk: k3s.cattle.io/v1}}}");
+  place(config, "data.Corefile") = ".:53 {\n  cache 30 # Seconds\n  forward . /etc/resolv.conf\n}\n";
+  EXPECT_EQ(skip_reason(config), routine_skip::distribution);
+  place(config, "data.Corefile") = ".:53 {\n  forward . 192.0.2.1\n}\n";
+  EXPECT_TRUE(has(skip_reason(config), "forward . 192.0.2.1"));
+  erase(config, "metadata.annotations");
+  EXPECT_TRUE(has(system_skip_reason(config), "forward . 192.0.2.1"));
+}
+
+TEST(KubectlPortable, ReplacementsOfBuiltInComponentsAreRecognized) {
+  const auto replaced = [](const std::string& ns, const std::string& image) {
+    return replaced_component(read_document("{metadata: {namespace: " + ns +
+                                            "}, spec: {template: {spec: {containers: [{image: '" + image + "'}]}}}}"));
+  };
+  EXPECT_EQ(replaced("kube-system", "quay.io/cilium/cilium:v1@sha256:0"), "network");
+  EXPECT_EQ(replaced("kube-system", "quay.io/cilium/hubble-ui:v1"), "");
+  EXPECT_EQ(replaced("kube-system", "mirror.test:5000/kube-proxy"), "proxy");
+  EXPECT_EQ(replaced("kube-system", "coredns/coredns:1"), "dns");
+  EXPECT_EQ(replaced("lan", "coredns/coredns:1"), "");
+  EXPECT_EQ(replaced_component(read_document("{kind: HelmChart, spec: {chart: cilium}}")), "network");
+}
+
 TEST(KubectlPortable, ChangedFieldsOmitWhatTheClusterAdds) {
   const auto wanted = read_document("{metadata: {uid: a}, spec: {list: [{a: 1}]}}");
   const auto present = read_document("{metadata: {uid: b, labels: {a: b}}, spec: {list: [{a: 2}], b: 1}, status: {}}");
