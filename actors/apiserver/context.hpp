@@ -50,9 +50,10 @@ public:
   [[nodiscard]] virtual std::string keep(const api::object&, std::string_view) const { return {}; }
   /// Empty if the token is not ours, was tampered with, has expired, or is for none of the `audiences`; with none
   /// given, it must be for the API server.
-  [[nodiscard]] virtual std::optional<token_identity>
-  verify(std::string_view token, const std::vector<std::string>& audiences, api::time_point now) const = 0;
-  [[nodiscard]] virtual std::string key_set() const = 0; ///< the JWKS document
+  [[nodiscard]] virtual std::optional<token_identity> verify(std::string_view token,
+                                                             const std::vector<std::string>& audiences,
+                                                             api::time_point now) const = 0;
+  [[nodiscard]] virtual std::string key_set() const = 0;          ///< the JWKS document
   [[nodiscard]] virtual std::string issuer() const = 0;
   [[nodiscard]] virtual std::string discovery_document() const = 0; ///< of OpenID Connect
 };
@@ -80,9 +81,9 @@ struct server_context {
   std::size_t waiting_max = 4096; ///< calls of one worker in progress; more get 429
   int seats = 300;                ///< of one worker, which priority levels share
   std::shared_ptr<const policies::authentication::providers> providers{}; ///< null: nobody else is asked
-  std::vector<std::string> admission_plugins{};                           ///< the optional ones that are enabled
-  int workers = 1;                                                        ///< Each has `seats` seats.
-  std::shared_ptr<injected_faults> faults{};                              ///< Null unless the node allows chaos tests.
+  std::vector<std::string> admission_plugins{}; ///< the optional ones that are enabled
+  int workers = 1;                              ///< Each has `seats` seats.
+  std::shared_ptr<injected_faults> faults{};    ///< Null unless the node allows chaos tests.
   std::vector<std::string> disabled_admission_plugins{};
   policies::hardening profile{};
   /// Validates the ConfigMap or the Secret with the cluster's settings. May be null.

@@ -6,6 +6,7 @@
 #include "actors/framework/base/time_zones.hpp"
 #include "actors/framework/controller/child.hpp"
 #include "actors/framework/controller/controller.hpp"
+#include "actors/framework/settings/stored.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/schema/registry.hpp"
@@ -169,8 +170,8 @@ struct cron_options {
 
 error_or<> validate_time_zone(const std::string& name) {
   // The database's link "localtime" has another meaning on each host.
-  return settings::require(name != "localtime" && load_time_zone(name).has_value(),
-                           name + " is not a time zone such as Europe/Paris, or this host lacks the package tzdata");
+  return settings::require(name != "localtime" && may_be_time_zone(name),
+                           name + " is not a time zone such as Europe/Paris");
 }
 
 } // namespace
@@ -181,7 +182,10 @@ void declare_settings(settings::table& table) {
   table
       .add("time-zone", "ZONE", &table.edit<cron_options>().time_zone,
            "Time zone of CronJobs without timeZone (default: that of the host that creates the cluster)")
-      .check(validate_time_zone)
+      .check([&origins = table.edit<settings::value_origins>()](const std::string& name) {
+        // Databases differ between hosts, and a host that rejects a stored value cannot serve the API.
+        return origins.stored.contains("time-zone") ? error_or<>() : validate_time_zone(name);
+      })
       .show_default("");
   // The names and defaults are those of kube-controller-manager.
   auto& [lifecycle, rates] = table.edit<node_control>();

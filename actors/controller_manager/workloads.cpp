@@ -60,7 +60,8 @@ void sets_of_node(const informer::change& c, const api::object_table& sets, cont
 
 /// Whether the object was deleted, replaced or given another spec.
 bool ends_generation(const informer::change& c) {
-  return c.before && (!c.after || c.before->uid() != c.after->uid() || c.before->generation() != c.after->generation());
+  return c.before &&
+         (!c.after || c.before->uid() != c.after->uid() || c.before->generation() != c.after->generation());
 }
 
 bool is_scalable(const policies::schema::descriptor& type) {
@@ -108,22 +109,22 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 void own_key(const informer::change& c, const enqueue& add) { add((c.after ? c.after : c.before)->key()); }
 
 binding deployment() {
-  return {.name = "deployment",
-          .types = {deployments, replica_sets, pods},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                if (type == deployments) return own_key(c, add);
-                if (type == replica_sets) return owners_of_change(c, "Deployment", view.of(deployments), add);
-                // Recreate waits for the last pod of the old template to go.
-                if (c.after) return;
-                if (auto set = owner_of(c.before, "ReplicaSet"))
-                  if (auto owner = owner_of(view.of(replica_sets).find(*set), "Deployment")) add(*owner);
-              },
-          .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
-                return controllers::plan_deployment({view.of(deployments), view.of(replica_sets), view.of(pods)}, key,
-                                                    now);
-              }};
+  return {
+      .name = "deployment",
+      .types = {deployments, replica_sets, pods},
+      .keys =
+          [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+            if (type == deployments) return own_key(c, add);
+            if (type == replica_sets) return owners_of_change(c, "Deployment", view.of(deployments), add);
+            // Recreate waits for the last pod of the old template to go.
+            if (c.after) return;
+            if (auto set = owner_of(c.before, "ReplicaSet"))
+              if (auto owner = owner_of(view.of(replica_sets).find(*set), "Deployment")) add(*owner);
+          },
+      .plan =
+          [](const tables& view, const api::object_key& key, api::time_point now) {
+            return controllers::plan_deployment({view.of(deployments), view.of(replica_sets), view.of(pods)}, key, now);
+          }};
 }
 
 binding replica_set() { return replicated("replicaset", replica_sets, "ReplicaSet", controllers::plan_replica_set); }
@@ -160,14 +161,9 @@ binding disruption(environment_ptr env) {
             std::vector<controllers::scalable_type> custom;
             for (auto& type : types->all())
               if (is_scalable(type)) custom.push_back({type.gvk, type.scale().wanted, &view.of(type.storage)});
-            controllers::disruption_view all{view.of(controllers::budgets_type),
-                                             view.of(pods),
-                                             view.of(deployments),
-                                             view.of(replica_sets),
-                                             view.of(replication_controllers),
-                                             view.of(stateful_sets),
-                                             custom,
-                                             tally.get()};
+            controllers::disruption_view all{view.of(controllers::budgets_type), view.of(pods), view.of(deployments),
+                                             view.of(replica_sets), view.of(replication_controllers),
+                                             view.of(stateful_sets), custom, tally.get()};
             return controllers::plan_disruption_budget(all, key, now);
           },
       .more_types = scalable_types,
@@ -175,30 +171,30 @@ binding disruption(environment_ptr env) {
 }
 
 binding stateful_set() {
-  return {.name = "statefulset",
-          .types = {stateful_sets, pods, controllers::claims_type, controllers::revisions_type},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                if (type == stateful_sets) return own_key(c, add);
-                auto& any = c.after ? c.after : c.before;
-                if (type == controllers::claims_type) {
-                  // Most claims have no owner; the name tells whose they are.
-                  for (auto& set : view.of(stateful_sets).in_namespace(any->ns()))
-                    if (controllers::is_claim_of(*set, any->name())) add(set->key());
-                  return;
-                }
-                owners_of_change(c, "StatefulSet", view.of(stateful_sets), add);
-                // Whoever had the name: a pod that goes makes room for the set's own.
-                auto identity = controllers::stateful_identity_of(any->name());
-                if (type == pods && !c.after && identity) add({std::string(any->ns()), std::string(identity->set)});
-              },
-          .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
-                return controllers::plan_stateful_set({view.of(stateful_sets), view.of(pods),
-                                                       view.of(controllers::claims_type),
-                                                       view.of(controllers::revisions_type)},
-                                                      key, now);
-              }};
+  return {
+      .name = "statefulset",
+      .types = {stateful_sets, pods, controllers::claims_type, controllers::revisions_type},
+      .keys =
+          [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+            if (type == stateful_sets) return own_key(c, add);
+            auto& any = c.after ? c.after : c.before;
+            if (type == controllers::claims_type) {
+              // Most claims have no owner; the name tells whose they are.
+              for (auto& set : view.of(stateful_sets).in_namespace(any->ns()))
+                if (controllers::is_claim_of(*set, any->name())) add(set->key());
+              return;
+            }
+            owners_of_change(c, "StatefulSet", view.of(stateful_sets), add);
+            // Whoever had the name: a pod that goes makes room for the set's own.
+            auto identity = controllers::stateful_identity_of(any->name());
+            if (type == pods && !c.after && identity) add({std::string(any->ns()), std::string(identity->set)});
+          },
+      .plan =
+          [](const tables& view, const api::object_key& key, api::time_point now) {
+            return controllers::plan_stateful_set(
+              {view.of(stateful_sets), view.of(pods), view.of(controllers::claims_type),
+               view.of(controllers::revisions_type)}, key, now);
+          }};
 }
 
 binding daemon_set() {

@@ -93,8 +93,7 @@ void dns_state::place(dns_placement next) {
     drain_timer.cancel();
     if (std::exchange(phase, dns_phase::serving) == dns_phase::off) {
       const dependencies needs(self, directory);
-      for (const auto type : record_types)
-        needs.follow(type);
+      for (const auto type : record_types) needs.follow(type);
       needs.follow("nodes");
     }
     open();
@@ -127,11 +126,9 @@ void dns_state::continue_drain() {
 void dns_state::close() {
   phase = dns_phase::off;
   const dependencies needs(self, directory);
-  for (const auto type : record_types)
-    needs.forget(roles::informer_of(type));
+  for (const auto type : record_types) needs.forget(roles::informer_of(type));
   needs.forget(roles::informer_of("nodes"));
-  for (auto* table : {&services, &slices, &namespaces, &nodes})
-    table->clear();
+  for (auto* table : {&services, &slices, &namespaces, &nodes}) table->clear();
   synced.clear();
   nodes_synced = config.has_standby = false;
   index.reset();

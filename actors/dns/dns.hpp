@@ -25,7 +25,7 @@ struct dns_placement {
 
 struct dns_config {
   std::string domain = "cluster.local";
-  std::string address;                      ///< of the cluster's DNS service
+  std::string address;         ///< of the cluster's DNS service
   std::function<std::string()> resolv_conf; ///< its text now: these servers are asked for other names; null: none are
   caf::timespan settle = std::chrono::milliseconds(20); ///< changes that come within it make one new index
   caf::timespan retry = std::chrono::seconds(5);        ///< between attempts to listen, and address checks
@@ -51,7 +51,7 @@ struct running_server {
   std::uint16_t port = 0; ///< the Service proxy sends port 53 here; 0: no translation
   /// Adds the server's address to the host again if it was removed. May be null.
   std::function<error_or<>()> restore_address{};
-  std::uint16_t cluster_port = 0;                               ///< On the node's address; 0: none
+  std::uint16_t cluster_port = 0; ///< On the node's address; 0: none
   std::function<void(policies::services::dns_clients)> admit{}; ///< Sets the clients of that port. May be null.
   bool shares_sockets = false; ///< The standby responds on `port` until the first index is published.
   std::function<void(const policies::services::dns_snapshot&)> hand_over{}; ///< Starts the standby. May be null.

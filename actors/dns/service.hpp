@@ -27,16 +27,16 @@ using lookup_failure_handler = std::function<void(const std::string& name)>;
 struct service_config {
   text::ip_address address; ///< where it listens; added to the loopback interface
   std::uint16_t port = 53;
-  bool own_address = true;           ///< false: the caller adds the address
-  net::dns::upstream_list upstreams; ///< for names outside the cluster
+  bool own_address = true;              ///< false: the caller adds the address
+  net::dns::upstream_list upstreams;    ///< for names outside the cluster
   /// Who they are by now: asked from time to time on the service's thread. Null: they stay.
   std::function<net::dns::upstream_list()> look;
   std::chrono::milliseconds look_every{5000};
   std::uint16_t upstream_port = 53;
-  text::ip_address node_address{};                ///< A second listener for other hosts, unless it is unspecified
-  std::uint16_t cluster_port = 0;                 ///< Of that listener. If it is in use, a free one is taken.
-  lookup_failure_handler on_lookup_failure{};     ///< May be null.
-  bool external_network = false;                  ///< Pods may have addresses outside the cluster's CIDRs.
+  text::ip_address node_address{}; ///< A second listener for other hosts, unless it is unspecified
+  std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
+  lookup_failure_handler on_lookup_failure{}; ///< May be null.
+  bool external_network = false; ///< Pods may have addresses outside the cluster's CIDRs.
   std::vector<net::dns::server_sockets> shared{}; ///< Of the previous server. They must stay open during `start`.
   net::dns::response_observer on_response{};      ///< For the listener on `address`
 };

@@ -124,12 +124,12 @@ error_or<std::string> save_stream(const std::string& path, const std::string& fi
   namespace files = actors::runtime::files;
   const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) return files::errno_failure("open");
-  if (::isatty(from.number())) return failure("the input is a terminal; try: docker save IMAGE | troupe image load -");
+  if (::isatty(from.number()))
+    return failure("the input is a terminal; try: docker save IMAGE | troupe image load -");
   std::ofstream copy(file, std::ios::binary);
   std::vector<char> buffer(256 * 1024);
   ssize_t size = 0;
-  while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0)
-    copy.write(buffer.data(), size);
+  while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) copy.write(buffer.data(), size);
   if (size < 0) return files::errno_failure("read");
   if (!copy.flush()) return files::errno_failure("write " + file);
   if (copy.tellp() == 0) return failure("the input is empty");
@@ -161,10 +161,10 @@ error_or<std::string> file_for(const std::string& source, const std::string& scr
 
 /// Only the unpacking runs in the user namespace, because Podman would take the user for root there.
 error_or<std::vector<std::string>> load_without_root(const std::string& data_dir, const std::string& path) {
-  const auto result =
-      net::process::run({.argv = net::process::command_line::trusted(local_cluster::in_new_user_namespace(
-                             {"image", "load", "--data-dir", data_dir, "--", path})),
-                         .limit = std::chrono::hours(1)});
+  const auto result = net::process::run(
+      {.argv = net::process::command_line::trusted(
+           local_cluster::in_new_user_namespace({"image", "load", "--data-dir", data_dir, "--", path})),
+       .limit = std::chrono::hours(1)});
   if (!result.ok()) return tl::unexpected(text::replace_all(text::trim(result.err), "error: " + path + ": ", ""));
   std::vector<std::string> names;
   for (const auto line : text::split(text::trim(result.out), '\n'))
@@ -274,8 +274,7 @@ int load(const std::vector<std::string>& data_dirs, bool is_local_cluster, const
           return loaded ? add_short_names(*node, *loaded, source, is_local_cluster) : loaded;
         });
     if (!names) code = report_error(err, source + ": " + names.error().message());
-    for (auto& n : names.value_or(std::vector<std::string>()))
-      out << "loaded " << n << "\n";
+    for (auto& n : names.value_or(std::vector<std::string>())) out << "loaded " << n << "\n";
   }
   return code;
 }
@@ -298,8 +297,7 @@ int list(const std::vector<std::string>& data_dirs, const std::string& format, s
     const auto add_row = [&](const std::string& name, const std::string& tag) {
       rows += fmt::format("{}\t{}\t{}\t{}\n", name, tag, i.id.substr(7, 13), human_size(i.size_bytes));
     };
-    for (auto& t : i.tags)
-      add_row(t.substr(0, t.rfind(':')), t.substr(t.rfind(':') + 1));
+    for (auto& t : i.tags) add_row(t.substr(0, t.rfind(':')), t.substr(t.rfind(':') + 1));
     if (i.tags.empty())
       add_row(i.digests.empty() ? "<none>" : i.digests[0].substr(0, i.digests[0].find('@')), "<none>");
   }

@@ -88,8 +88,7 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
   std::string etcd;
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
-                       "list\n",
-                       c.etcd_url, text::shell_word(c.data_dir + "/pki"));
+                       "list\n", c.etcd_url, text::shell_word(c.data_dir + "/pki"));
   return fmt::format("{}: {}\n\n  export KUBECONFIG={}\n  kubectl{} get nodes\n{}\n"
                      "If kubectl is not installed, use 'troupe kubectl'.\n{}",
                      headline, local_api_url(c), text::shell_word(kubeconfig),
@@ -119,10 +118,7 @@ error_or<policies::authentication::review_webhook> read_webhook(const std::strin
                                                    .unverified = !server->verify,
                                                    .certificate = server->certificate_pem,
                                                    .key = server->key_pem},
-                                                  server->token,
-                                                  {},
-                                                  {},
-                                                  {}};
+                                                  server->token, {}, {}, {}};
 }
 
 bool is_stop_signal(int number) { return number == SIGINT || number == SIGTERM || number == SIGHUP; }
@@ -290,8 +286,7 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
 sigset_t block_signals(std::initializer_list<int> numbers) {
   sigset_t set;
   sigemptyset(&set);
-  for (int s : numbers)
-    sigaddset(&set, s);
+  for (int s : numbers) sigaddset(&set, s);
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   signal(SIGPIPE, SIG_IGN);
   return set;
@@ -420,8 +415,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   auto text = ready_text((*cluster)->config(), kubeconfig, (*cluster)->admin_context(), took.count());
   for (const auto& list : {import_errors, *warnings, address_warnings(config, s.cluster, local_host())})
-    for (const auto& warning : list)
-      text += "\nWarning: " + warning;
+    for (const auto& warning : list) text += "\nWarning: " + warning;
   net::process::flush_process_log();
   if (starter to(s.ready_fd); to.listens()) {
     to.ready(text);

@@ -17,7 +17,8 @@ constexpr caf::timespan label_polling_max = std::chrono::milliseconds(250);
 } // namespace
 
 void role_label_state::label() {
-  const api::json::object patch{{"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
+  const api::json::object patch{
+    {"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
   const apiserver::client client(self->core(), api, config.call_timeout, apiserver::admin());
   auto of = ++attempt;
   client.nodes()

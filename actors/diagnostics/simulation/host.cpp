@@ -208,10 +208,8 @@ void host::stop() {
     port_->serve = nullptr;
     actors::notify(root_, stop_atom::value);
   };
-  if (runs(cluster::component::store))
-    hand_over(*system_, directory_, id(), stop_components);
-  else
-    stop_components();
+  if (runs(cluster::component::store)) hand_over(*system_, directory_, id(), stop_components);
+  else stop_components();
 }
 
 std::set<std::string, std::less<>> host::actor_names() const {
@@ -252,18 +250,15 @@ bool host::busy() {
 }
 
 void host::slow(const std::string& actor, network::moment each) {
-  if (each.count() > 0)
-    slow_[actor].each = each;
-  else
-    slow_.erase(actor);
+  if (each.count() > 0) slow_[actor].each = each;
+  else slow_.erase(actor);
 }
 
 std::uint64_t host::turn(policies::chaos::chance& c) {
   auto& jobs = scheduler_->jobs;
   auto i = c.below(jobs.size());
   if (!slow_.empty())
-    while (held_back(jobs[i]))
-      i = (i + 1) % jobs.size();
+    while (held_back(jobs[i])) i = (i + 1) % jobs.size();
   if (i) std::swap(jobs.front(), jobs[i]);
   std::uint64_t what = 0;
   if (auto* actor = actor_of(jobs.front())) {
@@ -290,8 +285,7 @@ network::moment host::next() {
   auto& timers = scheduler_->clock().schedule();
   auto next = timers.empty() ? network::never : network::moment{timers.begin()->first.time_since_epoch()};
   if (!slow_.empty())
-    for (auto* job : scheduler_->jobs)
-      next = std::min(next, free_at(job));
+    for (auto* job : scheduler_->jobs) next = std::min(next, free_at(job));
   return next;
 }
 
@@ -310,11 +304,9 @@ void host::call(shared<apiserver::call> what, caf::timespan limit, std::function
 void host::kill_all() {
   for (auto living = probe_table::instance().actors_of(*system_); !living.empty();
        living = probe_table::instance().actors_of(*system_)) {
-    for (auto& a : living)
-      caf::anon_send_exit(a, caf::exit_reason::kill);
+    for (auto& a : living) caf::anon_send_exit(a, caf::exit_reason::kill);
     living.clear();
-    while (scheduler_->try_run_once() || turn_network()) {
-    }
+    while (scheduler_->try_run_once() || turn_network()) {}
     scheduler_->clock().cancel_all();
   }
 }
@@ -329,8 +321,7 @@ host::~host() {
   kill_all();
   machine_.files.restore_power();
   transport_->set({});
-  while (scheduler_->try_run_once() || turn_network()) {
-  }
+  while (scheduler_->try_run_once() || turn_network()) {}
   scheduler_->clock().cancel_all();
 }
 

@@ -54,7 +54,8 @@ std::map<nft::frontend, nft::balance>
 to_kernel(const std::map<services_policy::frontend, services_policy::route_ptr>& routes) {
   std::map<nft::frontend, nft::balance> out;
   for (auto& [f, r] : routes) {
-    nft::balance b{{}, r->sticky_seconds, r->masquerade, r->otherwise == services_policy::when_empty::drop, r->sources};
+    nft::balance b{{}, r->sticky_seconds, r->masquerade, r->otherwise == services_policy::when_empty::drop,
+                   r->sources};
     b.endpoints.reserve(r->endpoints.size());
     for (auto& e : r->endpoints)
       b.endpoints.push_back({e.address, e.port});
@@ -320,8 +321,7 @@ void proxy_state::write(bool replace) {
     return status->sync_finished();
   }
   loop.begin_job();
-  auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed),
-                                                              to_kernel(change.added),
+  auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed), to_kernel(change.added),
                                                               std::move(change.hairpins_removed),
                                                               std::move(change.hairpins_added),
                                                               {before.begin(), before.end()},

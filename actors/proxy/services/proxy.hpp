@@ -46,9 +46,9 @@ struct proxy_state {
   api::object_table services, slices, nodes;
   std::string local_node; ///< the Node whose pods run on this machine; empty if there is none
   std::string local_zone;
-  bool local_dns = false;                           ///< this process has a DNS server
+  bool local_dns = false; ///< this process has a DNS server
   std::optional<text::ip_address> fallback_address; ///< See `routes_view`.
-  node_list members;                                ///< includes control-plane nodes that have no Node object
+  node_list members; ///< includes control-plane nodes that have no Node object
   policies::services::reserved_addresses reserved;
   policies::services::node_port_index node_ports;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
@@ -56,14 +56,14 @@ struct proxy_state {
   events::reminder reminder;
   bool services_synced = false, slices_synced = false, nodes_synced = false;
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; without those labelled as headless
-  std::set<api::object_key> dirty;                                ///< services whose rules may have changed
+  std::set<api::object_key> dirty; ///< services whose rules may have changed
   tracing::batch_causes causes;
   policies::services::route_table routes;
   policies::services::outlying_addresses outlying;
   std::set<policies::services::ip_address> outlying_taken; ///< what the kernel was told of them
   health_ports health;
   std::unique_ptr<proxy_status> status;
-  bool known = false; ///< the kernel holds what `routes` says was taken
+  bool known = false;   ///< the kernel holds what `routes` says was taken
   sync_loop loop{self->core(), [this] { flush(); }};
   actor_timer check_timer{self->core(), "check", [this] { check(); }};
 

@@ -181,16 +181,14 @@ cron_starts starts_since(const troupe::text::cron_expression& schedule, absl::Ti
   out.next = schedule.next(std::max(since, now), zone);
   int count = 0;
   auto t = schedule.next(since, zone);
-  for (; t && *t <= now && count <= many_starts; t = schedule.next(*t, zone), ++count)
-    out.due = t;
+  for (; t && *t <= now && count <= many_starts; t = schedule.next(*t, zone), ++count) out.due = t;
   if (count <= many_starts) return out;
   out.many_missed = true;
   // Of years of missed starts only the last ones are looked at.
   for (seconds back = hours(1);; back *= 2) {
     auto first = schedule.next(std::max(*out.due, now - back), zone);
     if (first && *first > now && now - back > *out.due) continue;
-    for (t = first; t && *t <= now; t = schedule.next(*t, zone))
-      out.due = t;
+    for (t = first; t && *t <= now; t = schedule.next(*t, zone)) out.due = t;
     return out;
   }
 }
@@ -213,21 +211,20 @@ std::optional<std::chrono::sys_seconds> scheduled_start(const api::object& cron_
 }
 
 json::object job_reference(const api::object& job) {
-  return {{"kind", "Job"},    {"namespace", job.ns()},    {"name", job.name()},
-          {"uid", job.uid()}, {"apiVersion", "batch/v1"}, {"resourceVersion", std::to_string(job.revision())}};
+  return {{"kind", "Job"},       {"namespace", job.ns()},      {"name", job.name()},
+          {"uid", job.uid()},    {"apiVersion", "batch/v1"},   {"resourceVersion", std::to_string(job.revision())}};
 }
 
 class history_reader {
 public:
   history_reader(const api::object_ptr& cron_job, const std::vector<api::object_ptr>& jobs)
-      : cron_job_(cron_job), jobs_(jobs) {
+    : cron_job_(cron_job), jobs_(jobs) {
     out_.status = json::object(cron_job->status(), json::storage_ptr());
   }
 
   cron_job_history run() {
     follow_listed();
-    for (auto& job : jobs_)
-      follow(*job, job);
+    for (auto& job : jobs_) follow(*job, job);
     const batchv1::cron_job_status_editor status(out_.status);
     active_.empty() ? status.clear_active() : status.set_active(active_);
     const auto spec = batchv1::cron_job(*cron_job_).spec();
@@ -280,7 +277,8 @@ private:
     });
     auto kept = static_cast<std::size_t>(std::max<std::int64_t>(0, *limit));
     if (finished.size() <= kept) return;
-    out_.surplus.insert(out_.surplus.end(), finished.begin(), finished.end() - static_cast<std::ptrdiff_t>(kept));
+    out_.surplus.insert(out_.surplus.end(), finished.begin(),
+                        finished.end() - static_cast<std::ptrdiff_t>(kept));
   }
 
   void tell(bool warning, std::string reason, std::string message) {

@@ -34,9 +34,9 @@ struct cron_job_view {
 
 /// What the Jobs of a CronJob tell.
 struct cron_job_history {
-  json::object status;                  ///< with active Jobs, the last start and the last success
-  std::vector<api::object_ptr> active;  ///< Jobs in the status
-  std::vector<api::object_ptr> surplus; ///< finished ones beyond the limits, the oldest first
+  json::object status;                   ///< with active Jobs, the last start and the last success
+  std::vector<api::object_ptr> active;   ///< Jobs in the status
+  std::vector<api::object_ptr> surplus;  ///< finished ones beyond the limits, the oldest first
   std::vector<event> events;
 };
 [[nodiscard]] cron_job_history history_of(const api::object_ptr& cron_job, const std::vector<api::object_ptr>& jobs);

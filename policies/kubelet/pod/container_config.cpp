@@ -55,7 +55,8 @@ error_or<std::string> seccomp_of(corev1::pod pod, corev1::container container, c
   if (type == "RuntimeDefault" || (type.empty() && in.seccomp_default)) return std::string("RuntimeDefault");
   if (type != "Localhost") return std::string("Unconfined");
   auto file = profile.localhost_profile().value_or("");
-  if (file.empty()) return failure("localhostProfile must be set if seccompProfile type is Localhost.");
+  if (file.empty())
+    return failure("localhostProfile must be set if seccompProfile type is Localhost.");
   return fmt::format("{}{}/{}", oci::seccomp_file_prefix, in.seccomp_dir, file);
 }
 
@@ -66,7 +67,8 @@ error_or<> expand_command_line(corev1::pod pod, corev1::container container, oci
     for (auto word : written) {
       auto expanded = expand(word, lookup, bytes_left);
       if (!expanded)
-        return failure(fmt::format("command and args are larger than the limit of {} bytes", expansion_limit(pod)));
+        return failure(
+            fmt::format("command and args are larger than the limit of {} bytes", expansion_limit(pod)));
       bytes_left -= expanded->size();
       words->push_back(std::move(*expanded));
     }
@@ -81,8 +83,9 @@ std::string root_complaint(corev1::pod pod, const container_ref& c, const contai
   if (user == 0) return fmt::format("{} {}", causes::root_user.text, where);
   if (user > 0) return {};
   if (!in.image_user_name.empty())
-    return fmt::format("{} and image has non-numeric user ({}), cannot verify user is non-root {}",
-                       causes::root_image.text, in.image_user_name, where);
+    return fmt::format(
+        "{} and image has non-numeric user ({}), cannot verify user is non-root {}", causes::root_image.text,
+        in.image_user_name, where);
   if (in.image_user <= 0) return fmt::format("{} and image will run as root {}", causes::root_image.text, where);
   if (in.image_user > std::numeric_limits<std::int32_t>::max())
     return fmt::format("{} and image has an invalid user id ({}), which must be between 1 and 2147483647 {}",

@@ -16,20 +16,20 @@ namespace troupe::policies::node {
 /// What was prepared for a container before its configuration is put together.
 struct container_inputs {
   std::uint32_t attempt = 0;
-  std::string image_ref;        ///< id of the image on the node
-  std::int64_t image_user = -1; ///< numeric user of the image; -1: none or a name
-  std::string image_user_name;  ///< where the image's user is a name
+  std::string image_ref;                   ///< id of the image on the node
+  std::int64_t image_user = -1;            ///< numeric user of the image; -1: none or a name
+  std::string image_user_name;             ///< where the image's user is a name
   std::vector<std::pair<std::string, std::string>> env;
-  std::vector<oci::mount_point> mounts;           ///< volumes, /etc/hosts and the termination message file
-  std::vector<oci::device> devices;               ///< volumes that are devices, and those that plugins give
+  std::vector<oci::mount_point> mounts;    ///< volumes, /etc/hosts and the termination message file
+  std::vector<oci::device> devices;        ///< volumes that are devices, and those that plugins give
   std::map<std::string, std::string> annotations; ///< from plugins, as the next one
   std::vector<std::string> cdi_devices;
   std::string log_path;
-  std::string termination_message; ///< file on the host
-  node_memory memory;              ///< of the node
-  std::string target;              ///< id of the container whose processes an ephemeral one sees
-  std::string seccomp_dir;         ///< where profiles of the type Localhost lie
-  bool seccomp_default = false;    ///< A container without a profile gets RuntimeDefault.
+  std::string termination_message;         ///< file on the host
+  node_memory memory;                      ///< of the node
+  std::string target;                      ///< id of the container whose processes an ephemeral one sees
+  std::string seccomp_dir;                 ///< where profiles of the type Localhost lie
+  bool seccomp_default = false;            ///< A container without a profile gets RuntimeDefault.
 };
 
 /// The runtime's configuration of a container: command and arguments expanded, security contexts of pod and container

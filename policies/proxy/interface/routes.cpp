@@ -207,7 +207,8 @@ void add_routes(service_routes& out, const api::object& service, const ip_addres
     frontends += 1 + outside.count(p);
   const auto endpoints_each = std::clamp<std::size_t>(service_entries_max / frontends, 1, endpoints_max);
   const bool is_dns = vip == view.dns_address;
-  const backend_index index(is_dns ? dns_slices_to_use(slices, view.local_dns) : slices, view.node, view.zone, family);
+  const backend_index index(is_dns ? dns_slices_to_use(slices, view.local_dns) : slices, view.node, view.zone,
+                            family);
   for (auto& p : ports) {
     p.to = index.of(p.name, p.protocol_name(), endpoints_each);
     if (is_dns) prefer_machine(p.to.cluster, node_address);

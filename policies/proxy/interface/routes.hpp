@@ -28,7 +28,7 @@ struct route {
   std::vector<endpoint> endpoints; ///< sorted
   /// Session affinity ClientIP: a client stays with its endpoint until it was silent for so long; 0: none.
   std::uint32_t sticky_seconds = 0;
-  bool masquerade = false; ///< endpoints see the node's address, so that answers come back through it
+  bool masquerade = false;         ///< endpoints see the node's address, so that answers come back through it
   when_empty otherwise = when_empty::reject;
   /// First and last addresses of the clients that are let in, sorted and apart; nothing: all are.
   std::optional<std::vector<std::pair<ip_address, ip_address>>> sources{};
@@ -50,11 +50,11 @@ struct reserved_addresses;
 class node_port_index;
 
 struct routes_view {
-  std::string_view node;    ///< this one's name
-  ip_address dns_address{}; ///< the node answers it itself: without endpoints there is no rule for it
+  std::string_view node; ///< this one's name
+  ip_address dns_address{};  ///< the node answers it itself: without endpoints there is no rule for it
   ip_address node_address{};
   const reserved_addresses* reserved = nullptr; ///< null: nothing is reserved
-  bool local_dns = false;  ///< `dns_routes` apply, so the built-in DNS servers of other hosts are not used
+  bool local_dns = false; ///< `dns_routes` apply, so the built-in DNS servers of other hosts are not used
   std::string_view zone{}; ///< The node's label topology.kubernetes.io/zone.
   ip_address secondary_node_address{};
   /// Set while pods cannot reach the host at `node_address`. This local address then replaces it in endpoints.

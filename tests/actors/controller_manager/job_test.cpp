@@ -14,12 +14,9 @@ struct job_test : api_fixture {
     own(sys.spawn(controller, service_account(), env, dir, controller_config{}));
     own(sys.spawn(controller, job(), env, dir, controller_config{}));
     pass(500ms);
-    auto made = call(apiserver::create(
-        apiserver::admin(), jobs_path,
-        object(fmt::format(
-            R"({{"apiVersion":"batch/v1","kind":"Job","metadata":{{"name":"sum","namespace":"a"}},"spec":{{{},)"
-            R"("template":{{"spec":{{"restartPolicy":"Never","containers":[{{"name":"m","image":"i:1"}}]}}}}}}}})",
-            spec))));
+    auto made = call(apiserver::create(apiserver::admin(), jobs_path, object(fmt::format(
+      R"({{"apiVersion":"batch/v1","kind":"Job","metadata":{{"name":"sum","namespace":"a"}},"spec":{{{},)"
+      R"("template":{{"spec":{{"restartPolicy":"Never","containers":[{{"name":"m","image":"i:1"}}]}}}}}}}})", spec))));
     ASSERT_EQ(made.code, 201) << made.message();
     pass(2s);
   }
@@ -40,8 +37,7 @@ struct job_test : api_fixture {
   std::string conditions() {
     std::string out;
     if (auto* all = api::array_at(sum()->status(), {"conditions"}))
-      for (auto& c : *all)
-        out += fmt::format("{} ", api::string_at(c, {"type"}));
+      for (auto& c : *all) out += fmt::format("{} ", api::string_at(c, {"type"}));
     return out;
   }
 };
@@ -57,8 +53,7 @@ TEST_F(job_test, the_server_takes_what_the_controller_writes) {
   EXPECT_EQ(conditions(), "SuccessCriteriaMet Complete ");
   EXPECT_EQ(api::string_at(sum()->status(), {"completedIndexes"}), "0-2");
   EXPECT_EQ(api::int_at(sum()->status(), {"succeeded"}), 3);
-  for (auto& pod : all_pods())
-    EXPECT_FALSE(pod->metadata().contains("finalizers"));
+  for (auto& pod : all_pods()) EXPECT_FALSE(pod->metadata().contains("finalizers"));
 }
 
 TEST_F(job_test, failures_are_counted_and_waited_after) {
@@ -75,13 +70,12 @@ TEST_F(job_test, failures_are_counted_and_waited_after) {
 
 TEST_F(job_test, a_job_that_is_gone_holds_no_pod) {
   begin(R"("parallelism":2,"completions":2)");
-  auto removed = call(
-      apiserver::remove(apiserver::admin(), jobs_path, {"a", "sum"}, object(R"({"propagationPolicy":"Background"})")));
+  auto removed = call(apiserver::remove(apiserver::admin(), jobs_path, {"a", "sum"},
+                                        object(R"({"propagationPolicy":"Background"})")));
   EXPECT_EQ(removed.code, 200) << removed.message();
   pass(10s);
   ASSERT_EQ(all_pods().size(), 2u) << "to remove them is the garbage collector's work";
-  for (auto& pod : all_pods())
-    EXPECT_FALSE(pod->metadata().contains("finalizers"));
+  for (auto& pod : all_pods()) EXPECT_FALSE(pod->metadata().contains("finalizers"));
 }
 
 TEST_F(job_test, a_cron_job_starts_jobs) {
@@ -89,12 +83,10 @@ TEST_F(job_test, a_cron_job_starts_jobs) {
   for (auto make : {service_account, job, +[] { return cron_job("UTC"); }})
     own(sys.spawn(controller, make(), env, dir, controller_config{}));
   pass(500ms);
-  auto made = call(apiserver::create(
-      apiserver::admin(), cron_jobs_path,
-      object(
-          R"({"apiVersion":"batch/v1","kind":"CronJob","metadata":{"name":"tick","namespace":"a"},"spec":{"schedule":)"
-          R"("*/5 * * * *","timeZone":"UTC","jobTemplate":{"spec":{"template":{"spec":{"restartPolicy":"Never",)"
-          R"("containers":[{"name":"m","image":"i:1"}]}}}}}})")));
+  auto made = call(apiserver::create(apiserver::admin(), cron_jobs_path, object(
+    R"({"apiVersion":"batch/v1","kind":"CronJob","metadata":{"name":"tick","namespace":"a"},"spec":{"schedule":)"
+    R"("*/5 * * * *","timeZone":"UTC","jobTemplate":{"spec":{"template":{"spec":{"restartPolicy":"Never",)"
+    R"("containers":[{"name":"m","image":"i:1"}]}}}}}})")));
   ASSERT_EQ(made.code, 201) << made.message();
   auto tick = [&] { return call(apiserver::get(apiserver::admin(), cron_jobs_path, {"a", "tick"})).object; };
   pass(5min);

@@ -11,9 +11,8 @@ namespace asio = boost::asio;
 namespace wire = net::dns;
 constexpr std::uint32_t loopback = 0x7f000001;
 
-wire::message ask(
-    std::uint16_t port, const std::string& name, bool recursion = true,
-    const std::function<void()>& after_send = [] {}) {
+wire::message ask(std::uint16_t port, const std::string& name, bool recursion = true,
+                  const std::function<void()>& after_send = [] {}) {
   asio::io_context mine;
   asio::ip::udp::socket client(mine, asio::ip::udp::v4());
   client.connect({asio::ip::address_v4(loopback), port});
@@ -97,14 +96,15 @@ TEST(service_test, other_upstreams_are_asked_once_the_host_has_them) {
   upstream->publish(index_with(R"({"clusterIP":"10.97.0.9"})"));
   std::atomic<bool> connected{false};
   auto look = [&] { return wire::upstream_list(connected ? 1 : 0, boost::asio::ip::address_v4(loopback)); };
-  auto s = start({.look = look, .look_every = std::chrono::milliseconds(5), .upstream_port = upstream->port()});
+  auto s = start({.look = look,
+                  .look_every = std::chrono::milliseconds(5),
+                  .upstream_port = upstream->port()});
   api::object_table none;
   s->publish(policies::services::make_dns_index("mine.test", none, none, none));
   EXPECT_EQ(ask(s->port(), "web.shop.svc.cluster.local").code, wire::rcode::server_failure) << "there is nobody to ask";
   connected = true;
   wire::message m;
-  for (int tries = 0; tries < 1000 && m.answers.empty(); ++tries)
-    m = ask(s->port(), "web.shop.svc.cluster.local");
+  for (int tries = 0; tries < 1000 && m.answers.empty(); ++tries) m = ask(s->port(), "web.shop.svc.cluster.local");
   EXPECT_EQ(m.answers.size(), 1u);
 }
 

@@ -51,11 +51,8 @@ TEST_F(pod_test, a_container_that_eats_too_much_memory_is_reported_as_killed_for
 TEST_F(pod_test, a_stop_sends_the_signal_and_kills_after_the_grace_period) {
   auto s = ask<shared<sandbox_status>>(runtime.pods, run_atom::value, share(pod("p1")));
   auto polite = start(s->id, container("a", {"sh", "-c", "trap 'exit 3' TERM; while :; do sleep 0.05; done"}));
-  EXPECT_TRUE(eventually([&] {
-    return ask<exec_result>(runtime.pods, exec_atom::value, container_id{polite},
-                            std::vector<std::string>{"sh", "-c", "grep -q '^SigCgt:.*4...$' /proc/1/status"}, 20000u)
-               .exit_code == 0;
-  }));
+  EXPECT_TRUE(eventually([&] { return ask<exec_result>(runtime.pods, exec_atom::value, container_id{polite},
+    std::vector<std::string>{"sh", "-c", "grep -q '^SigCgt:.*4...$' /proc/1/status"}, 20000u).exit_code == 0; }));
   tell(runtime.pods, stop_atom::value, container_id{polite}, 50u);
   EXPECT_EQ(status(polite).exit_code, 3);
   auto stubborn = start(s->id, container("b", {"sleep", "1000"}));
@@ -113,9 +110,8 @@ TEST_F(pod_test, user_environment_mounts_limits_and_message_are_as_configured) {
   shell("mkdir -p " + directory + "/v && echo content > " + directory + "/v/f && touch " + directory +
         "/message && chmod 666 " + directory + "/message");
   auto c = container("a", {"sh", "-c",
-                           "id -u; id -g; echo $GREETING; cat /mnt/f; touch /mnt/x 2>&1; touch /x 2>&1; echo -n bye > "
-                           "/dev/termination-log; "
-                           "cat /sys/fs/cgroup/memory/memory.limit_in_bytes; exit 1"});
+    "id -u; id -g; echo $GREETING; cat /mnt/f; touch /mnt/x 2>&1; touch /x 2>&1; echo -n bye > /dev/termination-log; "
+    "cat /sys/fs/cgroup/memory/memory.limit_in_bytes; exit 1"});
   c.env = {{"GREETING", "hi"}};
   c.mounts = {{directory + "/v", "/mnt", true}, {directory + "/message", "/dev/termination-log"}};
   c.termination_message = directory + "/message";

@@ -47,7 +47,8 @@ struct cron_job : testing::Test {
   std::string jobs() {
     std::string out;
     for (auto& key : w.keys(started_jobs)) {
-      auto time = api::parse_time(api::string_at(w.table(started_jobs).find(key)->annotations(), {scheduled_time_key}));
+      auto time = api::parse_time(
+        api::string_at(w.table(started_jobs).find(key)->annotations(), {scheduled_time_key}));
       out += fmt::format("{}{}", out.empty() ? "" : " ", (*time - noon()) / 1min);
     }
     return out;
@@ -60,8 +61,9 @@ struct cron_job : testing::Test {
   void finish_jobs(std::string_view how) {
     for (auto& key : w.keys(started_jobs))
       w.edit(started_jobs, key, [&](json::object& body) {
-        body["status"] = document(fmt::format(
-            "{{'conditions':[{{'type':'{}','status':'True'}}],'completionTime':'{}'}}", how, api::format_time(w.now)));
+        body["status"] =
+          document(fmt::format("{{'conditions':[{{'type':'{}','status':'True'}}],'completionTime':'{}'}}", how,
+                               api::format_time(w.now)));
       });
   }
 };
@@ -118,8 +120,7 @@ TEST_F(cron_job, a_crash_between_job_and_status_makes_no_second_job) {
 
 TEST_F(cron_job, has_one_job_a_minute) {
   make("'schedule':'@every 20s'");
-  for (int i = 0; i < 3; ++i)
-    pass(20s);
+  for (int i = 0; i < 3; ++i) pass(20s);
   EXPECT_EQ(w.keys(started_jobs).size(), 2u);
   EXPECT_EQ(w.events.size(), 2u);
   EXPECT_EQ(api::string_at(status(), {"lastScheduleTime"}), "2026-11-22T12:01:00Z");

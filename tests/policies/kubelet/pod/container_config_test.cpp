@@ -55,9 +55,10 @@ TEST(container_config, run_as_non_root) {
   EXPECT_FALSE(make(spec(""), in));
   in = {};
   in.image_user_name = "www";
-  EXPECT_EQ(make(spec(""), in).error().message(),
-            "container has runAsNonRoot and image has non-numeric user (www), cannot verify user is non-root "
-            "(pod: \"web_default(u1)\", container: app)");
+  EXPECT_EQ(
+      make(spec(""), in).error().message(),
+      "container has runAsNonRoot and image has non-numeric user (www), cannot verify user is non-root "
+      "(pod: \"web_default(u1)\", container: app)");
 }
 
 TEST(container_config, seccomp_profiles_are_named_as_the_runtime_takes_them) {
@@ -66,25 +67,23 @@ TEST(container_config, seccomp_profiles_are_named_as_the_runtime_takes_them) {
   struct {
     const char *name, *pod, *container, *expected;
   } cases[] = {
-      {"without a word there is none", "{}", "{}", "Unconfined"},
-      {"the pod's is for all", R"({"seccompProfile":{"type":"RuntimeDefault"}})", "{}", "RuntimeDefault"},
-      {"the container's goes before it", R"({"seccompProfile":{"type":"RuntimeDefault"}})",
-       R"({"seccompProfile":{"type":"Unconfined"}})", "Unconfined"},
-      {"a file lies below the node's directory", "{}",
-       R"({"seccompProfile":{"type":"Localhost","localhostProfile":"team/a.json"}})",
-       "localhost//data/seccomp/team/a.json"},
+    {"without a word there is none", "{}", "{}", "Unconfined"},
+    {"the pod's is for all", R"({"seccompProfile":{"type":"RuntimeDefault"}})", "{}", "RuntimeDefault"},
+    {"the container's goes before it", R"({"seccompProfile":{"type":"RuntimeDefault"}})",
+     R"({"seccompProfile":{"type":"Unconfined"}})", "Unconfined"},
+    {"a file lies below the node's directory", "{}",
+     R"({"seccompProfile":{"type":"Localhost","localhostProfile":"team/a.json"}})",
+     "localhost//data/seccomp/team/a.json"},
   };
   for (auto& c : cases) {
     auto made = make(std::string(R"({"securityContext":)") + c.pod +
-                         R"(,"containers":[{"name":"app","image":"i","securityContext":)" + c.container + "}]}",
-                     in);
+                       R"(,"containers":[{"name":"app","image":"i","securityContext":)" + c.container + "}]}", in);
     ASSERT_TRUE(made) << c.name;
     EXPECT_EQ(made->secure.seccomp, c.expected) << c.name;
   }
-  EXPECT_EQ(make(R"({"securityContext":{"seccompProfile":{"type":"Localhost"}},"containers":[{"name":"app"}]})")
-                .error()
-                .message(),
-            "localhostProfile must be set if seccompProfile type is Localhost.");
+  EXPECT_EQ(
+      make(R"({"securityContext":{"seccompProfile":{"type":"Localhost"}},"containers":[{"name":"app"}]})").error().message(),
+      "localhostProfile must be set if seccompProfile type is Localhost.");
 }
 
 TEST(container_config, pod_annotations_cannot_name_cdi_devices) {
