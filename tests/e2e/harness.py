@@ -49,7 +49,7 @@ def wait_for(what, condition, seconds=90):
             last = condition()
             if last:
                 return last
-        except (Failure, HostFailure, KeyError, IndexError) as e:
+        except (Failure, HostFailure, KeyError, IndexError, ConnectionError) as e:
             last = repr(e)
         time.sleep(pause)
         pause = min(pause * 1.5, 0.5)

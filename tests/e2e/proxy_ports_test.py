@@ -36,6 +36,8 @@ def test_ports_follow_the_node_and_the_component(c):
             process = fleet.up(host)
             fleet.ready(host)
             expect_equal(get(host, METRICS_PORT, "/proxyMode"), (200, "nftables"))
+            # close() is not enough: a child that another thread has forked keeps the socket listening until its exec.
+            occupied.shutdown(socket.SHUT_RDWR)
         wait_for("the health port to open", lambda: get(host, HEALTH_PORT, "/healthz")[0] == 200)
         expect(json.loads(get(host, HEALTH_PORT, "/healthz")[1])["nodeEligible"], "the node is eligible")
         expect_in("kubeproxy_sync_proxy_rules_duration_seconds_count", get(host, METRICS_PORT, "/metrics")[1])
