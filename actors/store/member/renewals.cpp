@@ -171,22 +171,21 @@ void renewal_leader::replicate(const mvcc::key_value_ptr& version, const asker& 
   auto request = renewal_header{term_, window_, revision}.to_request();
   request.success.emplace_back(mvcc::put_request{.key = version->key, .value = version->value});
   const auto shared_request = share(std::move(request));
-  for (const auto id : members) {
-    if (id.value == config_.self) continue;
-    member_.self()
-        ->request(peers_.at(id.value), renewal_ack_timeout, forward_atom::value, shared_request)
-        .then(
-            [this, revision](const shared<mvcc::txn_response>&) {
-              const auto found = pending_.find(revision);
-              if (found != pending_.end() && --found->second.missing_acks == 0)
-                pending_.extract(found).mapped().respond();
-            },
-            [this, revision, id](caf::error& error) {
-              if (phase_ != phase::open || !pending_.contains(revision)) return;
-              spdlog::info("store: renewal_not_acknowledged member={} why=\"{}\"", id.value, text_of(error));
-              retry_at_ = member_.now() + window_retry_delay;
-              close(); // The caller gets its response when the renewal is durable.
-            });
+  for (const auto id : members)
+    if (id.value != config_.self) start_task(send_renewal(id.value, revision, shared_request));
+}
+
+task<> renewal_leader::send_renewal(std::uint64_t id, mvcc::revision revision, shared<mvcc::txn_request> request) {
+  const auto peer = peers_.at(id);
+  const auto ack = co_await member_.self()->request(peer, renewal_ack_timeout, forward_atom::value, request).or_error();
+  const auto found = pending_.find(revision);
+  if (found == pending_.end()) co_return;
+  if (ack) {
+    if (--found->second.missing_acks == 0) pending_.extract(found).mapped().respond();
+  } else if (phase_ == phase::open) {
+    spdlog::info("store: renewal_not_acknowledged member={} why=\"{}\"", id, text_of(ack.error()));
+    retry_at_ = member_.now() + window_retry_delay;
+    close(); // The caller gets its response when the renewal is durable.
   }
 }
 
@@ -215,34 +214,37 @@ bool renewal_leader::is_healthy() const {
   });
 }
 
-/// Returns whether all members are known to support windows.
-bool renewal_leader::probe_members() {
-  const bool is_due = member_.now() >= next_probe_;
-  bool are_capable = true;
-  for (const auto id : raft::members(member_.fsm().members())) {
-    if (id.value == config_.self || capable_peers_.contains(id.value)) continue;
-    are_capable = false;
-    if (!is_due) break;
-    next_probe_ = member_.now() + window_retry_delay;
-    const auto& peer = peers_.at(id.value);
-    member_.self()
-        ->request(peer, renewal_ack_timeout, forward_atom::value, share(renewal_header().to_request()))
-        .then(
-            [this, id, address = peer.address()](const shared<mvcc::txn_response>&) {
-              const auto found = peers_.find(id.value);
-              if (found != peers_.end() && found->second.address() == address) capable_peers_.insert(id.value);
-            },
-            [id](caf::error& error) {
-              spdlog::debug("store: renewals_stay_durable member={} why=\"{}\"", id.value, text_of(error));
-            });
-  }
-  return are_capable;
+/// Finds out whether a member supports windows.
+task<> renewal_leader::probe_member(std::uint64_t id) {
+  const auto peer = peers_.at(id);
+  const auto request = share(renewal_header().to_request());
+  const auto ack = co_await member_.self()->request(peer, renewal_ack_timeout, forward_atom::value, request).or_error();
+  const auto found = peers_.find(id);
+  if (!ack)
+    spdlog::debug("store: renewals_stay_durable member={} why=\"{}\"", id, text_of(ack.error()));
+  else if (found != peers_.end() && found->second.address() == peer.address())
+    capable_peers_.insert(id);
 }
 
 void renewal_leader::try_open() {
-  constexpr std::chrono::seconds idle_time{2};
-  if (phase_ != phase::closed || member_.now() < retry_at_ || !is_healthy() || !probe_members()) return;
-  if (member_.now() < last_write_ + idle_time || is_fenced()) return;
+  using policies::cluster::window_step;
+  if (phase_ != phase::closed) return;
+  std::vector<std::uint64_t> unconfirmed;
+  for (const auto id : raft::members(member_.fsm().members()))
+    if (id.value != config_.self && !capable_peers_.contains(id.value)) unconfirmed.push_back(id.value);
+  const auto step = policies::cluster::next_window_step({.now = member_.now(),
+                                                         .last_write = last_write_,
+                                                         .retry_at = retry_at_,
+                                                         .next_probe = next_probe_,
+                                                         .is_healthy = is_healthy(),
+                                                         .is_supported = unconfirmed.empty(),
+                                                         .is_fenced = is_fenced()});
+  if (step == window_step::probe_members) {
+    next_probe_ = member_.now() + window_retry_delay;
+    for (const auto id : unconfirmed)
+      start_task(probe_member(id));
+  }
+  if (step != window_step::open) return;
   policies::cluster::renewal_window record{reserved_revisions()};
   for (const auto& [key, expiry] : expiries_)
     record.keys.push_back(key);

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/base/task.hpp"
 #include "actors/store/member/disk_guard.hpp"
 #include "actors/store/member/proposals.hpp"
 #include "actors/store/member/watches.hpp"
@@ -82,8 +83,9 @@ private:
   void recover();
   [[nodiscard]] bool is_healthy() const;
   [[nodiscard]] bool is_fenced() const;
-  [[nodiscard]] bool probe_members();
+  task<> probe_member(std::uint64_t id);
   void replicate(const mvcc::key_value_ptr& version, const asker& caller);
+  task<> send_renewal(std::uint64_t id, mvcc::revision revision, shared<mvcc::txn_request> request);
   [[nodiscard]] bool propose(const std::vector<mvcc::command>& commands);
   [[nodiscard]] mvcc::revision reserved_revisions() const;
 

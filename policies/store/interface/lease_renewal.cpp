@@ -24,6 +24,13 @@ void erase_renewal_times(api::json::object& lease) {
 
 } // namespace
 
+window_step next_window_step(const window_conditions& shard) {
+  constexpr std::chrono::seconds idle_time{2};
+  if (shard.now < shard.retry_at || !shard.is_healthy) return window_step::wait;
+  if (!shard.is_supported) return shard.now >= shard.next_probe ? window_step::probe_members : window_step::wait;
+  return shard.now < shard.last_write + idle_time || shard.is_fenced ? window_step::wait : window_step::open;
+}
+
 std::string encode_renewal_window(const renewal_window& window) {
   api::json::object out;
   out["revisions"] = window.revisions;

@@ -21,6 +21,19 @@ struct renewal_window {
   std::vector<std::string> keys{};
 };
 
+/// The state of a leader that has no window. All times are on its monotonic clock.
+struct window_conditions {
+  std::chrono::nanoseconds now{0}, last_write{0}, retry_at{0}, next_probe{0};
+  bool is_healthy = false;   ///< The membership is stable, and no member is down or impaired.
+  bool is_supported = false; ///< All members have confirmed that they support windows.
+  bool is_fenced = false;    ///< Leases are moving to another shard.
+};
+
+enum class window_step : std::uint8_t { wait, probe_members, open };
+
+/// Members are probed even while the shard is busy, so that a window can open as soon as it is idle.
+[[nodiscard]] window_step next_window_step(const window_conditions& shard);
+
 [[nodiscard]] std::string encode_renewal_window(const renewal_window& window);
 /// A malformed value reserves the most revisions, and has no keys.
 [[nodiscard]] renewal_window decode_renewal_window(std::string_view stored);

@@ -32,6 +32,26 @@ TEST(lease_renewal, only_nodes_and_elected_components_have_host_leases) {
     EXPECT_FALSE(is_host_lease(prefix + name)) << name;
 }
 
+TEST(lease_renewal, a_window_opens_only_in_an_idle_and_healthy_shard) {
+  using namespace std::chrono_literals;
+  window_conditions shard{.now = 10s, .last_write = 8s, .retry_at = 10s, .next_probe = 10s, .is_healthy = true};
+  const auto step_with = [&](auto field, auto value) {
+    auto changed = shard;
+    changed.*field = value;
+    return next_window_step(changed);
+  };
+  EXPECT_EQ(step_with(&window_conditions::last_write, 10s), window_step::probe_members);
+  EXPECT_EQ(step_with(&window_conditions::next_probe, 11s), window_step::wait);
+  for (const bool is_supported : {false, true}) {
+    shard.is_supported = is_supported;
+    EXPECT_EQ(step_with(&window_conditions::retry_at, 11s), window_step::wait);
+    EXPECT_EQ(step_with(&window_conditions::is_healthy, false), window_step::wait);
+  }
+  EXPECT_EQ(step_with(&window_conditions::next_probe, 11s), window_step::open);
+  EXPECT_EQ(step_with(&window_conditions::last_write, 8001ms), window_step::wait);
+  EXPECT_EQ(step_with(&window_conditions::is_fenced, true), window_step::wait);
+}
+
 TEST(lease_renewal, a_malformed_window_reserves_the_most_revisions) {
   const renewal_window window{7, {"a", "b", "c"}};
   const auto stored = encode_renewal_window(window);
