@@ -198,6 +198,7 @@ task<pod_prober::check_outcome> pod_prober::run_check(node::check action, std::s
       const auto check = share(network_of(action, ip, timeout));
       const auto result = co_await context_.request(context_.config().prober, request_timeout, http_atom::value, check);
       out.success = result.success;
+      out.errored = result.errored;
       if (!result.success || result.warning) out.output = result.output;
     }
   } catch (const request_error& error) {

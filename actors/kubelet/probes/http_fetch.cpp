@@ -36,10 +36,12 @@ struct answer {
   int code = 0;
   std::string location, body;
   bool is_complete = false; ///< There is no need to wait until the server closes the connection.
+  bool ends_at_close = false; ///< The body is whole if the server closes the connection now.
+  std::string_view body_error{};
 };
 
 /// Removes a response head from `input`. The code is 0 if it is unfinished or not HTTP. Unlike `h1::parse_response`,
-/// this accepts lines that end in a bare LF, as the kubelet does.
+/// this accepts bare LFs, folded lines and redundant framing headers, as the kubelet does.
 answer take_probe_head(std::string_view& input, net::http::h1::body_reader& body) {
   using net::http::h1::body_reader;
   using net::http::h1::framing;
@@ -75,9 +77,13 @@ answer parse(std::string_view input) {
   while (out.code != 0 && !out.is_complete) {
     const auto piece = body.feed(input);
     if (piece && piece->state == body_reader::state::more) break;
-    if (piece) out.body += piece->data;
+    if (piece)
+      out.body += piece->data;
+    else
+      out.body_error = "malformed chunked encoding";
     out.is_complete = !piece || piece->state == body_reader::state::done || out.body.size() >= shown_max;
   }
+  out.ends_at_close = body.complete_at_end();
   out.body.resize(text::first_bytes(out.body, shown_max).size());
   return out;
 }
@@ -111,18 +117,27 @@ std::string http1_request(const std::string& path, const header_list& headers) {
 }
 
 error_or<answer> http1_response(std::string_view text, bool is_closed) {
-  if (auto response = parse(text); response.code != 0) return response;
-  return tl::make_unexpected(!text.empty() ? "malformed HTTP response" : is_closed ? "EOF" : timed_out);
+  auto response = parse(text);
+  if (response.code == 0)
+    return tl::make_unexpected(!text.empty() ? "malformed HTTP response" : is_closed ? "EOF" : timed_out);
+  if (response.is_complete || text.size() >= answer_max) return response;
+  if (!is_closed)
+    response.body_error = "context deadline exceeded (Client.Timeout or context cancellation while reading body)";
+  else if (!response.ends_at_close)
+    response.body_error = "unexpected EOF";
+  return response;
 }
 
-error_or<answer> get_http1(connection& wire, const std::string& path, const header_list& headers) {
+error_or<answer> get_http1(connection& wire, const std::string& path, const header_list& headers,
+                           steady::time_point deadline) {
   if (!wire.write(http1_request(path, headers))) return tl::make_unexpected(timed_out);
   std::string text;
   char block[4096];
   int n = 0;
   while (text.size() < answer_max && !parse(text).is_complete && (n = wire.read(block, sizeof block)) > 0)
     text.append(block, static_cast<std::size_t>(n));
-  return http1_response(text, n == 0);
+  // Many TLS servers close without close_notify, which `read` reports as an error.
+  return http1_response(text, n == 0 || steady::now() < deadline);
 }
 
 error_or<answer> get_h2c(connection& wire, const std::string& path, const header_list& headers,
@@ -158,6 +173,11 @@ std::string first_path(const network_check& c) { return c.path.empty() ? "/" : c
 /// Returns nothing for a redirect.
 std::optional<check_result> http_result(const network_check& c, const std::string& url, const error_or<answer>& a) {
   if (!a) return check_result{false, fmt::format("Get \"{}\": {}", url, a.error().message())};
+  if (!a->body_error.empty() && !c.is_hook) {
+    const bool is_followed =
+        a->code / 100 == 3 && policies::node::local_redirect({"http", c.host, "/", c.port, {}}, a->location);
+    if (!is_followed) return check_result{.output = std::string(a->body_error), .errored = true};
+  }
   if (a->code < 200 || a->code >= 400)
     return check_result{c.is_hook, fmt::format("HTTP probe failed with statuscode: {}", a->code)};
   if (a->code < 300) return check_result{true, a->body};
@@ -175,7 +195,7 @@ check_result fetch(network_check c, steady::time_point deadline, std::string_vie
     if (tls && !wire.start_tls(c.host)) return failure("tls: handshake failure");
     const auto headers = request_headers(c, referer);
     const bool is_h2c = c.what == network_check::kind::h2c && !tls;
-    return is_h2c ? get_h2c(wire, path, headers, deadline) : get_http1(wire, path, headers);
+    return is_h2c ? get_h2c(wire, path, headers, deadline) : get_http1(wire, path, headers, deadline);
   };
   for (int hop = 0; hop <= redirects_max; ++hop) {
     url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
@@ -329,8 +349,8 @@ void plain_check::receive(bool has_peer_closed) {
     received_.append(block, static_cast<std::size_t>(n));
     if (has_peer_closed && static_cast<std::size_t>(n) < sizeof block) break; // Another call would only report the end.
   }
-  is_closed_ = n == 0;
-  is_done_ = n >= 0 || errno != EAGAIN || (received_.size() > size_before && parse(received_).is_complete);
+  is_closed_ = n > 0 ? has_peer_closed : n == 0 || errno != EAGAIN;
+  is_done_ = n > 0 || is_closed_ || (received_.size() > size_before && parse(received_).is_complete);
 }
 
 void plain_check::advance(int poll_events) {

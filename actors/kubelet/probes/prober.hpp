@@ -25,6 +25,7 @@ struct check_result {
   bool success = false;
   std::string output; ///< what the Unhealthy event says
   bool warning = false; ///< The check succeeded, but `output` is worth an event.
+  bool errored = false; ///< The body was unreadable. As in Kubernetes, this counts toward neither threshold.
 };
 
 /// Carries out network checks. Always answered.
@@ -42,7 +43,7 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   return f(caf::meta::type_name("check"), x.what, x.host, x.path, x.port, x.headers, x.timeout_us, x.is_hook);
 }
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, check_result& x) {
-  return f(caf::meta::type_name("checked"), x.success, x.output, x.warning);
+  return f(caf::meta::type_name("checked"), x.success, x.output, x.warning, x.errored);
 }
 
 } // namespace troupe::actors::kubelet

@@ -56,6 +56,15 @@ network_check get(std::uint16_t port, std::string path = "/") {
   return c;
 }
 
+check_result poll_until_done(plain_check& check) {
+  while (!check.is_done()) {
+    auto awaited = check.awaited();
+    ::poll(&awaited, 1, 10);
+    check.advance(awaited.revents);
+  }
+  return check.result().value_or(check_result{});
+}
+
 TEST(http_fetch, codes_from_200_to_399_are_success) {
   listener l("HTTP/1.1 204 No Content\r\n\r\n", 1);
   auto check = get(l.port, "/healthz?x=1");
@@ -193,6 +202,47 @@ TEST(http_fetch, a_complete_response_ends_the_check_while_the_connection_stays_o
     }
     EXPECT_TRUE(check->is_done()) << response;
     EXPECT_EQ(check->result().value_or(check_result{}).output, "ok") << response;
+  }
+}
+
+TEST(http_fetch, a_body_that_breaks_off_within_10_kib_is_an_error) {
+  const std::string sized = "200 OK\r\nContent-Length: 20000\r\n\r\n";
+  const std::string chunked = "200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n";
+  const std::pair<std::string, bool> cases[] = {
+      {sized + std::string(10'239, 'x'), false},
+      {sized + std::string(10'240, 'x'), true},
+      {chunked, false},
+      {chunked + "zz\r\n", false},
+      {"302 Found\r\nLocation: http://else.test/\r\nContent-Length: 1\r\n\r\n", false},
+      {"200 OK\r\n\r\nok", true}};
+  for (const auto& [response, passes] : cases) {
+    SCOPED_TRACE(response.substr(0, 80));
+    const listener server("HTTP/1.1 " + response, 3);
+    auto plain = plain_check::start(share(get(server.port)));
+    ASSERT_TRUE(plain);
+    auto check = get(server.port);
+    for (const auto& result : {poll_until_done(*plain), carry_out(check)}) {
+      EXPECT_EQ(result.success, passes);
+      EXPECT_NE(result.errored, passes);
+    }
+    check.is_hook = true;
+    EXPECT_TRUE(carry_out(check).success);
+  }
+}
+
+TEST(http_fetch, a_stalled_body_is_an_error) {
+  for (const std::string_view response :
+       {"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok", "HTTP/1.1 200 OK\r\n\r\n"}) {
+    const listener server("", 0);
+    auto check = get(server.port);
+    check.timeout_us = 50'000;
+    auto plain = plain_check::start(share(std::move(check)));
+    ASSERT_TRUE(plain);
+    const net::process::fd accepted(::accept(server.fd, nullptr, nullptr));
+    ASSERT_GT(::send(accepted.number(), response.data(), response.size(), MSG_NOSIGNAL), 0);
+    const auto result = poll_until_done(*plain);
+    EXPECT_FALSE(result.success);
+    EXPECT_TRUE(result.errored) << result.output;
   }
 }
 
