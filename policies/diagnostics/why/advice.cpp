@@ -145,6 +145,8 @@ constexpr advice_rule advice_rules[] = {
     {"", details::out_of_memory, depth::cause, "Raise the container's memory limit, or reduce its memory use."},
     {"", details::wrong_command, depth::cause,
      "Correct the container's command. Its first item must be an executable file in the container."},
+    {"", details::wrong_working_dir, depth::cause,
+     "Set workingDir to the absolute path of a directory that the container's user can enter."},
     {"", details::exited_successfully, depth::cause,
      "The process exits, so the container restarts. Keep it in the foreground, or use a Job."},
     {"", details::exited_with_error, depth::cause,

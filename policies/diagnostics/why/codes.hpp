@@ -201,5 +201,6 @@ inline constexpr const char* storage_class = "StorageClass";
 inline constexpr const char* unrelated = "Unrelated";
 inline constexpr const char* volume_mismatch = "VolumeMismatch";
 inline constexpr const char* wrong_command = "WrongCommand";
+inline constexpr const char* wrong_working_dir = "WrongWorkingDir";
 
 } // namespace troupe::policies::inspection::details

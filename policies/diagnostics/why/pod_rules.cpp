@@ -36,7 +36,21 @@ struct exit_cause {
   std::string setting = {}; ///< That may have caused the exit, such as "; its memory limit is 32Mi"
 };
 
+bool is_working_dir_error(std::string_view working_dir, std::string_view message) {
+  if (has_phrase(message, "exec: \"")) return false;
+  if (has_phrase(message, "chdir to cwd|chdir to `|chdir: |cwd must be an absolute path")) return true;
+  // runc creates a missing directory, and names only the part of the path at which that failed.
+  constexpr std::string_view operation = "mkdir ";
+  const auto at = message.find(operation);
+  if (at == std::string_view::npos) return false;
+  message.remove_prefix(at + operation.size());
+  return working_dir.starts_with(text::take_until(message, ':'));
+}
+
 exit_cause explain_start_error(corev1::container container, std::string_view runtime_message) {
+  if (const std::string_view directory = container.working_dir(); is_working_dir_error(directory, runtime_message))
+    return {details::wrong_working_dir,
+            directory.empty() ? "; it uses the image's WORKDIR" : fmt::format("; its workingDir is {}", directory)};
   for (const auto mount : container.volume_mounts()) {
     if (runtime_message.find(fmt::format("\"{}/", mount.mount_path())) == std::string_view::npos) continue;
     // The OCI runtime reports the error number only as text.

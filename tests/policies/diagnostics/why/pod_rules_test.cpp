@@ -68,6 +68,23 @@ TEST(pod_rules, an_exit_names_the_setting_that_caused_it) {
   EXPECT_THAT(api.cause("pod/hidden"), testing::EndsWith("the volume config hides the image's files in /app"));
 }
 
+TEST(pod_rules, a_bad_working_directory_is_not_blamed_on_the_command) {
+  const auto detail_of = [](const std::string& message) {
+    fake_api api;
+    api.add("Pod", "p",
+            R"("spec": {"containers": [{"name": "app", "workingDir": "/data/a/b",
+      "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]}, )" +
+                restarted(2, "11:58", R"(StartError", "message": ")" + message));
+    return std::string(why(api.evidence_of("pod/p"), api.now).at(0).detail);
+  };
+  for (const auto* message :
+       {"chdir to `/data/a/b`: Not a directory", "chdir: Permission denied",
+        R"(chdir to cwd (\"/data/a/b\") set in config.json failed: permission denied)",
+        "error during container init: mkdir /data/a: read-only file system", "Cwd must be an absolute path"})
+    EXPECT_EQ(detail_of(message), details::wrong_working_dir) << message;
+  EXPECT_EQ(detail_of(R"(exec: \"/chdir\": stat /chdir: no such file or directory)"), details::wrong_command);
+}
+
 TEST(pod_rules, repeated_evictions_are_a_problem_of_a_ready_workload) {
   for (const auto& [evictions, code] : {std::pair{1, "none"}, {2, "Evicted"}}) {
     fake_api api;
