@@ -145,4 +145,57 @@ std::map<client_maps, std::set<ip_address>> lost_addresses(const change& c) {
   return out;
 }
 
+namespace {
+
+std::vector<std::string_view> elements_of_map(std::string_view listing, const std::string& name) {
+  const auto at = listing.find("map " + name + " {");
+  if (at == std::string_view::npos) return {};
+  return listed_elements(listing.substr(at, listing.find('}', at) - at));
+}
+
+/// Returns null unless the frontend is sticky and has an endpoint at `address`, for clients inside or outside.
+const endpoint* sticky_endpoint(const std::map<frontend, balance>& frontends, frontend front,
+                                const ip_address& address) {
+  for (const bool inside : {false, true}) {
+    front.inside = inside;
+    const auto found = frontends.find(front);
+    if (found == frontends.end() || found->second.sticky_seconds == 0) continue;
+    for (const auto& each : found->second.endpoints)
+      if (each.address == address) return &each;
+  }
+  return nullptr;
+}
+
+} // namespace
+
+std::string restore_affinity(std::string_view table, std::string_view listing,
+                             const std::map<frontend, balance>& frontends) {
+  std::map<std::string, std::vector<std::string>> kept;
+  for (const bool udp : {false, true}) {
+    const std::string name = udp ? "aff_udp" : "aff_tcp";
+    for (const auto element : elements_of_map(listing, name)) {
+      const auto found = read_entry(std::string(element));
+      if (!found) continue;
+      frontend front{udp, false, found->leads_to.address, found->leads_to.port};
+      if (!frontends.contains(front)) front.address = ip_address::any(ip_family::ipv4); // It may be a node port.
+      const auto* target = sticky_endpoint(frontends, front, found->leads_to.was.address);
+      if (target && *target == found->leads_to.was) kept[fmt::format("ip {} {}", table, name)].emplace_back(element);
+    }
+  }
+  for (const auto& maps : client_maps_of(frontends))
+    for (const auto element : elements_of_map(listing, "to_" + maps.name())) {
+      const auto value_at = element.rfind(' ') + 1;
+      const auto address = text::parse_strict_ip(element.substr(value_at));
+      const auto* target = address ? sticky_endpoint(frontends, maps.owner, *address) : nullptr;
+      if (!target) continue;
+      kept[fmt::format("ip6 {} to_{}", table, maps.name())].emplace_back(element);
+      kept[fmt::format("ip6 {} port_{}", table, maps.name())].push_back(
+          fmt::format("{}{}", element.substr(0, value_at), target->port));
+    }
+  std::string out;
+  for (const auto& [name, clients] : kept)
+    out += fmt::format("add element {} {{ {} }}\n", name, text::join(clients, ", "));
+  return out;
+}
+
 } // namespace troupe::net::nftables

@@ -54,4 +54,9 @@ struct client_maps {
 /// Returns the addresses of the endpoints that a change takes from each frontend which keeps its maps.
 [[nodiscard]] std::map<client_maps, std::set<ip_address>> lost_addresses(const change& c);
 
+/// Returns commands that add the clients in the output of `list table` to a new table with these frontends, which are
+/// of one family. Clients keep their expiry. They are dropped if their frontend or endpoint is gone.
+[[nodiscard]] std::string restore_affinity(std::string_view table, std::string_view listing,
+                                           const std::map<frontend, balance>& frontends);
+
 } // namespace troupe::net::nftables

@@ -14,9 +14,11 @@
 #include "policies/text/address.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 #include <fstream>
 #include <spdlog/spdlog.h>
 #include <thread>
+#include <utility>
 
 namespace troupe::actors::proxy {
 
@@ -45,6 +47,17 @@ void raise_conntrack_limits() {
     // The table size belongs to the whole machine, so a node in a network namespace cannot change it.
     if (!(std::ofstream(path) << minimum << std::flush)) spdlog::debug("proxy: setting_failed path={}", path);
   }
+}
+
+/// Returns the commands that carry session affinity over from the table that is about to be replaced.
+std::string saved_affinity(net::nftables::client& nft, std::string_view table, text::ip_family family,
+                           const net::nftables::change& all) {
+  if (std::ranges::none_of(all.added, [](const auto& each) { return each.second.sticky_seconds > 0; })) return {};
+  const auto listing = nft.run(fmt::format("list table {} {}", net::nftables::keyword_of(family), table));
+  if (listing) return net::nftables::restore_affinity(table, *listing, all.added);
+  // This is normal after a reboot, when there is no table.
+  spdlog::debug("proxy: affinity_not_listed error=\"{}\"", listing.error().message());
+  return {};
 }
 
 /// How many seconds the flows to a former DNS endpoint get to go idle. A draining server responds for longer.
@@ -104,8 +117,15 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
   }
   for (auto& [family, writer] : writers) {
     const auto part = net::nftables::part_of(*job.what, family);
+    auto affinity = job.replace ? saved_affinity(*client, table, family, part) : std::string();
     for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
       if (script.empty()) continue;
+      // The transaction that recreates the maps also fills them, so no client is balanced again in between.
+      if (!affinity.empty()) {
+        const auto restored = client->run(script + std::exchange(affinity, {}));
+        if (restored) continue;
+        spdlog::warn("proxy: affinity_not_restored error=\"{}\"", restored.error().message());
+      }
       if (auto done = job.replace ? client->run(script) : client->update(script); !done)
         return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
