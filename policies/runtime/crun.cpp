@@ -48,6 +48,17 @@ bool shares_null_device(const sandbox_config& pod, const container_config& conta
          });
 }
 
+bool working_dir_needs_runc(const container_config& container, const std::string& image_working_dir) {
+  const auto& directory = container.working_dir.empty() ? image_working_dir : container.working_dir;
+  if (!directory.starts_with('/')) return !directory.empty();
+  const auto with_slash = [](const std::filesystem::path& path) { return (path / "").lexically_normal().string(); };
+  const auto inner = with_slash(directory);
+  return std::ranges::any_of(container.mounts, [&](const mount_point& mount) {
+    const auto outer = with_slash(mount.container_path);
+    return mount.read_only && inner != outer && inner.starts_with(outer);
+  });
+}
+
 void adapt_to_crun(api::json::object& spec, std::string_view passwd, const mount_restrictions& restrictions_of) {
   if (needs_default_home(spec, passwd)) spec.at("process").at("env").as_array().emplace_back("HOME=/");
   for (auto& mount : spec.at("mounts").as_array())

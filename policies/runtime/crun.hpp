@@ -12,6 +12,9 @@ namespace troupe::policies::oci {
 [[nodiscard]] bool is_supported_crun(std::string_view version_output);
 /// Whether the container's /dev/null can be the host's. crun would make the container's user its owner.
 [[nodiscard]] bool shares_null_device(const sandbox_config& pod, const container_config& container);
+/// Whether runc may reject the working directory where crun accepts it. crun allows a relative path, and creates a
+/// missing directory even in a read-only volume.
+[[nodiscard]] bool working_dir_needs_runc(const container_config& container, const std::string& image_working_dir);
 
 /// Returns the options that restrict the mount of a host path, such as "noexec".
 using mount_restrictions = std::function<std::vector<std::string>(const std::string& path)>;

@@ -418,7 +418,9 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
   auto program = installed_program(pod.handler);
   if (!program) return tl::unexpected(program.error());
   if (!oci::shares_null_device(pod, config)) {
-    if (pod.handler.empty() && runc_fallback_reason().empty()) *program = oci::crun_program;
+    if (pod.handler.empty() && runc_fallback_reason().empty() &&
+        !oci::working_dir_needs_runc(config, image->working_dir))
+      *program = oci::crun_program;
   } else if (*program == oci::crun_program) {
     spdlog::warn("runtime: runc_fallback id={} reason=\"crun would change the owner of /dev/null\"", c.status.id);
     *program = oci::runc_program;

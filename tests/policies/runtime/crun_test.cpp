@@ -26,6 +26,20 @@ TEST(crun, must_not_reach_the_null_device_of_the_host) {
   EXPECT_TRUE(shares_null_device(pod, {}));
 }
 
+TEST(crun, must_not_create_the_working_directory_in_a_read_only_volume) {
+  container_config container;
+  auto& mount = container.mounts.emplace_back();
+  mount.container_path = "/data/";
+  EXPECT_FALSE(working_dir_needs_runc(container, "/data/new"));
+  mount.read_only = true;
+  for (const auto* directory : {"/data/new", "/app/..//data/new", "data"})
+    EXPECT_TRUE(working_dir_needs_runc(container, directory)) << directory;
+  for (const auto* directory : {"", "/", "/data", "/database"})
+    EXPECT_FALSE(working_dir_needs_runc(container, directory)) << directory;
+  container.working_dir = "/app";
+  EXPECT_FALSE(working_dir_needs_runc(container, "/data/new"));
+}
+
 TEST(crun, gets_the_home_and_the_mount_flags_that_runc_implies) {
   auto spec = api::parse_or_empty(R"({"process":{"user":{"uid":7},"env":[]},"mounts":[
     {"destination":"/a","source":"/v","options":["rbind","rw"]},{"destination":"/b","options":[]}]})");
