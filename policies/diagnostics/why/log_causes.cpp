@@ -208,6 +208,10 @@ optional_log_cause missing_file(const log_context& at, corev1::volume_mount moun
                      "Copy the file to an emptyDir in an init container."};
   if (const auto volume = mounted_volume(at, mount); volume.config_map() || volume.secret())
     return missing_key(at, mount, path);
+  // The OCI runtime prints these errors only after it has found the file.
+  if (mount && (at.error.line.starts_with("exec /") || has_phrase(at.error.line, "exec container process")))
+    return log_cause{codes::missing_interpreter, "the file exists, so the image lacks its interpreter or loader",
+                     "Check a script's first line and line endings. Build a binary for the image's C library."};
   std::vector<std::string> layout;
   bool involves_volume = bool(mount);
   for (const auto volume : at.pod.spec().volumes()) {

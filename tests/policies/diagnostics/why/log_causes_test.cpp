@@ -30,6 +30,13 @@ TEST_F(logging_pod, a_fault_of_the_image_is_not_blamed_on_a_volume) {
   EXPECT_THAT(cause("open /etc/run.sh: no such file"), testing::HasSubstr("app mounts s at /s"));
 }
 
+TEST_F(logging_pod, a_file_that_the_runtime_found_lacks_its_interpreter) {
+  state = R"({"terminated": {"exitCode": 1}})";
+  for (const auto* line : {"exec /d/start: no such file or directory",
+                           "exec container process (missing dynamic library?) `/d/start`: No such file or directory"})
+    EXPECT_THAT(cause(line), testing::HasSubstr("lacks its interpreter")) << line;
+}
+
 TEST_F(logging_pod, a_command_that_cannot_be_executed_needs_another_mode) {
   state = R"({"terminated": {"exitCode": 126}})";
   EXPECT_THAT(cause("sh: /app/run: Permission denied"), testing::HasSubstr("not executable"));
