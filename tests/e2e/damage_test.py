@@ -129,15 +129,22 @@ def one_of_three(c):
         request(fleet, victim, "POST", SECRETS, {"metadata": {"name": "last"}})
 
 
+def copy_entry(name, source_dir, target_dir):
+    source = entries(source_dir)[name][-1]
+    target = pathlib.Path(target_dir, source.relative_to(source_dir))
+    target.parent.mkdir(parents=True, exist_ok=True)
+    copy(source, target)
+
+
 def current_entry(fleet, host, name, initial):
     """Returns the newest path of an entry of a stopped host. An earlier case may have removed it."""
-    if name not in entries(host.data):  # A repaired replica gets some files only at its next start.
-        start(fleet, host).kill()
+    for new in sorted(entries(host.data).keys() - entries(initial).keys()):
+        if new not in entries(initial):  # It may have been copied with its directory.
+            copy_entry(new, host.data, initial)
+    if name not in entries(host.data):  # A repaired replica gets some files only at its next start or shutdown.
+        start(fleet, host).stop()
     if name not in entries(host.data):  # Backups, for example, do not come back at once.
-        source = entries(initial)[name][-1]
-        target = pathlib.Path(host.data, source.relative_to(initial))
-        target.parent.mkdir(parents=True, exist_ok=True)
-        copy(source, target)
+        copy_entry(name, initial, host.data)
     return entries(host.data)[name][-1]
 
 
