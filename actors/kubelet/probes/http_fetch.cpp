@@ -35,7 +35,7 @@ constexpr int redirects_max = 10;
 struct answer {
   int code = 0;
   std::string location, body;
-  bool is_complete = false; ///< There is no need to wait until the server closes the connection.
+  bool is_complete = false;   ///< There is no need to wait until the server closes the connection.
   bool ends_at_close = false; ///< The body is whole if the server closes the connection now.
   std::string_view body_error{};
 };
