@@ -3,7 +3,8 @@
 #include <chrono>
 #include <optional>
 
-/// The limits of the flight recorder, and the text of its recordings. docs/reference/diagnostics.md has the format.
+/// The limits of the flight recorder, and the text of its recordings.
+/// docs/reference/inspection-api.md has the format.
 namespace troupe::policies::inspection {
 
 inline constexpr std::size_t recording_bytes_max = std::size_t{256} * 1024, saved_recordings_max = 8;
