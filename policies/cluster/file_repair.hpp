@@ -8,6 +8,7 @@
 namespace troupe::policies::cluster {
 
 /// Adds the field "checksum" to an object, or to the first object of an array. Older releases ignore it.
+/// Its value is the CRC-32 of the compact document without that field.
 [[nodiscard]] api::json::value with_checksum(api::json::value document);
 /// Whether the text is JSON that matches its checksum. Files of older releases have none, and pass.
 [[nodiscard]] bool passes_checksum(std::string_view content);

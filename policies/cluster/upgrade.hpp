@@ -57,6 +57,8 @@ struct request {
 /// Returns a format that `target` may write on the node and its running build cannot read, or an empty string.
 [[nodiscard]] std::string format_preventing_rollback(const node& n, build target);
 /// Returns why the node cannot change to `target` in this cluster, or an empty string.
+/// A build that does not report its shard map format is assumed to read format 4, unless a ready control-plane node
+/// runs it.
 [[nodiscard]] std::string incompatibility(const node& n, const build& target, const std::vector<node>& all);
 
 struct store_member {

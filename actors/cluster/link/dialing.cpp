@@ -134,6 +134,7 @@ void links_state::remember_address(const peer_link& l) {
 }
 
 namespace {
+/// A worker saves the store revision that it has seen every ten minutes, when its last link closes, and at a stop.
 constexpr const char* revision_file_suffix = ".revision";
 } // namespace
 

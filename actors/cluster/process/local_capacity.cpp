@@ -17,6 +17,7 @@ namespace troupe::actors::cluster {
 
 namespace {
 
+/// Exists while the node is short of memory. A node that finds it starts with paused controllers.
 constexpr auto pressure_file = "memory-pressure";
 
 std::string read_kernel_file(const std::string& path) { return net::user_files::read_or_empty(path); }

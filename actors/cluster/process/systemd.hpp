@@ -17,6 +17,10 @@ void notify_systemd(const std::string& socket_name, std::string_view message);
 
 /// Keeps systemd's watchdog armed during its own lifetime, and pings it unless the actor system hangs. It has its own
 /// thread, so that a long queue of actors cannot delay a ping.
+///
+/// A frozen process restarts after one timeout, and a stuck actor causes a restart after about two. If no actor has run
+/// for five minutes, the restart follows one timeout later. Overload, a lost quorum and blocking calls, such as those
+/// to a hung disk, cause no restart. Neither does a slow start, stop or upgrade trial.
 class systemd_watchdog {
 public:
   struct options {

@@ -8,6 +8,7 @@
 namespace troupe::actors::runtime {
 
 /// Runs kubelet credential providers and caches their responses. It blocks.
+/// A provider that takes more than a minute is skipped for 30 seconds. The cache has up to 4 MiB per provider.
 class credential_providers {
 public:
   /// The `source` of logins that a provider has issued for a ServiceAccount.

@@ -48,6 +48,9 @@ private:
 
 /// The seats and queues of all levels. Within a level, queues take turns by the seats that they have used (fair
 /// queuing); each flow has a few of them, seldom the same as another (shuffle sharding).
+///
+/// A request takes one seat, which a write releases while it calls a webhook. A list takes one more for every 16
+/// objects that it returned last time, and keeps its seats for up to a second while the response is sent.
 class dispatcher {
 public:
   using instant = std::chrono::steady_clock::time_point;

@@ -24,6 +24,10 @@ struct member_host {
 /// and writes back what has changed.
 ///
 /// Hosts pull their values and request a turn before they restart, so an offline host never holds up the others.
+/// The exception is an offline member of the store: the other members wait, because a restart could cost the quorum.
+///
+/// A worker causes a revert only if the change is limited to settings that the control plane does not use. Any other
+/// change continues without it. Other hosts wait for each worker at most once per change.
 class rollout {
 public:
   explicit rollout(const catalog& known) : known_(&known) {}
