@@ -6,6 +6,30 @@
 
 // magic(4) version(1) kind(1) nonce(16) body proof(32); the proof is the HMAC-SHA256 of all before it.
 // The body of an answer: ca(32), length(1) and cluster, count(1), then length(1) and text of each address.
+// A datagram has at most 1,200 bytes:
+//
+//   Field    Bytes   Value
+//   Magic    4       `trpd`
+//   Version  1       1. Other versions are dropped and reported.
+//   Kind     1       1 for a query, 2 for a response
+//   Nonce    16      Random for each query. A response repeats the query's nonce.
+//   Body     Varies  Empty in a query
+//   Proof    32      HMAC-SHA256 of all preceding bytes
+//
+// A response body contains the CA hash (32 bytes), the cluster ID (1 to 64 characters), the number of addresses (1 to
+// 16), and the addresses, with the responder's first. Numbers are single bytes. Strings are length-prefixed printable
+// ASCII without spaces.
+//
+// The node sends a query twice a second to 239.255.84.82, port 6442. Responses are unicast from port 6442. Both use a
+// TTL of 1. It also queries ff02::7472:6f75, where clusters whose primary family is IPv6 respond to link-local senders.
+//
+// - A control-plane node drops queries with a wrong proof or with one of the last 4,096 nonces that it saw. It accepts
+//   50 queries per second, with a burst of 200.
+// - A searching node drops responses with a wrong proof or with a nonce that is not among its last 1,024.
+//
+// After the first valid response, the node listens for another 1.5 seconds. It then builds a join token from the
+// responses and performs the normal handshake. It fails if the responses contain different CA hashes.
+
 namespace troupe::net::discovery {
 
 namespace {

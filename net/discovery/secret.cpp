@@ -11,6 +11,15 @@
 #include <openssl/params.h>
 #include <set>
 
+// A discovery secret is `troupelan1.` followed by the base64url encoding of 36 bytes: 32 random bytes and the first 4
+// bytes of their SHA-256 hash. HKDF-SHA256 derives these values from the 32 bytes, with the salt `troupe discovery 1`:
+//
+//   Info          Bytes  Use
+//   query         32     HMAC key for queries
+//   answer        32     HMAC key for responses
+//   token id      8      Join token ID, in hex
+//   token secret  16     Join token secret, in base64url
+
 namespace troupe::net::discovery {
 
 namespace {

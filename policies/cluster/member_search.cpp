@@ -6,6 +6,18 @@
 #include <fmt/format.h>
 #include <utility>
 
+// While one of its links is missing, a control-plane node sends this text to the discovery group every two seconds,
+// unless it has a loopback address:
+//
+//   troupe-member <first 16 hex digits of the SHA-256 of CLUSTER_ID/LINEAGE> <node ID> <address> <link port>
+//
+// The datagram is unauthenticated and gets no response. A member without a link to that node dials the address once,
+// between its attempts at the known addresses, and the TLS handshake verifies the node. A member accepts 64 datagrams
+// per second, and keeps four addresses for each node.
+//
+// `LINEAGE` is the highest `lineage` in `roster.json`, or 0. A restore or `troupe store recover` changes it, and a node
+// learns it over a link. Until a worker has connected by itself, a restored cluster neither attracts nor dials it.
+
 namespace troupe::policies::cluster {
 
 std::string announcement_prefix(const std::string& cluster_id, std::int64_t lineage) {

@@ -2,6 +2,15 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+// The node saves the time every six hours. If it ignores the clock after a boot, its estimate is therefore behind by
+// the downtime plus up to six hours. Timestamps, deadlines, expiry and certificate checks use that estimate.
+//
+// Node, API server and admin certificates are backdated by a day, and a new CA is valid since 1970. A cluster therefore
+// survives the correction of a hardware clock that was in local time.
+//
+// If a larger correction invalidates the certificates of an API server host, its process restarts and issues new ones.
+// Containers keep running.
+
 namespace troupe::policies::cluster {
 
 namespace {

@@ -5,6 +5,37 @@
 #include "storage/mvcc/walk.hpp"
 #include "storage/snapshot/snapshot.hpp"
 
+// `troupe store snapshot save` and etcd's `Maintenance.Snapshot` write these parts:
+//
+// 1. The line `troupe-backup 2`
+// 2. Chunks framed as in storage/snapshot/snapshot.cpp: one begin chunk, any number of data chunks and one end chunk
+// 3. Zero padding to a multiple of 512 bytes
+// 4. The SHA-256 hash of everything before it, which `etcdctl` verifies
+//
+// Unless a size is given, integers are LEB128 varints (zigzag-encoded if signed), and strings are length-prefixed.
+//
+// The begin chunk has the Unix time (signed) and an identity string, which is empty for a standalone store. A cluster's
+// identity is JSON with `format` (1, or 2 with IPv6), `program`, `cluster` (`id`, `clusterCIDR`, `serviceCIDR`,
+// `dnsAddress`, `domain`, optionally `network`) and `authority` (PEM). Unless keys were excluded, it also has
+// `authorityKey` and `serviceAccountKey`. The optional `omittedShards` lists the shards whose objects the backup lacks.
+//
+// Data chunks contain whole records:
+//
+//   Kind      Fields
+//   3, shard  Number and revision (signed). It starts a chunk, and the following records belong to this shard.
+//   1, lease  ID and granted TTL (both signed)
+//   2, key    Key; create revision, modification revision, version and lease (all signed); value
+//
+// Shards appear in numeric order. In each shard, leases come first, followed by keys in byte order. The end chunk has
+// the lease count, the key count and the CRC-32C of all data payloads.
+//
+// Troupe also reads `troupe-backup 1`. Its begin chunk has a revision and a time, and it contains one shard without a
+// shard record.
+//
+// A restore sets each shard's current and compacted revision to at least one above the backup's. It starts the log with
+// a snapshot mark at index 1 and term 1, with the restored member as the only voter. When shards are merged,
+// conflicting lease IDs are reassigned.
+
 namespace troupe::storage::backup {
 
 writer::writer(const header& h, std::size_t chunk_bytes) : chunk_bytes_(chunk_bytes) {

@@ -9,6 +9,24 @@
 #include <openssl/hmac.h>
 #include <stdexcept>
 
+// An encrypted value has this layout:
+//
+//   Bytes   Field
+//   12      `encrypted:1:`
+//   16      Key ID, in hex
+//   1       `:`
+//   12      Nonce
+//   Varies  The object's JSON, encrypted with AES-256-GCM. The store key is the associated data.
+//   16      Authentication tag
+//
+// Any other value is plain JSON, and both forms can coexist.
+//
+// HKDF-SHA256 derives two 32-byte keys from a secret in the keyring. The first half of the key ID names the secret: it
+// is the start of the secret's HMAC-SHA256 of the text "troupe secret name". If no secret has that name, the input is
+// the private scalar of the cluster's CA, and decryption also tries the former CAs. The salt is `troupe`, and the info
+// is `troupe store value ` followed by the key ID. The first key encrypts. The second generates the nonce, which is the
+// first 12 bytes of the HMAC-SHA256 of the store key, a zero byte and the JSON.
+
 namespace troupe::storage::encryption {
 
 namespace {

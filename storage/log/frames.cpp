@@ -2,6 +2,25 @@
 #include "storage/engine/checksum.hpp"
 #include <algorithm>
 
+// The journal consists of the files `00000001.journal`, `00000002.journal` and so on. Each is 16 MiB, but can be larger
+// for a large write or smaller on a nearly full disk. Integers are fixed-size and little-endian. The file header is:
+//
+//   Bytes  Field
+//   4      `TRPJ`
+//   4      Version, 1
+//   4      File number
+//   4      Salt: random and nonzero
+//
+// Frames follow at multiples of 8 bytes, with zeros after the last one:
+//
+//   Bytes   Field
+//   4       The salt
+//   4       Size of the payload plus the final byte
+//   4       CRC-32C, seeded with the salt, of the size and everything after this field
+//   4       Number of bytes at the start of the file that were already synced when this frame was written
+//   Varies  Payload: a sequence of changes (journal_index.cpp)
+//   1       The value 1, so that no frame ends in zeros
+
 namespace troupe::storage::log {
 
 namespace {

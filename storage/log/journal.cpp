@@ -10,6 +10,16 @@
 #include <fmt/format.h>
 #include <utility>
 
+// A crash can leave the last write incomplete. That write was never acknowledged, so it is discarded. Any other
+// inconsistency is corruption:
+//
+// - Only the last frame of the newest journal file can be incomplete. A bad frame is corruption if it is in an older
+//   file, or if a later frame says that its position was durable.
+// - The journal must not end before its watermark. The watermark is written after each sync, but is not synced itself.
+//   After a power failure, it can lag by the kernel's writeback interval, and does not protect the writes of that
+//   interval.
+// - The log must have no gaps, reach its commit index and match the state.
+
 namespace troupe::storage::log {
 
 namespace fs = std::filesystem;

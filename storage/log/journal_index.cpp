@@ -2,6 +2,23 @@
 #include "storage/engine/checksum.hpp"
 #include "storage/raft/encoding.hpp"
 
+// A change has a kind (1 byte), a size (4 bytes) and a body, encoded as in `storage/raft/encoding.hpp`:
+//
+//   Kind  Body
+//   0     An entry. It replaces all entries at or after its index.
+//   1     Hard state: term, vote and commit index. In a one-member group, every written entry is committed, so the
+//         commit index can be omitted.
+//   2     A received snapshot that replaces all entries: index, term and members
+//   3     The snapshot that this member would send, with the same fields. Index 0 is the initial record.
+//   4     Index and term of the entry before the first retained one
+//   5     Start of a file: the last index before it (8 bytes) and the end offset of the previous file (8 bytes)
+//
+// The first frame of each file has the kinds 5, 1, 3 and 4, so earlier files are needed only for their log entries. A
+// file is deleted when none of its entries is needed.
+//
+// A command in an entry has a version byte (1), a verb byte (0 transaction, 1 lease grant, 2 lease revoke, 3
+// compaction), and the fields in the order of `storage/mvcc/wire.cpp`.
+
 namespace troupe::storage::log {
 
 namespace {

@@ -2,6 +2,23 @@
 #include "storage/mvcc/codec.hpp"
 #include <algorithm>
 
+// keys.hpp describes the keys of each column family. Unless a size is given, integers are LEB128 varints
+// (zigzag-encoded if signed), and strings are length-prefixed. The values are:
+//
+//   Family     Value
+//   kv         Version 1 and kind (0 value, 1 tombstone). A value continues with its create revision, version, lease
+//              and data.
+//   revisions  The key. The revision and sub-revision that identify the record are big-endian.
+//   leases     The TTL in seconds, or nothing for an attached key
+//   meta       For `mark`: version 1, applied index, applied term, latest revision, compacted revision and cleanup
+//              position
+//
+// To read a key at revision R, seek to the first entry at or after `(key, R, highest sub-revision)`.
+//
+// Compacting to revision C only updates the `mark` record. A background task then deletes versions replaced at or
+// before C, tombstones before C, and `revisions` entries before C. A tombstone at C remains, because a watch can start
+// there.
+
 namespace troupe::storage::mvcc {
 
 namespace {

@@ -3,6 +3,22 @@
 #include <cstring>
 #include <fmt/format.h>
 
+// A Raft snapshot is a sequence of chunks. Integers are fixed-size and little-endian, and strings have 32-bit lengths.
+//
+//   Bytes   Field
+//   4       `TSNP`
+//   1       Version, 1
+//   1       Kind: 1 begin, 2 data, 3 end
+//   4       Chunk number, from 0
+//   4       Payload size
+//   4       CRC-32C of the preceding 14 bytes and the payload
+//   Varies  Payload
+//
+//   Begin  A description string (the encoded Raft snapshot mark), the number of column families and their names
+//   Data   Records of family (1 byte), key and value, sorted by family and key
+//   End    The record count (8 bytes) and the CRC-32C of all data payloads (4 bytes). A snapshot without this chunk is
+//          invalid.
+
 namespace troupe::storage::snapshot {
 
 namespace {

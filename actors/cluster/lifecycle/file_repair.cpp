@@ -13,6 +13,17 @@
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
+// A running node checks its identity and keys for changes every second, compares their content every 30 seconds, and
+// rewrites damaged files from memory. At a start, the files come from these sources:
+//
+// - cluster.json, roster.json, pki/ca.crt, pki/version and pki/node.* come from the node's recovery-* files.
+// - pki/ca.key and pki/sa.key come from another API server, over mutual TLS. The start fails if none responds in 20
+//   seconds.
+// - pki/admin.*, pki/apiserver.*, pki/wireguard.key, kubeconfig, lock and recovery-* are generated again.
+//
+// No node detects an older cluster.json that differs only in remembered flags and ports. A sole node does not detect an
+// older pki/ if recovery-keys.json is missing or equally old.
+
 namespace troupe::actors::cluster {
 
 namespace {

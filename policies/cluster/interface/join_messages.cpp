@@ -5,6 +5,53 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+// These paths are under `/troupe/v1/` on the API port. In the bodies, `authority` is the CA certificate, `program` is
+// the Troupe version and `roster` is the list of nodes. Errors are `meta/v1` Status objects.
+//
+// `GET ca` (caller: anyone)
+//
+//   Response  `authority` (PEM), `clock` (Unix seconds), `program`, `placement` (true)
+//
+// `POST join` (caller: token holder)
+//
+//   Body      `protocol`, `token{id,secret}`, `clock`, `program`, `name`, `roles`, `placement`, `address`, `linkPort`,
+//             `apiPort`, `request`, `wireguard`, `vxlan`, `ipv6`
+//   Response  `protocol`, `node`, `cluster{id,clusterCIDR,serviceCIDR,dnsAddress,domain,network}`, `certificate`,
+//             `authority`, `roster`. API server hosts also get `authorityKey` and `serviceAccountKey`.
+//
+// `POST renew` (caller: node certificate holder)
+//
+//   Body      `protocol`, `program`, `address`, `linkPort`, `apiPort`, `placement`, optional `request` and `keys`
+//   Response  `protocol`, `node`, `cluster`, `authority`, `roster`, and `certificate` if requested. An API server host
+//             that sets `keys` also gets both keys.
+//
+// `POST catch-up` (caller: holder of a worker's key)
+//
+//   Body      As for `renew`, with `request`
+//   Response  As for `renew`, without keys and other nodes. 409 if the node is not behind, and 410 if it is revoked.
+//
+// A `renew` request also has `podCIDR` and `process`. If `process` is not empty, the request fails with 400 while
+// another process of that node responds over its link. A worker that has no record and an ID that a restore has skipped
+// is readmitted with its `podCIDR`.
+//
+// In `join` and `renew`, `placement` is an object with `components`, `disabled` and `generation`. Its presence shows
+// that the node supports placement. A renewal never changes the assigned components. If the components are not exactly
+// those of roles, `roles` is empty in `join` and `POST tokens`, so that an older release rejects the request.
+//
+// A node renews its certificate and requests the keys whenever they do not fit its record. It does so before it
+// restarts for the new placement. While no API server responds, it keeps its previous components.
+//
+// A joining node replaces each file atomically, in this order:
+//
+// 1. `pki/node.key`, before it sends the request
+// 2. `initializing`, `pki/ca.crt`, `pki/node.crt` and `roster.json`; on API server hosts also `pki/ca.key` and
+//    `pki/sa.key`
+// 3. `cluster.json`
+//
+// The node deletes `initializing` after it has created its store, and before it votes. If `cluster.json` is missing
+// after a crash, the node joins again with the same key. A renewed key and certificate are first written together to
+// `pki/node.next`, so that an interrupted renewal can be completed.
+
 namespace troupe::policies::joining {
 
 namespace {

@@ -6,6 +6,51 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+// `ca.crt` lists the trusted CAs, and the first one signs. After the private key, `ca.key` can have a PEM block of the
+// type `TROUPE KEYRING`, which contains a JSON object. Join responses and backups carry the whole file.
+//
+//   format
+//       1
+//   version, step
+//       The version of the keys, and the rotation step that created it. Hosts without `ca.key` keep both in
+//       `pki/version`.
+//   otherAuthorityKey, otherServiceAccountKey
+//       During a rotation, the key that is trusted but does not sign
+//   crossCertificates
+//       Each CA's certificate from its predecessor, newest first
+//   successions
+//       The same for the last 32 rotations, also from a CA with a path length limit. `GET ca` returns them.
+//   canceled
+//       Whether the step is part of a cancellation
+//   encryptionSecrets
+//       The secrets for the store, oldest first. Old ones stay, so that old backups remain readable.
+//   formerEncryptionRoots
+//       The HKDF pseudorandom key of each former CA key
+//
+// A node first writes the content of `ca.crt`, `ca.key` and `sa.key` to `ca.key.next`, so that it can complete their
+// replacement after a crash.
+//
+// Private keys never enter the store. The `keys` object in each node record has the version that the node is `running`
+// and the one that is `wanted`. Each of the `rotation_steps` uses these requests under /troupe/v1/:
+//
+// 1. `POST keys` with `step`, and with the current version as `after`, tells the responding host to create the next
+//    version.
+// 2. Each `POST keys` with an empty object sets `wanted` for the nodes that go next, and `deferred` for offline
+//    workers.
+// 3. Such a node sends `renew` with `oldestKeys` to each API server until one has that version. It saves and loads the
+//    response.
+// 4. It reports `keyVersion` in another `renew`.
+//
+// A node sets `keyRotation` in `join` and `renew` if its release supports this. It also sets `reloadsKeys` (`reloads`
+// in its record) if it needs no restart and can catch up.
+//
+// The step `cancel` creates a version with the step `drop` after `add`, or with another `use` after `use`. The request
+// for the following `drop` must set `canceled`. With `revoke`, `drop-ca` marks the deferred workers as `revoked`.
+//
+// A worker that the API servers reject reads `GET ca`, and follows the `successions` from a CA that it trusts to the
+// current one. It then verifies the server with that CA and sends `catch-up`, with a signing request for the key that
+// the cluster has recorded.
+
 namespace troupe::policies::joining {
 
 namespace {

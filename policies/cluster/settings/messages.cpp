@@ -4,6 +4,12 @@
 #include <algorithm>
 #include <utility>
 
+// `POST /troupe/v1/settings/sync` (caller: node certificate holder)
+//
+//   Body      `running` (a digest), `overrides`, `flags`, `flagsOnly`, `extensions`, `generation`, `timeZone`,
+//             `hostBound`, `failed`, `cause`, `starting`, `wantsTurn`, `degraded`
+//   Response  `revision`, `values`, `components`, `hasTurn`, `differences`
+
 namespace troupe::policies::stored_settings {
 
 namespace {

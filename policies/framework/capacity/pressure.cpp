@@ -6,6 +6,15 @@
 #include <array>
 #include <fmt/format.h>
 
+// A node stops following a type that keeps growing while memory is short: a replaceable server at `high`, a worker at
+// `full`, and any other server at `critical` of its host or cgroup. Its API server then gets, lists and deletes such
+// objects in the store. If a cluster-admin deletes one, an admission policy whose parameters do not fit is skipped with
+// a warning.
+//
+// From `high` on, a node reads further ConfigMaps and Secrets only when a pod needs them. From `full` on, a pod waits
+// for those over 64 KiB. A node notices a new cgroup limit within ten seconds, but sizes most buffers only when it
+// starts.
+
 namespace troupe::policies::capacity {
 
 namespace {

@@ -9,6 +9,61 @@
 #include <set>
 #include <utility>
 
+// `<data-dir>/offline-state` is a text file with mode 0600 and one record per line:
+//
+//   troupe-offline-state 1 c/2
+//   type secrets
+//   put {"metadata":{"name":"s"}}
+//   commit c15b225c
+//
+//   troupe-offline-state VERSION CLUSTER/NODE
+//       The first line, with the format version, the cluster ID and the node ID
+//   type RESOURCE[.GROUP]
+//       Selects the type of the following records. A type without records has no objects.
+//   put JSON
+//       Adds or replaces an object
+//   delete NAMESPACE/NAME
+//       Deletes an object. The namespace is empty for cluster-scoped types.
+//   commit CRC
+//       Ends a batch. `CRC` is the CRC-32 (as in zlib) of all bytes since the previous `commit` line, as eight
+//       hexadecimal digits.
+//
+// A host saves those of these types that its components need:
+//
+//   Pods
+//       Those of this node
+//   Secrets, ConfigMaps, PVCs, PersistentVolumes
+//       Those that this node's pods use
+//   Nodes
+//       All, without images, condition timestamps and `resourceVersion`
+//   Services, EndpointSlices, Namespaces, NetworkPolicies
+//       All
+//   podpeers.troupe.dev, servedingresses.troupe.dev
+//       The projections for network policies and Ingress, which include TLS keys
+//   podcheckpoints.troupe.dev
+//       One per pod, named by its UID, with its `tokens`, `certificates` (including private keys), `trustBundles` and
+//       `runtimeHandler`, and any `status` that is not yet reported
+//
+// The node collects changes for one second, appends them as one batch and syncs the file. It records at once that a pod
+// is terminating, finished or deleted. Node heartbeats cause no writes. An idle node writes only when it renews a token
+// or a pod certificate.
+//
+// The node rewrites the file when it has doubled in size and exceeds 256 KiB, and five minutes after a saved Secret
+// changes or is no longer used. It writes `offline-state.new`, syncs it and renames it.
+//
+// The node reads and writes one record at a time. Of a file larger than 1/32 of its memory budget, it loads only the
+// pods and their checkpoints at startup, and the rest if it cannot list them. A worker that is short of memory for its
+// ConfigMaps and Secrets deletes the file.
+//
+// If the last appended batch is incomplete or has a wrong checksum, it is skipped. The whole file is ignored if any
+// other batch is damaged, if the version is not 1, or if it belongs to another node or cluster.
+//
+// Before each write and every 20 seconds, the node checks whether another process has changed or deleted the file. It
+// then rewrites the file and reports `FileRepaired`.
+//
+// If a write fails, the node reports `OfflineStateNotSaved` and retries every 30 seconds. It deletes the file if an
+// object has changed or a pod has finished, because outdated state could start pods that must not run.
+
 namespace troupe::policies::offline {
 
 namespace {

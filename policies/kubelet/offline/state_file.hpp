@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-/// The format of the offline state file (docs/reference/formats/offline-state.md).
+/// The format of the offline state file, which state_file.cpp specifies.
 namespace troupe::policies::offline {
 
 /// An empty table means that the type has no objects. A missing table means that the type was never listed.

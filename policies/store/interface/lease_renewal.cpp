@@ -4,6 +4,25 @@
 #include "policies/framework/election/term.hpp"
 #include <algorithm>
 
+// Clients can observe these effects of renewals that stay in memory:
+//
+// - After the store's leader fails, and after a restore, these Leases get the current time and a new `resourceVersion`.
+//   The holder's next update can conflict once, and the Lease of a failed holder expires one duration after the
+//   recovery.
+// - If the new leader has not restarted, the Leases of nodes, the scheduler and the controller managers keep their
+//   `renewTime` instead. A renewal that was visible but not acknowledged can be undone.
+// - The store's history keeps only the last of consecutive renewals. A watch cache that catches up skips the others.
+// - Paginated lists and other reads of a past revision see the last 128 KiB of renewals (about 200). At older
+//   revisions, or after the member has restarted, they can return an earlier renewal.
+// - A renewal, and its revision in lists, can be visible on one API server before another until its request has
+//   returned.
+// - The revision in the store's status and in backups excludes renewals in memory. The etcd API's `HashKV` rejects
+//   their revisions.
+// - A slow disk is noticed only at the next durable write.
+//
+// Renewals are written to disk while a member is down, impaired or of an older release, if more than 256 Leases are
+// being renewed, and for Leases that are encrypted or larger than 4 KiB.
+
 namespace troupe::policies::cluster {
 
 namespace {

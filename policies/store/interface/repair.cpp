@@ -2,6 +2,13 @@
 #include <algorithm>
 #include <iterator>
 
+// A running node detects a deleted or truncated file, or a replaced journal, within 3 seconds, or 9 while nothing is
+// written. Changed bytes are found by the scrub, which reads at most 512 KiB/s per shard on average, and waits 30
+// seconds between passes. An older copy is detected only if the leader remembers what the member has acknowledged, or
+// if the member has been replaced since.
+//
+// A release without repair runs a repaired replica under its node's ID, and the leader adds it again.
+
 namespace troupe::policies::cluster {
 
 namespace {

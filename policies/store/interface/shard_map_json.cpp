@@ -7,6 +7,30 @@
 #include <fmt/format.h>
 #include <limits>
 
+// The key `/troupe/shards` in shard 0 holds a JSON object. Its `format` is 1, 2 with volatile shards, 3 with
+// encryption, 4 if a shard has `hosts`, or 5 if encryption keys come from the keyring. A binary rejects a map with an
+// unknown format or field, so that it cannot mishandle the data.
+//
+//   changes     A counter of changes to the map
+//   shards      For each shard: `id`, and `founder`, the node that may start the shard's Raft group (0 once the group
+//               is running). `hosts` lists the IDs of the nodes that have a member, and is absent if all nodes with the
+//               store have one.
+//   types       For each type: `shard`, `moves`, and the revisions of the new and old shard at the last move (`since`,
+//               `until`)
+//   moves       `type`, `from`, `to`, `phase`, `fence`
+//   encryption  `key`, the ID of the key for new values (empty for plaintext), and the encrypted `types`
+//
+// A volatile shard also has a `volatile` object (`policies/store/interface/volatile_group.hpp`):
+//
+//   lives              For each node ID, its latest incarnation number, which increases at every start. The Raft member
+//                      ID is that number * 2^32 + the node ID.
+//   ended              An incarnation number. Incarnations with this number or a lower one belonged to earlier Raft
+//                      groups of the shard.
+//   voters, term       The voter sets that can commit, and the term of the leader that recorded them
+//   waiting            Members that have been without a leader for a long time
+//   begunAt, reserved  The group's first revision, and the highest revision that it may assign
+//   losses             The number of resets
+
 namespace troupe::policies::cluster {
 
 namespace {
