@@ -1,4 +1,42 @@
-"""What a tenant's pods and images cannot do to the host. docs/guide/security.md lists the boundaries."""
+"""What a tenant's pods and images cannot do to the host.
+
+These are the guarantees behind docs/reference/security.md, with their main tests:
+
+Tenant
+  Cannot: Pass options to a host's programs or kernel through a volume. Autoscale a cluster-scoped object. Keep
+    containers after their pod is deleted. Change a pod's AppArmor profile. Make the ingress proxy call itself in a
+    loop. Block a node's backups after you cancel them.
+  Tests: boundaries, boundaries_network, pod_update, static_pods, volume_backup_faults
+
+Pod
+  Cannot: Send VXLAN packets to a node. Take a reserved port of its node or of the running ingress proxy as a
+    hostPort. Replace /, /dev or /dev/pts with its own volume. Make the kubelet open a device.
+  Tests: boundaries, boundaries_network, nested_volumes
+
+Image
+  Cannot: Run as root under runAsNonRoot. Make /dev, /proc or /sys a link.
+  Tests: boundaries, security_check
+
+Worker
+  Cannot: Read other Secrets, also through a mirror pod. Store a malformed object, or have a malformed message
+    decoded. Respond in place of another host, or cut it off by reporting its address or key. Get a certificate for a
+    cluster IP, or the address of a pod or another machine's node. Stall the scheduled backups of other nodes. Block
+    a setting of the control plane.
+  Tests: multi_host_security, node_restriction, serving_address, link_judge, link_call_test, worker_frames,
+    wireguard_mesh, settings_rollout, volume_backup_queue_test
+
+Host with some components
+  Cannot: Get a certificate that a worker cannot get, unless it has store, apiserver or controller-manager.
+  Tests: serving_address, placement
+
+Other user of a host
+  Cannot: Read Secrets, tokens or logs. Hold the node's lock. Take the dashboard's key from the process list.
+  Tests: privacy, data_dir_lock, dashboard_proxy
+
+Web page
+  Cannot: Use its login, even from a forwarded port or a pod's proxy path
+  Tests: browser, dashboard_proxy
+"""
 
 import io
 import pathlib
