@@ -1,4 +1,4 @@
-"""A local cluster as a replacement for kind, and the recipes of docs/guide/coming-from-kind.md. Troupe runs without root."""
+"""A local cluster as a replacement for kind, and the recipes of docs/guide/local-clusters.md. Troupe runs without root."""
 
 import contextlib
 import json
@@ -15,7 +15,7 @@ from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
-PAGE = pathlib.Path(__file__).parents[2] / "docs/guide/coming-from-kind.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/guide/local-clusters.md"
 CONFIG = """kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 name: dev
