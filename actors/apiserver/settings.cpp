@@ -56,8 +56,13 @@ settings::parsed_field admission_plugins_field(std::vector<std::string>& enabled
   return {.set = add, .get = [&enabled] { return text::join(enabled, ","); }, .repeats = true};
 }
 
-error_or<> validate_cache_ttl(const std::string& value) {
-  return settings::require(value.empty() || settings::parse_duration(value), value + " is not a duration such as 30s");
+/// Rewrites only the forms that older releases reject. Rewriting a value that is already stored would start a rollout.
+error_or<> normalize_cache_ttl(std::string& value) {
+  if (value.empty()) return {};
+  const auto parsed = units::parse(value, settings::up_to_a_week);
+  if (parsed && value.find_first_not_of("0123456789hms") != std::string::npos)
+    value = units::canonical_text(*parsed, units::dimension::duration);
+  return settings::without_value(parsed);
 }
 
 error_or<> validate_oidc(const access_options& c) {
@@ -102,11 +107,13 @@ settings::parsed_field node_ports_field(policies::strategy::node_port_range& ran
 
 void declare_tolerations(settings::table& table) {
   auto& seconds = table.edit<server_context>().tolerations;
+  const auto valid = units::whole_seconds(0, UINT32_MAX * units::second);
   table.section(settings::help_group::node_failures, settings::scope::cluster,
                 {policies::cluster::component::apiserver});
-  table.add("default-not-ready-toleration-seconds", "SECONDS", &seconds.not_ready,
+  table.add("default-not-ready-toleration-seconds", "DURATION", settings::unit_count_field(seconds.not_ready, valid),
             "How long a new pod without its own toleration stays on a node that is not ready");
-  table.add("default-unreachable-toleration-seconds", "SECONDS", &seconds.unreachable,
+  table.add("default-unreachable-toleration-seconds", "DURATION",
+            settings::unit_count_field(seconds.unreachable, valid),
             "How long a new pod without its own toleration stays on an unreachable node");
 }
 
@@ -161,7 +168,7 @@ void declare_access(settings::table& table) {
   table
       .add("authentication-token-webhook-cache-ttl", "DURATION", &access.authentication.allowed_ttl,
            "How long to cache authentication responses")
-      .check(validate_cache_ttl);
+      .normalize(normalize_cache_ttl);
   table
       .add("authorization-webhook-config-file", "FILE", &access.authorization.file,
            "Kubeconfig of a webhook that authorizes requests that RBAC does not allow")
@@ -174,11 +181,11 @@ void declare_access(settings::table& table) {
   table
       .add("authorization-webhook-cache-authorized-ttl", "DURATION", &access.authorization.allowed_ttl,
            "How long to cache \"allowed\" responses")
-      .check(validate_cache_ttl);
+      .normalize(normalize_cache_ttl);
   table
       .add("authorization-webhook-cache-unauthorized-ttl", "DURATION", &access.authorization.denied_ttl,
            "How long to cache \"denied\" responses")
-      .check(validate_cache_ttl);
+      .normalize(normalize_cache_ttl);
 }
 
 } // namespace
@@ -210,11 +217,12 @@ void declare_settings(settings::table& table) {
            "Audit policy (audit.k8s.io/v1) that selects the requests to log (default: no audit log)")
       .file(audit_policy_format);
   table.add("audit-log-path", "FILE", &log.log_path, "File to write audit events to, or - for standard output");
-  table
-      .add("audit-log-maxsize", "MEGABYTES", &log.rotation.megabytes, "Size at which the log is rotated; 0 means never")
-      .range(0, 1 << 20);
-  table.add("audit-log-maxage", "DAYS", &log.rotation.days, "How long to keep rotated logs; 0 means no limit")
-      .range(0, 36'500);
+  table.add("audit-log-maxsize", "SIZE",
+            settings::unit_count_field(log.rotation.megabytes, units::sizes(units::mebibyte, 0, units::mebibyte << 20)),
+            "Size at which the log is rotated, in Mi if it has no unit; 0 means never");
+  table.add("audit-log-maxage", "DURATION",
+            settings::unit_count_field(log.rotation.days, units::durations(units::day, 0, 36'500 * units::day)),
+            "How long to keep rotated logs, in days if it has no unit; 0 means no limit");
   table.add("audit-log-maxbackup", "COUNT", &log.rotation.backups, "Number of rotated logs to keep; 0 means no limit")
       .range(0, 1 << 20);
   table.add("audit-log-format", "FORMAT", &log.format, "Format of audit events").one_of({"json"});

@@ -191,9 +191,10 @@ void declare_settings(settings::table& table) {
   auto& [lifecycle, rates] = table.edit<node_control>();
   table.section(settings::help_group::node_failures, settings::scope::cluster,
                 {policies::cluster::component::controller_manager});
-  table.add("node-monitor-grace-period", "DURATION", settings::duration_field(lifecycle.grace, false),
+  const auto grace = units::durations(units::millisecond, units::millisecond, settings::up_to_a_week.most);
+  table.add("node-monitor-grace-period", "DURATION", settings::duration_field(lifecycle.grace, grace),
             "How long a node may be unresponsive before it is marked NotReady; use at least 20s");
-  table.add("node-startup-grace-period", "DURATION", settings::duration_field(lifecycle.startup_grace, false),
+  table.add("node-startup-grace-period", "DURATION", settings::duration_field(lifecycle.startup_grace, grace),
             "How long a new node may be unresponsive before it is marked NotReady");
   table
       .add("node-eviction-rate", "RATE", &rates.node_eviction_rate,

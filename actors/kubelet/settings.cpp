@@ -48,10 +48,10 @@ void declare_pod_settings(settings::table& table) {
             "Size at which a container's log is rotated; 0 means never");
   table.add("container-log-max-files", "COUNT", &config.log_files_max, "Number of log files to keep for each container")
       .range(2, 1000);
-  table.add("shutdown-grace-period", "DURATION", settings::duration_field(options.shutdown_grace, true),
+  table.add("shutdown-grace-period", "DURATION", settings::duration_field(options.shutdown_grace),
             "How long to delay a host shutdown while pods terminate (needs systemd); 0 disables the delay");
   table.add("shutdown-grace-period-critical-pods", "DURATION",
-            settings::duration_field(options.shutdown_grace_critical, true),
+            settings::duration_field(options.shutdown_grace_critical),
             "Part of the shutdown grace period that is reserved for critical pods, which terminate last");
 
   table.section(settings::help_group::images, settings::scope::host);

@@ -152,7 +152,10 @@ void declare_settings(settings::table& table) {
       .file(hosts_directory_format)
       .credential();
   table.section(settings::help_group::testing, settings::scope::host);
-  table.add("hollow-delay-ms", "MILLISECONDS", &options.hollow_delay_ms, "How long a simulated pod takes to start")
+  const auto delay = units::durations(units::millisecond, 0, UINT32_MAX * units::millisecond);
+  table
+      .add("hollow-delay-ms", "DURATION", settings::unit_count_field(options.hollow_delay_ms, delay),
+           "How long a simulated pod takes to start")
       .show_default("");
   declare_program_settings(table);
 }

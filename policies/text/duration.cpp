@@ -20,7 +20,8 @@ std::uint64_t unit_in_nanoseconds(std::string_view name) {
                                                                   {"ms", millisecond},
                                                                   {"s", second},
                                                                   {"m", minute},
-                                                                  {"h", hour}};
+                                                                  {"h", hour},
+                                                                  {"d", 24 * hour}};
   for (const auto& [symbol, size] : units)
     if (symbol == name) return size;
   return 0;
@@ -44,6 +45,11 @@ std::string in_units(std::uint64_t value, std::uint64_t unit) {
 } // namespace
 
 std::optional<std::chrono::nanoseconds> parse_duration(std::string_view input) {
+  if (input.find('d') != std::string_view::npos) return std::nullopt;
+  return parse_duration_with_days(input);
+}
+
+std::optional<std::chrono::nanoseconds> parse_duration_with_days(std::string_view input) {
   const bool negative = input.starts_with('-');
   if (negative || input.starts_with('+')) input.remove_prefix(1);
   if (input == "0") return std::chrono::nanoseconds(0);
@@ -79,18 +85,6 @@ std::string format_duration(std::chrono::nanoseconds duration) {
 std::string format_seconds(std::chrono::nanoseconds duration) {
   const auto bits = static_cast<std::uint64_t>(duration.count());
   return (duration.count() < 0 ? "-" + in_units(0 - bits, second) : in_units(bits, second)) + "s";
-}
-
-std::optional<std::int64_t> parse_milliseconds(std::string_view input, std::initializer_list<std::string_view> units) {
-  std::int64_t sum = 0;
-  do {
-    const auto count = parse_integer<std::uint32_t>(take_while(input, is_digit));
-    const auto name = take_while(input, is_letter);
-    const auto unit = (name == "d" ? 24 * hour : unit_in_nanoseconds(name)) / millisecond;
-    if (!count || std::ranges::find(units, name) == units.end() || __builtin_add_overflow(sum, *count * unit, &sum))
-      return std::nullopt;
-  } while (!input.empty());
-  return sum;
 }
 
 } // namespace troupe::text

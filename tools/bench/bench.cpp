@@ -2,6 +2,7 @@
 #include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/options/output.hpp"
+#include "tools/options/unit_flags.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <memory>
@@ -31,13 +32,13 @@ void add_number(CLI::App* app, const char* name, Number& value, int min, int max
 }
 
 void add_seconds(CLI::App* app, const char* name, double& value, const char* help) {
-  app->add_option(name, value, help)->check(CLI::PositiveNumber)->capture_default_str();
+  add_unit_flag(*app, name, value, units::durations(units::millisecond, units::millisecond).or_number(units::second),
+                help);
 }
 
 void declare_limits(CLI::App* app, load_options& s) {
   app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
-  app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
-      ->check(CLI::PositiveNumber);
+  add_seconds(app, "--duration", s.duration_s, "Stop after this time (default: 10s, unless --count is set)");
 }
 
 void declare_server(CLI::App& app, server_options& s) {
@@ -66,7 +67,8 @@ CLI::App* declare_api(CLI::App& bench, api_options& s) {
                 "Use HTTP/1.1, with one connection per client and watch (default: HTTP/2, like kubectl)");
   app->add_option("--connections", s.connections,
                   "Number of HTTP/2 connections (default: as few as the clients need)");
-  add_number(app, "--object-bytes", s.object_bytes, 0, 900'000, "Size of the data in each ConfigMap, in bytes");
+  add_unit_flag(*app, "--object-bytes", s.object_bytes, units::sizes(1, 0, 900'000).or_number(),
+                "Size of the data in each ConfigMap");
   add_number(app, "--objects", s.objects, 1, 1'000'000, "Number of ConfigMaps to get and list");
   app->add_option("--list-limit", s.list_limit, "Page size of list requests")->capture_default_str();
   add_number(app, "--watchers", s.watchers, 1, 50'000, "Number of concurrent watches");
@@ -99,7 +101,7 @@ CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
   app->add_option("--connections", s.connections, "Number of connections (default: as few as the clients need)");
   add_number(app, "--threads", s.threads, 1, 64, "Number of client threads");
   declare_limits(app, s);
-  add_number(app, "--value-bytes", s.value_bytes, 0, 1'000'000, "Size of each value, in bytes");
+  add_unit_flag(*app, "--value-bytes", s.value_bytes, units::sizes(1, 0, 1'000'000).or_number(), "Size of each value");
   add_number(app, "--keys", s.keys, 1, 90'000'000, "Number of keys to put and get");
   add_number(app, "--watchers", s.watchers, 1, 10'000'000, "Number of watches to open");
   app->add_flag("--serializable", s.serializable, "Use serializable reads, which may be stale");
@@ -119,11 +121,11 @@ CLI::App* declare_hollow(CLI::App& bench, hollow_options& s) {
   add_number(app, "--nodes", s.nodes, 1, 20000, "Number of simulated nodes");
   add_number(app, "--pods", s.pods, 1, 500'000, "Total number of pods");
   add_number(app, "--deployments", s.deployments, 1, 10'000, "Number of Deployments that the pods are divided among");
-  add_number(app, "--heartbeat-seconds", s.heartbeat_seconds, 0, 3600,
-             "Time to measure the empty nodes first, to estimate CPU time per pod without heartbeats (one cycle: 60)");
+  add_unit_flag(*app, "--heartbeat-seconds", s.heartbeat_seconds, units::whole_seconds(0, units::hour),
+                "Time to measure the empty nodes first, to estimate CPU time per pod without heartbeats (cycle: 1m)");
   app->add_flag("--bare", s.bare, "Create pods directly instead of through Deployments");
   add_number(app, "--clients", s.clients, 1, 1000, "Number of concurrent requests");
-  add_seconds(app, "--timeout", s.timeout_s, "Timeout in seconds");
+  add_seconds(app, "--timeout", s.timeout_s, "How long to wait for the nodes and pods");
   app->add_option("--data-root", s.data_root, "Parent of the temporary data directory (default: $TMPDIR or /tmp)");
   app->footer("This command does not need root, and it deletes the cluster afterwards.\n\n"
               "Examples:\n"
@@ -140,8 +142,9 @@ CLI::App* declare_pods(CLI::App& bench, pods_options& s) {
   add_number(app, "--count", s.count, 1, 100'000, "Total number of pods");
   add_number(app, "--parallel", s.parallel, 1, 1000, "Number of concurrent pods");
   app->add_option("--image", s.image, "Image to run. The nodes must already have it")->capture_default_str();
-  add_number(app, "--grace", s.grace_s, 0, 60, "Termination grace period of the pods, in seconds");
-  add_seconds(app, "--timeout", s.timeout_s, "Timeout for each pod, in seconds");
+  add_unit_flag(*app, "--grace", s.grace_s, units::whole_seconds(0, units::minute),
+                "Termination grace period of the pods");
+  add_seconds(app, "--timeout", s.timeout_s, "Timeout for each pod");
   app->add_option("--namespace", s.name_space,
                   "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
@@ -160,11 +163,11 @@ CLI::App* declare_idle(CLI::App& bench, idle_options& s) {
   which->add_option("--pid", s.pid, "ID of the process to measure")->check(CLI::PositiveNumber);
   which->add_option("--data-dir", s.data_dir, "Data directory of the node to measure");
   which->require_option(1);
-  add_seconds(app, "--seconds", s.seconds, "Duration of the measurement, in seconds");
+  add_seconds(app, "--duration,--seconds", s.seconds, "Duration of the measurement");
   app->footer("Helper processes such as conmon are listed separately.\n\n"
               "Examples:\n"
               "  troupe bench idle --data-dir /var/lib/troupe\n"
-              "  troupe bench idle --pid $(pgrep -x etcd) --seconds 10 -o yaml");
+              "  troupe bench idle --pid $(pgrep -x etcd) --duration 10s -o yaml");
   return app;
 }
 

@@ -21,6 +21,7 @@
 #include "tools/chaos/simulated_run.hpp"
 #include "tools/local_cluster/spec.hpp"
 #include "tools/options/output.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
 #include <CLI/CLI.hpp>
@@ -356,7 +357,9 @@ part declare_inject(CLI::App& chaos) {
                 "containerKill")
       ->required();
   c->add_option("--node", what->node, "Name of the target node, as shown by 'troupe node list'")->required();
-  c->add_option("--for", what->time, "Duration of the fault, at most 10m")->capture_default_str();
+  add_unit_flag(*c, "--for", what->time,
+                units::durations(units::millisecond, 0, 10 * units::minute).or_number(units::second),
+                "Duration of the fault");
   c->add_option("--other", what->other,
                 "For cut, oneWay and loss: comma-separated nodes on the other side (default: all)");
   c->add_option("--by", what->by,
@@ -440,7 +443,8 @@ part declare_run(CLI::App& chaos) {
   running->add_option("--seeds", s->seeds, "Number of consecutive seeds to run")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  running->add_option("--time", s->time, "Duration of the workload and faults. Overrides the scenario");
+  add_unit_flag(*running, "--time", s->time, units::durations(units::millisecond, 0, 7 * units::day),
+                "Duration of the workload and faults. Overrides the scenario");
   running->add_option("--runtime", s->runtime, "Container runtime of a live run. Overrides the scenario")
       ->check(CLI::IsMember({"hollow", "embedded"}));
   running->add_option("--image", s->image,

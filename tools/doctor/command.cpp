@@ -8,6 +8,7 @@
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
 #include "tools/local_cluster/supervisor.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/settings.hpp"
@@ -130,9 +131,8 @@ command_runner declare(CLI::App& app) {
       ->delimiter(',')
       ->check(CLI::IsMember({"host", "cluster", "pod-traffic"}));
   command->add_option("--image", s->image, "Image for the test pods; any image works (default: one that the node has)");
-  command->add_option("--timeout", s->timeout_s, "Seconds to wait for each step of the pod traffic check")
-      ->check(CLI::Range(1, 3600))
-      ->capture_default_str();
+  add_unit_flag(*command, "--timeout", s->timeout_s, units::whole_seconds(units::second, units::hour),
+                "How long to wait for each step of the pod traffic check");
   command->add_option("--bundle", s->bundle, "Write a support bundle without secrets to this new .tar.gz file")
       ->check(CLI::NonexistentPath)
       ->type_name("FILE");

@@ -1,6 +1,7 @@
 #include "policies/diagnostics/inspector/component_tree.hpp"
 #include "tools/inspect/subcommand.hpp"
 #include "tools/options/output.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <fmt/format.h>
@@ -9,7 +10,9 @@ namespace troupe::tools::inspect {
 
 namespace {
 
-constexpr double interval_min = 0.1, interval_max = 3600;
+constexpr auto sampling_intervals =
+    units::durations(units::millisecond, 100 * units::millisecond, units::hour).or_number(units::second);
+constexpr auto trace_durations = units::durations(units::millisecond, 0, units::hour).or_number(units::second);
 constexpr const char* actor_help = "Name, role or ID of the actor, as shown by 'troupe inspect tree'";
 
 using subcommand_declaration = subcommand (*)(CLI::App&, const settings_ptr&);
@@ -46,8 +49,7 @@ void add_node(CLI::App* c, const settings_ptr& s) {
 
 void add_sampling(CLI::App* c, const settings_ptr& s) {
   add_node(c, s);
-  add_with_default(*c, "--interval", s->interval_seconds, "Sampling interval for rates, in seconds",
-                   CLI::Range(interval_min, interval_max));
+  add_unit_flag(*c, "--interval", s->interval_seconds, sampling_intervals, "Sampling interval for rates");
   c->add_flag("--all", s->all, "Include the inspector's own actors");
 }
 
@@ -129,8 +131,7 @@ CLI::App* add_trace(CLI::App& to, const settings_ptr& s) {
   add_with_default(*c, "--limit", s->limit,
                    "Maximum messages per second per node. Further messages are dropped and counted",
                    CLI::Range(1, 3'000));
-  c->add_option("--for", s->for_seconds, "Duration in seconds, or 0 to run until interrupted")
-      ->check(CLI::Range(0.0, interval_max));
+  add_unit_flag(*c, "--for", s->for_seconds, trace_durations, "How long to trace, or 0 to run until interrupted");
   return c;
 }
 
@@ -188,8 +189,8 @@ command_runner declare(CLI::App& app) {
   auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");
   auto* restart = add_order(*inspect, s, "restart", "Restart a supervised actor");
   auto* pause = add_order(*inspect, s, "pause", "Pause an actor's message processing for a limited time");
-  add_with_default(*pause, "--seconds", s->pause_seconds, "Maximum duration of the pause, in seconds",
-                   CLI::Range(1, 600));
+  add_unit_flag(*pause, "--for,--seconds", s->pause_seconds, units::whole_seconds(units::second, 10 * units::minute),
+                "Maximum duration of the pause");
   auto* resume = add_order(*inspect, s, "resume", "Resume a paused actor");
   auto* drain = add_drain(*inspect, s);
   auto* trace = add_trace(*inspect, s);

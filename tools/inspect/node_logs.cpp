@@ -5,6 +5,7 @@
 #include "policies/text/strings.hpp"
 #include "tools/inspect/subcommand.hpp"
 #include "tools/options/output.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <cstdio>
@@ -116,7 +117,8 @@ command_runner declare_logs(CLI::App& app) {
                             text::join(policies::inspection::actor_groups, ", ")));
   c->add_option("--actor", s->actor, "Show only lines of actors with this name, kind, role or ID");
   c->add_option("--level", s->level, "Lowest level to show: trace, debug, info, warning, error or critical");
-  c->add_option("--since", options->since, "Show only lines newer than this duration, such as 30s, 5m or 2h");
+  add_unit_flag(*c, "--since", options->since, units::durations(1, 1),
+                "Show only lines newer than this duration, such as 30s, 5m or 2h");
   c->add_option("--tail", options->tail, "Number of recent matching lines to show for each node (default: all)");
   c->add_flag("-f,--follow", options->follow, "Print new lines until interrupted, also after a node restarts");
   return [=]() -> std::optional<int> {

@@ -1,14 +1,14 @@
 #include "actors/cluster/process/data_directory.hpp"
 #include "policies/diagnostics/inspector/aligned_trace.hpp"
 #include "policies/diagnostics/inspector/waterfall_text.hpp"
-#include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/access.hpp"
 #include "tools/inspect/screen.hpp"
 #include "tools/inspect/subcommand.hpp"
-#include "tools/troupe/flag_group.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/settings.hpp"
+#include <CLI/CLI.hpp>
 #include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
@@ -20,7 +20,7 @@ namespace {
 
 struct request_arguments {
   std::string target; ///< A trace ID, or the first word of a command
-  std::string timeout = "2m";
+  std::chrono::nanoseconds timeout = std::chrono::minutes(2);
 };
 
 api::json::object tracing_response(api_result<api::json::object> result, const inspect_settings& s) {
@@ -151,9 +151,7 @@ api::json::object await_trace(api_client& cluster, const inspect_settings& s, co
   return waterfall;
 }
 
-int trace_command(inspect_settings s, const std::vector<std::string>& command, const std::string& timeout_flag) {
-  const auto timeout = text::parse_duration(timeout_flag);
-  if (!timeout || timeout->count() < 0) throw command_error("--timeout must be a duration, such as 30s or 5m");
+int trace_command(inspect_settings s, const std::vector<std::string>& command, std::chrono::nanoseconds timeout) {
   if (!s.direct.empty()) throw command_error("tracing a command requires an API server: remove --direct");
   const auto from = traced_server(s.where);
   const auto server = unwrap(tools::resolve(from));
@@ -164,7 +162,7 @@ int trace_command(inspect_settings s, const std::vector<std::string>& command, c
   (void)tracing_response(cluster->get(waterfall_path(id, false)), s);
   bench::catch_signals();
   const int status = run_traced_command(command, from, server, id, s.where.format != "table");
-  const auto waterfall = await_trace(*cluster, s, id, *timeout);
+  const auto waterfall = await_trace(*cluster, s, id, timeout);
   if (s.where.format == "table" && has_spans(waterfall)) fmt::print("\n");
   print_waterfall(waterfall, s);
   if (has_spans(waterfall)) return status;
@@ -203,8 +201,8 @@ subcommand declare_request(CLI::App& inspect, const settings_ptr& s) {
   c->prefix_command();
   add_direct(c, s);
   c->add_flag("--all", s->all, "Show every span, or every entry of the lists");
-  add_with_default(*c, "--timeout", given->timeout, "How long to wait for its effects after the command exits")
-      ->type_name("DURATION");
+  add_unit_flag(*c, "--timeout", given->timeout, units::durations(1).or_number(units::second),
+                "How long to wait for its effects after the command exits");
   return {c, [=] { return run_request_command(*s, *given, c->remaining()); }};
 }
 

@@ -6,6 +6,7 @@
 #include "net/etcd/space_quota.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "tools/options/command_line.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/store/pem.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -91,15 +92,16 @@ CLI::App* declare_serve(CLI::App& parent, const std::shared_ptr<serve_settings>&
   serve->add_option("--key", s->key, "Private key of the server certificate, in PEM format");
   serve->add_option("--client-ca", s->client_ca,
                     "Require client certificates that are signed by these CAs, in PEM format");
-  add_with_default(*serve, "--max-request-bytes", s->request_bytes_max, "Maximum size of a request, in bytes",
-                   CLI::Range(1024, 1 << 30));
+  add_unit_flag(*serve, "--max-request-bytes", s->request_bytes_max, units::sizes(1, 1024, 1 << 30).or_number(),
+                "Maximum size of a request");
   add_with_default(*serve, "--max-txn-ops", s->operations_max, "Maximum number of operations in a transaction",
                    CLI::Range(1, 1 << 20));
-  add_with_default(*serve, "--quota-bytes", s->quota_bytes,
-                   "Store size in bytes above which writes are rejected, or 0 for no limit");
-  add_with_default(*serve, "--history", s->history_seconds,
-                   "Compact revisions older than this number of seconds, or 0 to never compact");
-  add_with_default(*serve, "--cache", s->cache_mb, "Cache size in MiB");
+  add_unit_flag(*serve, "--quota-bytes", s->quota_bytes, units::sizes(1).or_number(),
+                "Store size above which writes are rejected, or 0 for no limit");
+  add_unit_flag(*serve, "--history", s->history_seconds, units::whole_seconds(),
+                "Compact revisions older than this (default: 0, which never compacts)");
+  add_unit_flag(*serve, "--cache", s->cache_mb, units::sizes(units::mebibyte, 0, units::mebibyte << 40).or_number(),
+                "Cache size, in Mi if it has no unit");
   declare_log_level(*serve, s->log_level);
   serve->footer("Examples:\n  troupe store serve-etcd --data-dir /tmp/kv --listen 127.0.0.1:2379\n"
                 "  ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:2379 put greeting hello");

@@ -2,9 +2,10 @@
 #include "policies/cluster/join/placement_change.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
-#include "tools/troupe/flag_group.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -21,16 +22,14 @@ using policies::cluster::component_set;
 
 struct component_settings : cluster_choice {
   std::vector<std::string> names;
-  std::string to, from, timeout = "5m";
+  std::string to, from;
+  std::chrono::seconds timeout = std::chrono::minutes(5);
   bool wait = true, yes = false;
 
   [[nodiscard]] component_set components() const {
     const auto named = unwrap(policies::cluster::parse_components(fmt::format("{}", fmt::join(names, ","))));
     if (named.empty()) throw command_error("name at least one component; 'troupe component list' shows them");
     return named;
-  }
-  [[nodiscard]] std::chrono::seconds wait_timeout() const {
-    return std::chrono::seconds(unwrap(joining::parse_ttl(timeout)));
   }
 };
 
@@ -93,7 +92,7 @@ void add_components(placement_client& cluster, const component_settings& s, comp
   const auto listing = cluster.list();
   const auto before = joining::components_at(host_named(listing, s.to), "components");
   const auto generation = apply_change(cluster, {.node = s.to, .add = added, .sources = plan.sources}, listing);
-  if (s.wait) cluster.wait_for(s.to, generation, s.wait_timeout());
+  if (s.wait) cluster.wait_for(s.to, generation, s.timeout);
   if (s.json()) return;
   if (before.has_all(added))
     fmt::print("{} already has {}\n", s.to, joining::short_text(added));
@@ -110,7 +109,7 @@ void remove_components(placement_client& cluster, const component_settings& s, c
   // A request to remove an absent kubelet would delete a Node of the same name, which may belong to a stock kubelet.
   const auto generation = present.empty() ? api::int_at(host, {"generation"}) : apply_change(cluster, change, listing);
   const bool reachable = api::bool_at(host, {"reachable"});
-  if (s.wait && reachable) cluster.wait_for(from, generation, s.wait_timeout());
+  if (s.wait && reachable) cluster.wait_for(from, generation, s.timeout);
   // A kubelet beside an API server can register its Node again until it stops. The repeated request deletes that Node.
   if (s.wait && reachable && present.has(component::kubelet)) cluster.change(change);
   if (s.json()) return;
@@ -171,11 +170,8 @@ CLI::App* declare_component_change(CLI::App& parent, const std::shared_ptr<compo
                                    const char* description) {
   auto* command = parent.add_subcommand(name, description);
   command->add_option("name", s->names, "Components or roles, as shown by 'troupe component list'")->required();
-  add_with_default(*command, "--timeout", s->timeout, "How long to wait for a host to apply the change")
-      ->type_name("DURATION")
-      ->check([](const std::string& text) {
-        return joining::parse_ttl(text).value_or(0) > 0 ? std::string() : text + " is not a duration such as 90s";
-      });
+  add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(units::second),
+                "How long to wait for a host to apply the change");
   declare_choice(*command, s);
   return command;
 }
@@ -219,7 +215,7 @@ command_runner declare_component(CLI::App& app) {
   return [=]() -> std::optional<int> {
     if (!*command) return std::nullopt;
     const auto named = *listing ? component_set{} : s->components();
-    placement_client cluster(*s, s->wait_timeout());
+    placement_client cluster(*s, s->timeout);
     if (*adding) add_components(cluster, *s, named);
     if (*removing) remove_components(cluster, *s, s->from, named);
     if (*moving) move_components(cluster, *s);

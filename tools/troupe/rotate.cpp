@@ -5,8 +5,9 @@
 #include "policies/cluster/join/token.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/duration.hpp"
 #include "tools/client/api_client.hpp"
-#include "tools/troupe/flag_group.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -149,15 +150,9 @@ constexpr std::chrono::milliseconds poll_interval{50};
 constexpr std::chrono::seconds restart_limit{20};
 
 struct rotate_settings : cluster_choice {
-  std::string timeout = "2m", grace = "90s";
+  std::chrono::seconds timeout{120}, grace{90};
   bool yes = false, keep_old = false, clients_restarted = false, revoke = false, cancel = false;
 };
-
-std::chrono::seconds duration_flag(std::string_view flag, const std::string& value) {
-  const auto seconds = joining::parse_ttl(value);
-  if (!seconds) throw command_error(fmt::format("{}: \"{}\" is not a duration such as 90s or 5m", flag, value));
-  return std::chrono::seconds(*seconds);
-}
 
 /// Every request reads the kubeconfig and connects again, because a step can replace the file and the CA.
 api_result<json::object> exchange_keys(const rotate_settings& s, const json::object* request) {
@@ -171,8 +166,7 @@ bool is_temporary(const api_error& error) { return error.code < 400 || error.cod
 /// Waits for a server that is unavailable, because an older release restarts during a rotation.
 json::object key_status(const rotate_settings& s) {
   unwrap(find_cluster(s));
-  const auto deadline =
-      std::chrono::steady_clock::now() + std::min(duration_flag("--timeout", s.timeout), restart_limit);
+  const auto deadline = std::chrono::steady_clock::now() + std::min(s.timeout, restart_limit);
   auto status = exchange_keys(s, nullptr);
   if (!status && is_temporary(status.error()))
     fmt::print(stderr, "Waiting for the API server: {}\n", status.error().message);
@@ -201,8 +195,7 @@ std::string_view description_of(const rotation_step& step, bool canceled) {
 /// Sends `request`, and then advances the rollout until all online nodes have the newest step. Returns the final
 /// status.
 json::object roll_out(const rotate_settings& s, const rotation_step& step, json::object request) {
-  const auto timeout = duration_flag("--timeout", s.timeout);
-  auto deadline = std::chrono::steady_clock::now() + timeout;
+  auto deadline = std::chrono::steady_clock::now() + s.timeout;
   std::string pending, error;
   bool announced = false;
   for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(poll_interval)) {
@@ -218,13 +211,13 @@ json::object roll_out(const rotate_settings& s, const rotation_step& step, json:
       throw command_error("another command has changed the rotation; see 'troupe rotate status'");
     if (cell(*status, "pending").empty()) return *status;
     if (std::exchange(pending, cell(*status, "pending")) == pending) continue;
-    deadline = std::chrono::steady_clock::now() + timeout;
+    deadline = std::chrono::steady_clock::now() + s.timeout;
     const auto& names = status->at("pending").as_array();
     fmt::print(stderr, "  waiting for {} ({} left)\n", names.front().as_string().c_str(), names.size());
   }
   throw command_error(fmt::format("no progress for {}: {}\nStart the nodes that are down, or remove them with 'troupe "
                                   "node remove'. Then run this command again.{}",
-                                  s.timeout, error.empty() ? "waiting for " + pending : error,
+                                  text::format_duration(s.timeout), error.empty() ? "waiting for " + pending : error,
                                   s.cancel || joining::step_undoing(step.name) == nullptr
                                       ? ""
                                       : " To keep the old key instead, run 'troupe rotate cancel'."));
@@ -293,13 +286,12 @@ void check_step(const rotate_settings& s, const rotation_step& step, const json:
 }
 
 void let_pods_reload_tokens(const rotate_settings& s) {
-  const auto grace = duration_flag("--grace", s.grace);
   const auto cluster = connect_cluster(s);
   const auto published = objects_at(unwrap(cluster->get("/openid/v1/jwks")), "keys"); // The first one signs.
   refill_token_secrets(*cluster, "token", published.empty() ? "" : cell(published.front(), "kid"));
   if (s.revoke) return;
-  fmt::print(stderr, "Waiting {} s for pods to reload their tokens\n", grace.count());
-  std::this_thread::sleep_for(grace);
+  fmt::print(stderr, "Waiting {} s for pods to reload their tokens\n", s.grace.count());
+  std::this_thread::sleep_for(s.grace);
 }
 
 /// Returns the first step that is not complete if `key` is being rotated, or else the key's first step.
@@ -398,7 +390,7 @@ void require_current_server(const json::object& status, std::string_view feature
 
 /// Returns when the API server has loaded the keys that start to undo the rotation.
 void request_cancellation(const rotate_settings& s) {
-  const auto deadline = std::chrono::steady_clock::now() + duration_flag("--timeout", s.timeout);
+  const auto deadline = std::chrono::steady_clock::now() + s.timeout;
   const json::object request{{"step", "cancel"}};
   for (bool accepted = false;; std::this_thread::sleep_for(poll_interval)) {
     const auto status = exchange_keys(s, accepted ? nullptr : &request);
@@ -408,14 +400,13 @@ void request_cancellation(const rotate_settings& s) {
     if (std::chrono::steady_clock::now() >= deadline)
       throw command_error(fmt::format("no progress for {}: {}\nStart or remove the node on which the last step was "
                                       "requested, and run this command again.",
-                                      s.timeout,
+                                      text::format_duration(s.timeout),
                                       status ? "waiting for " + cell(*status, "pending") : status.error().message));
   }
 }
 
 void cancel_rotation(rotate_settings s) {
   s.cancel = true;
-  (void)duration_flag("--grace", s.grace);
   const auto status = key_status(s);
   const auto* step = unfinished_step(status);
   if (step == nullptr) return show_key_status(s);
@@ -441,8 +432,6 @@ std::string_view effects_of(key_kind key) {
 }
 
 void rotate_key(const rotate_settings& s, key_kind key) {
-  (void)duration_flag("--timeout", s.timeout);
-  (void)duration_flag("--grace", s.grace);
   const auto status = key_status(s);
   if (s.revoke) require_current_server(status, "--revoke");
   if (is_canceled(status) && unfinished_step(status) != nullptr)
@@ -460,7 +449,7 @@ CLI::App* declare_rotation(CLI::App& rotate, const std::shared_ptr<rotate_settin
                            const std::string& summary) {
   auto* command = rotate.add_subcommand(std::string(joining::key_name(key)), summary);
   command->add_flag("--yes", s->yes, "Perform the rotation. Without this flag, the command only shows its effects");
-  add_with_default(*command, "--timeout", s->timeout, "How long to wait for each node")->type_name("DURATION");
+  add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node");
   if (key != key_kind::encryption) {
     auto* keep_old =
         command->add_flag("--keep-old", s->keep_old, "Stop while the old key is still trusted. Run again to remove it");
@@ -489,13 +478,13 @@ command_runner declare_rotate(CLI::App& app) {
                "Confirm that all clients have loaded both CAs, if the command asks for that");
   auto* tokens =
       declare_rotation(*rotate, s, key_kind::service_account, "Replace the key that signs ServiceAccount tokens");
-  add_with_default(*tokens, "--grace", s->grace, "How long pods can use their old tokens after they get new ones")
-      ->type_name("DURATION");
+  add_unit_flag(*tokens, "--grace", s->grace, units::whole_seconds(),
+                "How long pods can use their old tokens after they get new ones");
   auto* encryption = declare_rotation(*rotate, s, key_kind::encryption, "Replace the secret that encrypts the store");
   auto* cancel = rotate->add_subcommand("cancel", "Undo an unfinished rotation and keep the old key");
-  add_with_default(*cancel, "--timeout", s->timeout, "How long to wait for each node")->type_name("DURATION");
-  add_with_default(*cancel, "--grace", s->grace, "How long pods can still use tokens from the new key")
-      ->type_name("DURATION");
+  add_unit_flag(*cancel, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node");
+  add_unit_flag(*cancel, "--grace", s->grace, units::whole_seconds(),
+                "How long pods can still use tokens from the new key");
   cancel->add_flag("--yes", s->yes)->group(""); // Scripts pass it to all the other rotation commands.
   declare_choice(*cancel, s);
   cancel->footer("Certificates and tokens from the new key stop working.\n\nExamples:\n  troupe rotate cancel");

@@ -7,6 +7,7 @@
 #include "policies/text/strings.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/options/text_file.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -74,6 +75,8 @@ struct option_builder {
       if (valid) valid = assign(value);
       if (!valid) throw CLI::ValidationError(name, valid.error().message());
     };
+    if (to.unit_rule)
+      return describe_units(*group.add_function<std::string>(flag, value_name, set, help), *to.unit_rule);
     if (!to.repeats) return group.add_function<std::string>(flag, value_name, set, help);
     const auto set_all = [set](const std::vector<std::string>& items) { set(text::join(items, ",")); };
     return group.add_function<std::vector<std::string>>(flag, value_name, set_all, help);
@@ -163,8 +166,10 @@ actors::settings::table settings_table(start_settings& s) {
       .persist(settings::persistence::fixed);
   table.add("discover", "", &s.discover, "Find the cluster on the LAN with the discovery secret and join as a worker")
       .persist(settings::persistence::fixed);
-  table.add("discover-seconds", "SECONDS", &s.discover_s, "How long to search for the cluster")
-      .range(1, 86'400)
+  table
+      .add("discover-seconds", "DURATION",
+           settings::unit_count_field(s.discover_s, units::whole_seconds(units::second, units::day)),
+           "How long to search for the cluster")
       .persist(settings::persistence::fixed);
   table.section(settings::help_group::components, settings::scope::host);
   table

@@ -2,12 +2,13 @@
 #include "net/http/target.hpp"
 #include "policies/apiserver/pod_security/hardening_preview.hpp"
 #include "policies/apiserver/validation/difference.hpp"
-#include "policies/cluster/join/token.hpp"
 #include "policies/cluster/settings/rollout.hpp"
+#include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/troupe/flag_group.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <CLI/CLI.hpp>
 #include <array>
 #include <fmt/format.h>
 #include <thread>
@@ -75,7 +76,8 @@ constexpr const char* settings_path = "/troupe/v1/settings";
 
 struct config_arguments : cluster_choice {
   std::vector<std::string> words;
-  std::string name, timeout = "10m";
+  std::string name;
+  std::chrono::seconds timeout = std::chrono::minutes(10);
   bool wait = true, all = false, force = false;
 };
 
@@ -174,9 +176,7 @@ api::json::object poll_settings(placement_client& cluster, const config_argument
 
 api::json::object await_rollout(placement_client& cluster, api::json::object status,
                                 const config_arguments& arguments) {
-  const auto& timeout = arguments.timeout;
-  const auto deadline =
-      std::chrono::steady_clock::now() + std::chrono::seconds(unwrap(policies::joining::parse_ttl(timeout)));
+  const auto deadline = std::chrono::steady_clock::now() + arguments.timeout;
   std::map<std::string, std::string> reported;
   for (;; status = poll_settings(cluster, arguments)) {
     for (const auto& host : objects_at(status, "hosts")) {
@@ -188,7 +188,7 @@ api::json::object await_rollout(placement_client& cluster, api::json::object sta
     if (std::chrono::steady_clock::now() > deadline)
       throw command_error(fmt::format("the rollout did not end within {}; it continues, and 'troupe config get' shows "
                                       "its progress",
-                                      timeout));
+                                      text::format_duration(arguments.timeout)));
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
   }
 }
@@ -251,11 +251,8 @@ command_runner declare_config(CLI::App& app) {
   for (auto* each : {set, unset}) {
     each->add_flag("--wait,!--no-wait", arguments->wait, "Wait until the rollout has ended");
     each->add_flag("--force", arguments->force, "Apply the hardened profile even if it would break objects");
-    add_with_default(*each, "--timeout", arguments->timeout, "How long to wait for the rollout")
-        ->type_name("DURATION")
-        ->check([](const std::string& input) {
-          return policies::joining::parse_ttl(input).value_or(0) > 0 ? "" : input + " is not a duration such as 90s";
-        });
+    add_unit_flag(*each, "--timeout", arguments->timeout, units::whole_seconds(units::second),
+                  "How long to wait for the rollout");
   }
   for (auto* each : {get, set, unset, diff})
     declare_choice(*each, arguments);

@@ -1,7 +1,8 @@
+#include "policies/cluster/join/token.hpp"
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "policies/cluster/join/token.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
@@ -17,7 +18,8 @@ namespace json = api::json;
 namespace joining = policies::joining;
 
 struct token_settings : cluster_choice {
-  std::string roles = "worker", ttl = "24h", description;
+  std::string roles = "worker", description;
+  std::chrono::seconds ttl = std::chrono::hours(24);
   std::optional<std::string> components;
   std::int64_t uses = 0;
   std::vector<std::string> ids;
@@ -30,7 +32,7 @@ int create_token(const token_settings& s) {
   request.control_plane = roles.control_plane;
   request.worker = roles.worker;
   if (s.components) request.components = unwrap(policies::cluster::parse_components(*s.components));
-  request.ttl_seconds = unwrap(joining::parse_ttl(s.ttl));
+  request.ttl_seconds = s.ttl.count();
   request.uses = s.uses;
   request.description = s.description;
   const auto cluster = connect_cluster(s);
@@ -116,8 +118,9 @@ command_runner declare_token(CLI::App& app) {
                    "Components or roles that the token allows, separated by commas. A node may run any subset of them")
       ->type_name("LIST")
       ->excludes("--roles");
-  add_with_default(*making, "--ttl", s->ttl,
-                   "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
+  add_unit_flag(*making, "--ttl", s->ttl,
+                units::durations(units::second, 0, joining::token_ttl_seconds_max * units::second),
+                "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
   add_with_default(*making, "--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit",
                    CLI::Range(0, 1'000'000));
   making->add_option("--description", s->description, "Description to show in the token list");

@@ -1,11 +1,11 @@
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
-#include "policies/cluster/join/token.hpp"
 #include "policies/text/base64.hpp"
-#include "tools/troupe/flag_group.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -22,7 +22,8 @@ namespace json = api::json;
 constexpr std::string_view signing_requests_path = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
 
 struct user_settings : cluster_choice {
-  std::string user, ttl = "24h", server, out;
+  std::string user, server, out;
+  std::chrono::seconds ttl = std::chrono::hours(24);
   std::vector<std::string> groups;
 };
 
@@ -42,13 +43,6 @@ void validate_subject(const user_settings& s) {
   if (std::ranges::count(s.groups, "system:masters") > 0)
     throw command_error("--group: access through system:masters could never be revoked; bind the ClusterRole "
                         "cluster-admin to the user instead");
-}
-
-std::int64_t lifetime_seconds(const std::string& ttl) {
-  constexpr std::int64_t shortest = 600, longest = std::int64_t{365} * 86'400;
-  const auto seconds = policies::joining::parse_ttl(ttl);
-  if (seconds && *seconds >= shortest && *seconds <= longest) return *seconds;
-  throw command_error(fmt::format("--ttl: \"{}\" is not a duration from 10m to 365d", ttl));
 }
 
 std::string approve_and_wait(api_client& cluster, const std::string& path, json::object request) {
@@ -120,7 +114,7 @@ json::object kubeconfig_for(const std::string& user, const certificates::credent
 
 void create_kubeconfig(const user_settings& s) {
   validate_subject(s);
-  const auto seconds = lifetime_seconds(s.ttl);
+  const auto seconds = s.ttl.count();
   if (!s.server.empty() && !(s.server.starts_with("https://") && parse_server(s.server)))
     throw command_error("--server: use a URL such as https://api.example.com:6443");
   std::error_code error;
@@ -155,8 +149,8 @@ command_runner declare_user_kubeconfig(CLI::App& app) {
       ->type_name("NAME")
       ->delimiter(',')
       ->allow_extra_args(false);
-  add_with_default(*create, "--ttl", s->ttl, "How long the certificate is valid, from 10m to 365d")
-      ->type_name("DURATION");
+  add_unit_flag(*create, "--ttl", s->ttl, units::durations(units::second, 10 * units::minute, 365 * units::day),
+                "How long the certificate is valid");
   create->add_option("--server", s->server, "URL at which the user reaches the API (default: the virtual IP or a node)")
       ->type_name("URL");
   create->add_option("--out", s->out, "File to create, readable only by its owner (default: standard output)")

@@ -4,9 +4,9 @@
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/digest.hpp"
-#include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/text_file.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -212,7 +212,8 @@ void rollout::restart(const std::string& node, const policies::upgrade::build& t
 using actors::cluster::own_build;
 
 struct upgrade_settings : cluster_choice {
-  std::string file, sha256, timeout = "5m";
+  std::string file, sha256;
+  std::chrono::seconds timeout = std::chrono::minutes(5);
   std::vector<std::string> nodes;
   bool rollback = false, dry_run = false, print_build = false;
 };
@@ -295,12 +296,9 @@ void print_steps(const upgrade_settings& s, const std::vector<rollout_step>& ste
 }
 
 int run_upgrade(const upgrade_settings& s) {
-  const auto timeout = text::parse_duration(s.timeout);
-  if (!timeout || *timeout < std::chrono::seconds(1))
-    throw command_error("--timeout: give a duration of at least 1s, such as 90s or 10m");
   rules::request wanted{.rollback = s.rollback, .names = {s.nodes.begin(), s.nodes.end()}};
   const auto file = s.rollback ? std::string() : read_release(s, wanted);
-  rollout cluster(s, std::chrono::ceil<std::chrono::seconds>(*timeout));
+  rollout cluster(s, s.timeout);
   const auto health = cluster.health();
   std::vector<rollout_step> steps;
   for (const auto& node : unwrap(rules::plan_rollout(health.nodes, wanted)))
@@ -333,9 +331,8 @@ command_runner declare(CLI::App& app) {
   command->add_flag("--rollback", s->rollback, "Return to the version that each node ran before")->excludes(file);
   command->add_option("--node", s->nodes, "Change only this node")->type_name("NAME")->allow_extra_args(false);
   command->add_flag("--dry-run", s->dry_run, "Check the cluster and print the plan, without copying the file");
-  command->add_option("--timeout", s->timeout, "How long a node may take to become ready")
-      ->type_name("DURATION")
-      ->capture_default_str();
+  add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(units::second),
+                "How long a node may take to become ready");
   // Nodes of every release call this on a new binary, so its name and output must not change.
   command->add_flag("--print-build", s->print_build)->group("");
   declare_choice(*command, s);

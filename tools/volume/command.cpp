@@ -2,8 +2,8 @@
 #include "policies/api/time.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/framework/queueing/backoff.hpp"
-#include "policies/text/duration.hpp"
 #include "policies/text/encoding.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -233,14 +233,12 @@ command_runner declare_backups(CLI::App& parent) {
 namespace {
 
 struct move_options : cluster_choice {
-  std::string claim{}, ns{}, from{}, to{}, timeout = "5m";
+  std::string claim{}, ns{}, from{}, to{};
+  std::chrono::seconds timeout = std::chrono::minutes(5);
   bool force = false, disable_eviction = false;
 };
 
 int run_move(const move_options& options) {
-  const auto timeout = text::parse_duration(options.timeout);
-  if (!timeout || timeout->count() <= 0) return complain("--timeout must be a positive duration, such as 90s or 10m");
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(*timeout);
   const auto result = run_operation(options, "move",
                                     {{"namespace", options.ns},
                                      {"claim", options.claim},
@@ -248,7 +246,7 @@ int run_move(const move_options& options) {
                                      {"to", options.to},
                                      {"force", options.force},
                                      {"disableEviction", options.disable_eviction},
-                                     {"timeoutSeconds", seconds.count()}});
+                                     {"timeoutSeconds", options.timeout.count()}});
   const auto items = objects_at(result, "items");
   if (options.json())
     print_document(result, options.format);
@@ -283,9 +281,8 @@ command_runner declare_move(CLI::App& parent) {
   command->add_flag("--force", options->force, "Move the data even if its pods would not run on the new node");
   command->add_flag("--disable-eviction", options->disable_eviction,
                     "Delete the pods instead of evicting them, which ignores PodDisruptionBudgets");
-  command->add_option("--timeout", options->timeout, "How long to wait for each step other than the copy")
-      ->type_name("DURATION")
-      ->capture_default_str();
+  add_unit_flag(*command, "--timeout", options->timeout, units::whole_seconds(units::second),
+                "How long to wait for each step other than the copy");
   declare_choice(*command, options);
   command->footer("Copies the data while the pods run, then evicts them and copies the rest. The volumes of one pod\n"
                   "move together. The move continues if you interrupt this command.\n\n"

@@ -13,7 +13,6 @@
 #include "actors/store/component.hpp"
 #include "policies/apiserver/admission/node_restriction.hpp"
 #include "policies/cluster/interface/s3_settings.hpp"
-#include "policies/cluster/join/token.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/formats.hpp"
@@ -116,13 +115,8 @@ void declare_backups(settings::table& table) {
     const bool is_complete = options.s3_url.empty() == options.s3_credentials_file.empty();
     return settings::require(is_complete, "backup-s3-url and backup-s3-credentials-file must be set together");
   });
-  // Unlike other durations, this one can be given in days.
-  auto interval = settings::duration_field(schedule.interval, true);
-  interval.set = [&schedule](const std::string& input) {
-    const auto parsed = policies::joining::parse_ttl(input);
-    if (parsed) schedule.interval = std::chrono::seconds(*parsed);
-    return settings::require(parsed.has_value(), input + " is not a duration such as 6h or 1d");
-  };
+  const auto interval =
+      settings::duration_field(schedule.interval, units::durations(units::second, 0, 3660 * units::day));
   table.section(settings::help_group::backups, settings::scope::cluster, {component::apiserver});
   table.add("backup-interval", "DURATION", interval, "Time between backups; 0 disables them");
   table
@@ -154,10 +148,9 @@ void declare_settings(settings::table& table) {
   table.section(settings::help_group::ports, settings::scope::host);
   table.add("link-port", "PORT", &links.port, "Port for traffic between nodes; 0 picks a free port (default: 6440)")
       .persist(settings::persistence::saved);
-  table
-      .add("link-silence-ms", "MILLISECONDS", &links.silence_ms,
-           "Timeout for a connection to an unresponsive node; increase it on lossy networks")
-      .range(1'500, 60'000);
+  const auto silence = units::durations(units::millisecond, 1'500 * units::millisecond, units::minute);
+  table.add("link-silence-ms", "DURATION", settings::unit_count_field(links.silence_ms, silence),
+            "Timeout for a connection to an unresponsive node; increase it on lossy networks");
   declare_backups(table);
   kubelet::declare_settings(table, policies::admission::is_restricted_node_label);
   for (const auto declare :

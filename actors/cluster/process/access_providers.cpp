@@ -12,12 +12,12 @@ error_or<authentication::review_webhook> read_review_webhook(const apiserver::re
                                                              const webhook_reader& read_kubeconfig) {
   auto webhook = read_kubeconfig(c.file);
   if (!webhook) return webhook;
-  const auto consent = settings::parse_duration(c.allowed_ttl),
-             refusal = settings::parse_duration(c.denied_ttl.empty() ? c.allowed_ttl : c.denied_ttl);
+  const auto consent = units::parse(c.allowed_ttl, settings::up_to_a_week),
+             refusal = units::parse(c.denied_ttl.empty() ? c.allowed_ttl : c.denied_ttl, settings::up_to_a_week);
   if (!consent || !refusal) return failure("a webhook's cache TTL must be a duration such as 30s");
   webhook->version = c.version;
-  webhook->keep_consent = *consent;
-  webhook->keep_refusal = *refusal;
+  webhook->keep_consent = std::chrono::milliseconds(*consent / units::millisecond);
+  webhook->keep_refusal = std::chrono::milliseconds(*refusal / units::millisecond);
   return webhook;
 }
 

@@ -2,6 +2,7 @@
 #include "actors/framework/base/probe.hpp"
 #include "actors/framework/base/scheduling.hpp"
 #include "net/process/fd.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/actor_system.hpp>
 #include <cstddef>
@@ -67,8 +68,9 @@ error_or<std::chrono::microseconds> watchdog_timeout() {
       return std::chrono::microseconds(*value);
   const char* seconds = std::getenv("TROUPE_WATCHDOG_SECONDS");
   if (!seconds || *seconds == '\0') return std::chrono::microseconds(0);
-  if (const auto value = text::parse_integer<std::uint32_t>(seconds)) return std::chrono::seconds(*value);
-  return failure(fmt::format("TROUPE_WATCHDOG_SECONDS must be a number of seconds, not \"{}\"", seconds));
+  const auto timeout = units::parse(seconds, units::whole_seconds());
+  if (!timeout) return failure("TROUPE_WATCHDOG_SECONDS", timeout.error());
+  return std::chrono::seconds(*timeout / units::second);
 }
 
 systemd_watchdog::systemd_watchdog(caf::actor_system& system, options settings)

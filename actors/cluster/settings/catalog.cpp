@@ -63,6 +63,8 @@ error_or<std::string> read_setting(const std::string& name, const std::string& a
   process_config scratch;
   const auto table = bind_settings(scratch);
   const auto* row = stored_row(table, name);
+  // The server, or an older release after a rollback, may read only the canonical form.
+  if (row && (row->value_name == "DURATION" || row->value_name == "SIZE")) return parse_setting(name, argument);
   return row ? settings::stored_value(*row, argument) : error_or<std::string>(argument);
 }
 

@@ -7,6 +7,7 @@
 #include "policies/apiserver/interface/query.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
 #include "policies/diagnostics/inspector/flows.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -23,6 +24,16 @@ constexpr std::string_view prefix = "/troupe/v1/inspect/", chaos_prefix = "/trou
 constexpr std::string_view upgrade_prefix = "/troupe/v1/upgrade/";
 
 std::optional<std::uint64_t> number(std::string_view text) { return text::parse_integer<std::uint64_t>(text); }
+
+/// Returns a duration as a number of the rule's steps, which is also the meaning of a value without a unit.
+tl::expected<std::int64_t, api::status> duration_parameter(const net::http::query_parameters& query, const char* name,
+                                                           const units::rule& valid, std::int64_t fallback = 0) {
+  const auto input = net::http::first(query, name);
+  if (input.empty()) return fallback;
+  const auto value = units::parse(input, valid.or_number());
+  if (!value) return tl::unexpected(api::bad_request(fmt::format("{}: {}", name, value.error())));
+  return *value / valid.step;
+}
 
 bool set(const net::http::query_parameters& query, const char* name) {
   return policies::pipeline::flag({query.begin(), query.end()}, name);
@@ -43,8 +54,11 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
   if (path == "store") return asked{{{"what", "store"}}};
   if (path == "memory") return asked{{{"what", "memory"}}};
   if (path == "problems") return asked{{{"what", "problems"}}};
-  if (path == "history")
-    return asked{{{"what", "history"}, {"minutes", number(net::http::first(query, "minutes")).value_or(0)}}};
+  if (path == "history") {
+    const auto minutes = duration_parameter(query, "minutes", units::durations(units::minute));
+    if (!minutes) return tl::unexpected(minutes.error());
+    return asked{{{"what", "history"}, {"minutes", *minutes}}};
+  }
   if (path == "steps") return asked{{{"what", "steps"}, {"objects", net::http::first(query, "objects")}}};
   if (path == "log-level") return asked{{{"what", "logLevel"}, {"level", net::http::first(query, "level")}}, true};
   if (path == "trace") return asked{trace_by(query), true};
@@ -70,9 +84,13 @@ tl::expected<asked, api::status> asked_by(const inspector_config& config, std::s
   auto id = number(text);
   if (!id) return tl::unexpected(api::unknown_resource());
   asked out{{{"what", what}, {"id", *id}}, what != "actor", true};
-  constexpr std::uint64_t pause_seconds = 60;
+  constexpr std::int64_t pause_seconds = 60;
   if (what == "drain") out.question["end"] = set(query, "end");
-  if (what == "pause") out.question["seconds"] = number(net::http::first(query, "seconds")).value_or(pause_seconds);
+  if (what == "pause") {
+    const auto seconds = duration_parameter(query, "seconds", units::whole_seconds(), pause_seconds);
+    if (!seconds) return tl::unexpected(seconds.error());
+    out.question["seconds"] = *seconds;
+  }
   return out;
 }
 
@@ -130,8 +148,15 @@ tl::expected<asked, api::status> chaos_asked_by(const peer_table& peers, std::st
   out.question["order"] = "begin";
   for (auto [text, field] : {std::pair("fault", "fault"), {"actor", "actor"}})
     out.question[field] = net::http::first(query, text);
-  for (auto [text, field] : {std::pair("for", "forMs"), {"by", "byMs"}})
-    out.question[field] = std::strtoll(std::string(net::http::first(query, text)).c_str(), nullptr, 10);
+  const auto duration = duration_parameter(query, "for", units::durations(units::millisecond));
+  if (!duration) return tl::unexpected(duration.error());
+  out.question["forMs"] = *duration;
+  // For packet loss, the same field carries a percentage.
+  const auto share = policies::chaos::read_share(net::http::first(query, "by"));
+  auto amount = duration_parameter(query, "by", units::durations(units::millisecond, -units::duration_max));
+  if (share && fault == "loss") amount = std::int64_t{*share};
+  if (!amount) return tl::unexpected(amount.error());
+  out.question["byMs"] = *amount;
   auto kind = policies::chaos::read_fault_kind(fault);
   if (!kind || !policies::chaos::of_ways(*kind)) return out;
   auto others = addresses_of(peers, net::http::first(query, "other"), node);

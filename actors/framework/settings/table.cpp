@@ -1,8 +1,6 @@
 #include "actors/framework/settings/table.hpp"
 #include "actors/framework/settings/stored.hpp"
-#include "policies/api/quantity.hpp"
 #include "policies/text/address.hpp"
-#include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -152,43 +150,29 @@ void table::restore(const api::json::object& saved) const {
   }
 }
 
-std::optional<std::chrono::microseconds> parse_duration(const std::string& input) {
-  const auto ms = text::parse_milliseconds(input == "0" ? "0s" : input, {"ms", "s", "m", "h"});
-  if (!ms || std::chrono::milliseconds(*ms) > std::chrono::weeks(1)) return std::nullopt;
-  return std::chrono::milliseconds(*ms);
-}
-
-parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero) {
-  const auto set = [&to, allow_zero](const std::string& input) -> error_or<> {
-    const auto parsed = parse_duration(input);
-    if (!parsed || (!allow_zero && parsed->count() == 0)) return failure(input + " is not a duration such as 90s");
-    to = *parsed;
-    return {};
+parsed_field duration_field(std::chrono::microseconds& to, const units::rule& valid) {
+  const auto set = [&to, valid](const std::string& input) {
+    const auto parsed = units::parse(input, valid);
+    if (parsed) to = std::chrono::ceil<std::chrono::microseconds>(std::chrono::nanoseconds(*parsed));
+    return without_value(parsed);
   };
-  const auto get = [&to]() -> std::string {
-    if (to.count() == 0) return "0";
-    if (to.count() % 1'000'000 != 0) return fmt::format("{}ms", to.count() / 1'000);
-    auto out = text::format_duration(to);
-    for (const auto* zero_unit : {"m0s", "h0m"})
-      if (out.ends_with(zero_unit)) out.resize(out.size() - 2);
-    return out;
+  const auto get = [&to] {
+    return units::canonical_text(std::chrono::nanoseconds(to).count(), units::dimension::duration);
   };
-  return {set, get};
+  return {.set = set, .get = get, .unit_rule = valid};
 }
 
 parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes) {
-  const auto set = [&bytes, least_mebibytes](const std::string& input) -> error_or<> {
-    const auto parsed = api::quantity::parse(input.empty() ? "0" : input);
-    if (!parsed || (!parsed->zero() && parsed->value() < least_mebibytes << 20))
-      return failure(fmt::format("{} is not a size of at least {}Mi, such as 512Mi or 2Gi", input, least_mebibytes));
-    bytes = static_cast<std::uint64_t>(parsed->value());
-    return {};
+  const auto valid = units::sizes(1, least_mebibytes * units::mebibyte).or_zero();
+  const auto set = [&bytes, valid](const std::string& input) {
+    const auto parsed = units::parse(input.empty() ? "0" : input, valid);
+    if (parsed) bytes = static_cast<std::uint64_t>(*parsed);
+    return without_value(parsed);
   };
   const auto get = [&bytes] {
-    const auto size = api::quantity::from_units(static_cast<std::int64_t>(bytes), api::quantity::format::binary_si);
-    return bytes == 0 ? std::string() : size.text();
+    return bytes == 0 ? std::string() : units::canonical_text(static_cast<std::int64_t>(bytes), units::dimension::size);
   };
-  return {.set = set, .get = get};
+  return {.set = set, .get = get, .unit_rule = valid};
 }
 
 error_or<> make_absolute(std::string& path) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/settings/process_config.hpp"
 #include "policies/api/json.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/error.hpp"
 #include <chrono>
 #include <deque>
@@ -61,6 +62,7 @@ struct parsed_field {
   validator set;
   std::function<std::string()> get;
   bool repeats = false; ///< The flag can be repeated, and `set` gets the values separated by commas.
+  std::optional<units::rule> unit_rule{}; ///< Set for a duration or a size.
 };
 
 /// The comma-separated values of a flag that can be repeated. It is unset if the flag was not given.
@@ -164,9 +166,18 @@ private:
   std::vector<std::function<error_or<>()>> rules_;
 };
 
-/// Accepts "0", and values such as "1m30s" of at most a week.
-[[nodiscard]] std::optional<std::chrono::microseconds> parse_duration(const std::string& input);
-[[nodiscard]] parsed_field duration_field(std::chrono::microseconds& to, bool allow_zero);
+/// Older releases reject stored durations outside of this range.
+inline constexpr auto up_to_a_week = units::durations(units::millisecond, 0, 7 * units::day);
+[[nodiscard]] parsed_field duration_field(std::chrono::microseconds& to, const units::rule& valid = up_to_a_week);
+/// A duration or size that is kept as a number of the rule's steps. Its text is that number, which older releases need.
+template <class Count> [[nodiscard]] parsed_field unit_count_field(Count& to, const units::rule& valid) {
+  const auto set = [&to, valid](const std::string& input) {
+    const auto parsed = units::parse(input, valid.or_number());
+    if (parsed) to = static_cast<Count>(*parsed / valid.step);
+    return without_value(parsed);
+  };
+  return {.set = set, .get = [&to] { return std::to_string(to); }, .unit_rule = valid.or_number()};
+}
 /// Accepts quantities such as 512Mi, and also 0.
 [[nodiscard]] parsed_field size_field(std::uint64_t& bytes, std::int64_t least_mebibytes);
 /// A normalizer for paths. An empty path stays empty.

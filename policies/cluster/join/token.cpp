@@ -2,7 +2,6 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/time.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <limits>
@@ -13,7 +12,7 @@ namespace {
 
 namespace json = api::json;
 
-constexpr std::int64_t format_version = 1, day = 24 * 3600, ttl_max = 10 * 366 * day, uses_max = 1'000'000;
+constexpr std::int64_t format_version = 1, day = 24 * 3600, uses_max = 1'000'000;
 /// Older releases would ignore the components of a token, so they must not be able to read it.
 constexpr std::int64_t components_version = 2;
 constexpr std::size_t id_max = 32, description_max = 256;
@@ -138,7 +137,7 @@ error_or<token_wish> decode_token_wish(std::string_view text) {
     return bad("roles must be \"control-plane\", \"worker\" or both");
   }
   w.ttl_seconds = api::int_at(*o, {"ttlSeconds"}, w.ttl_seconds);
-  if (w.ttl_seconds < 0 || w.ttl_seconds > ttl_max)
+  if (w.ttl_seconds < 0 || w.ttl_seconds > token_ttl_seconds_max)
     return bad("ttlSeconds must be between 0 (no expiry) and ten years");
   w.uses = api::int_at(*o, {"uses"}, w.uses);
   if (w.uses < 0 || w.uses > uses_max) return bad("uses must be between 0 (no limit) and 1000000");
@@ -164,14 +163,6 @@ error_or<roles> parse_roles(std::string_view text) {
 std::string to_text(roles r) {
   if (r.control_plane) return r.worker ? "control-plane,worker" : "control-plane";
   return r.worker ? "worker" : "";
-}
-
-error_or<std::int64_t> parse_ttl(std::string_view text) {
-  if (text == "0") return 0;
-  const auto seconds = text::parse_milliseconds(text, {"s", "m", "h", "d"}).value_or(0) / 1000;
-  if (seconds > 0 && seconds <= ttl_max) return seconds;
-  return failure(
-      fmt::format("\"{}\" is not a duration: use a value such as 90s, 15m, 24h or 7d, or 0 for no expiry", text));
 }
 
 } // namespace troupe::policies::joining

@@ -69,7 +69,6 @@ struct roles {
 };
 [[nodiscard]] error_or<roles> parse_roles(std::string_view text);
 [[nodiscard]] std::string to_text(roles r);
-/// "90s", "15m", "24h", "7d", "1h30m", or "0" for no end; seconds.
-[[nodiscard]] error_or<std::int64_t> parse_ttl(std::string_view text);
+inline constexpr std::int64_t token_ttl_seconds_max = std::int64_t{10} * 366 * 24 * 3600;
 
 } // namespace troupe::policies::joining

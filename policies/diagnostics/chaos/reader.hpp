@@ -8,6 +8,10 @@
 
 namespace troupe::policies::chaos {
 
+[[nodiscard]] inline std::string scalar_text(const api::json::value& v) {
+  return v.is_string() ? std::string(v.get_string()) : api::json::serialize(v);
+}
+
 /// Reads the fields of a scenario, and keeps the first error.
 struct reader {
   static constexpr std::uint64_t number_max = 10'000;
@@ -76,20 +80,20 @@ struct reader {
   }
   field duration(std::uint64_t& to) {
     return [&, this](const std::string& path, const api::json::value& v) {
-      auto d = v.is_string() ? read_duration(v.get_string()) : error_or<std::uint64_t>(tl::unexpect, "");
+      auto d = read_duration(scalar_text(v));
       if (d)
         to = *d;
       else
-        fail(path, "is not a duration such as 90s");
+        fail(path, "is not a duration such as 90s, 1.5s or 1h30m, from 0 to 7d");
     };
   }
   field signed_duration(std::int64_t& to) {
     return [&, this](const std::string& path, const api::json::value& v) {
-      auto d = read_signed_duration(v.is_string() ? std::string_view(v.get_string()) : std::string_view{});
+      auto d = read_signed_duration(scalar_text(v));
       if (d)
         to = *d;
       else
-        fail(path, "is not a duration such as 90s or -90s");
+        fail(path, "is not a duration such as 90s or -1h30m, of at most 50 years");
     };
   }
 };

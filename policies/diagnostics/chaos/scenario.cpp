@@ -7,7 +7,7 @@
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/diagnostics/chaos/reader.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
-#include "policies/text/duration.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -357,19 +357,11 @@ error_or<scenario> read_scenario(const documents::document& document) {
 
 // Durations and shares as people write them.
 
-namespace {
-
-constexpr std::int64_t day_ms = 24LL * 3'600'000;
-
-error_or<std::uint64_t> read_duration_up_to(std::string_view text, std::int64_t longest_ms) {
-  const auto ms = text::parse_milliseconds(text, {"ms", "s", "m", "h"});
-  if (ms && *ms <= longest_ms) return static_cast<std::uint64_t>(*ms);
-  return failure(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
+error_or<std::uint64_t> read_duration(std::string_view text) {
+  const auto value = units::parse(text, units::durations(units::millisecond, 0, 7 * units::day));
+  if (!value) return failure(value.error());
+  return static_cast<std::uint64_t>(*value / units::millisecond);
 }
-
-} // namespace
-
-error_or<std::uint64_t> read_duration(std::string_view text) { return read_duration_up_to(text, 7 * day_ms); }
 
 error_or<std::uint32_t> read_share(std::string_view text) {
   std::uint32_t n = 0;
@@ -389,11 +381,10 @@ std::string duration_text(std::uint64_t ms) {
 }
 
 error_or<std::int64_t> read_signed_duration(std::string_view text) {
-  const bool minus = text.starts_with("-");
-  constexpr auto longest_ms = day_ms * 365 * 50; // Clocks can be wrong by decades.
-  return read_duration_up_to(minus ? text.substr(1) : text, longest_ms).map([minus](std::uint64_t d) {
-    return minus ? -static_cast<std::int64_t>(d) : static_cast<std::int64_t>(d);
-  });
+  constexpr auto longest = units::day * 365 * 50; // Clocks can be wrong by decades.
+  const auto value = units::parse(text, units::durations(units::millisecond, -longest, longest));
+  if (!value) return failure(value.error());
+  return *value / units::millisecond;
 }
 
 } // namespace troupe::policies::chaos

@@ -2,7 +2,7 @@
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include "policies/diagnostics/inspector/component_tree.hpp"
 #include "policies/diagnostics/inspector/redact.hpp"
-#include "policies/text/duration.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -76,10 +76,9 @@ error_or<node_log_query> parse_node_log_query(const api::json::object& parameter
     out.tail = *count;
   }
   if (const auto since = api::string_at(parameters, {"since"}); !since.empty()) {
-    const auto age = text::parse_duration(since);
-    if (!age || age->count() <= 0)
-      return troupe::failure(fmt::format("invalid since \"{}\": use a duration such as 30s, 5m or 2h", since));
-    out.since = now - std::chrono::duration_cast<api::duration>(*age);
+    const auto age = units::parse(since, units::durations(1, 1));
+    if (!age) return troupe::failure("invalid since", age.error());
+    out.since = now - std::chrono::duration_cast<api::duration>(std::chrono::nanoseconds(*age));
   }
   return out;
 }

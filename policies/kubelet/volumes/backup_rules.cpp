@@ -1,6 +1,6 @@
 #include "policies/kubelet/volumes/backup_rules.hpp"
 #include "policies/framework/command_error.hpp"
-#include "policies/text/duration.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -26,10 +26,10 @@ void read_backup_timeout(corev1::pod pod, std::string_view annotation, std::chro
                          std::chrono::minutes most, std::chrono::milliseconds& timeout) {
   const auto value = pod.annotations()[annotation];
   if (value.empty()) return;
-  const auto parsed = text::parse_duration(value);
-  if (!parsed || *parsed < least || *parsed > most)
-    throw command_error(fmt::format("{} must be a duration from {}s to {}m", annotation, least.count(), most.count()));
-  timeout = std::chrono::ceil<std::chrono::milliseconds>(*parsed);
+  const auto valid = units::durations(units::millisecond, least.count() * units::second, most.count() * units::minute);
+  const auto parsed = units::parse(value, valid);
+  if (!parsed) throw command_error(fmt::format("{}: {}", annotation, parsed.error()));
+  timeout = std::chrono::milliseconds(*parsed / units::millisecond);
 }
 
 /// The margin absorbs the writes between two checks, and leaves some room for pods.

@@ -182,7 +182,11 @@ void rule_reader::read_timeouts(const json::value& rule) {
   for (std::string_view name : {"request", "backendRequest"}) {
     if (!api::find(rule, {"timeouts", name})) continue;
     auto text = api::string_at(rule, {"timeouts", name});
-    auto limit = text.size() <= 28 ? text::parse_milliseconds(text, {"ms", "s", "m", "h"}) : std::nullopt;
+    // The Gateway API allows only whole numbers of h, m, s and ms.
+    const bool is_allowed = text.size() <= 28 && text != "0" && text.find_first_not_of("0123456789hms") == text.npos;
+    std::optional<std::int64_t> limit;
+    if (const auto parsed = text::parse_duration(text); parsed && is_allowed)
+      limit = *parsed / std::chrono::milliseconds(1);
     auto& present = out.own.timeout_ms;
     if (!limit)
       unsupported("the timeout " + in_quotes(text));

@@ -45,10 +45,12 @@ TEST(text_duration, durations_are_gos) {
     EXPECT_EQ(parse_duration(text), std::nullopt) << text;
 }
 
-TEST(duration, is_limited_to_whole_numbers_or_to_seconds) {
-  EXPECT_EQ(parse_milliseconds("1d2m3ms", {"ms", "m", "d"}), 86'520'003);
-  for (auto text : {"", "0", "1h", "1.5s", "-1s", "s", "4294967296s"})
-    EXPECT_EQ(parse_milliseconds(text, {"s"}), std::nullopt) << text;
+TEST(duration, has_days_only_on_request) {
+  EXPECT_EQ(parse_duration_with_days("1d2m"), 24h + 2min);
+  EXPECT_EQ(parse_duration("1d2m"), std::nullopt);
+}
+
+TEST(duration, can_be_formatted_in_seconds) {
   EXPECT_EQ(format_seconds(std::chrono::minutes(90)), "5400s");
   EXPECT_EQ(format_seconds(std::chrono::milliseconds(-500)), "-0.5s");
 }

@@ -20,7 +20,7 @@ std::string sample_value(const actors::settings::setting& row) {
   static const std::map<std::string_view, std::string> samples{
       {"DIR", "/srv/sample"},
       {"DIRS", "/srv/sample"},
-      {"DURATION", "7m"},
+      {"DURATION", "47s"},
       {"FILE", "/proc/self/exe"},
       {"IP", "192.0.2.7"},
       {"KEY=VALUE", "site=north"},

@@ -97,7 +97,7 @@ TEST_F(settings_test, a_flag_beats_the_environment_which_beats_the_file) {
 
 TEST_F(settings_test, what_is_out_of_bounds_or_unknown_is_refused) {
   // Signs of life come every half second: less would take a living node for gone.
-  for (const std::string bad : {"1000", "60001", "-1", "2s", ""})
+  for (const std::string bad : {"1000", "60001", "-1", "1s", "2m", ""})
     EXPECT_THROW((void)read({"--link-silence-ms", bad}), CLI::ParseError) << bad;
   for (const std::string bad : {"--large-cluster-size-threshold=-1", "--node-eviction-rate=nan"})
     EXPECT_THROW((void)read({bad}), CLI::ParseError) << bad;

@@ -1,9 +1,9 @@
 #include "policies/diagnostics/chaos/app/scenario.hpp"
-#include "policies/api/quantity.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/diagnostics/chaos/app/defects.hpp"
 #include "policies/diagnostics/chaos/order.hpp"
 #include "policies/diagnostics/chaos/reader.hpp"
+#include "policies/framework/units.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
 #include <charconv>
@@ -17,10 +17,6 @@ namespace json = api::json;
 
 constexpr std::size_t occurrences_max = 1'000;
 constexpr std::uint64_t quiet_end_ms = 3'000, probe_interval_min_ms = 10, run_ms_max = 86'400'000;
-
-std::string scalar_text(const json::value& v) {
-  return v.is_string() ? std::string(v.get_string()) : json::serialize(v);
-}
 
 /// Accepts "app=web,tier=db" and {app: web, tier: db}.
 reader::field selector_field(reader& r, std::string& to) {
@@ -70,8 +66,8 @@ reader::field amount_field(reader& r, const fault_info& info, std::int64_t& to) 
     if (info.unit == amount_unit::threads)
       check(troupe::text::parse_integer<std::uint64_t>(word).value_or(0), "a number of threads from 1 to 64");
     if (info.unit == amount_unit::bytes)
-      check(static_cast<std::uint64_t>(api::quantity::parse(word).value_or(api::quantity()).value()),
-            "a size up to 100Gi");
+      check(static_cast<std::uint64_t>(units::parse(word, units::sizes(1)).value_or(0)),
+            "a size up to 100Gi, such as 512Mi or 1.5G");
   };
 }
 

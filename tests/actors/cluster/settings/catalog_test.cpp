@@ -154,6 +154,24 @@ TEST(stored_rows, values_are_validated_like_flags) {
   EXPECT_FALSE(settings_catalog().check_constraints({{"oidc-client-id", "troupe"}}).has_value());
 }
 
+TEST(stored_rows, durations_and_sizes_get_the_form_that_older_releases_read) {
+  const char* const samples[][3] = {{"backup-interval", "1.5d", "36h"},
+                                    {"backup-interval", "0s", "0"},
+                                    {"backup-interval", "1.5s", "2s"},
+                                    {"node-monitor-grace-period", "20.5s", "20500ms"},
+                                    {"default-not-ready-toleration-seconds", "5m", "300"},
+                                    {"audit-log-maxage", "30", "30"},
+                                    {"audit-log-maxage", "36h", "2"},
+                                    {"audit-log-maxsize", "100", "100"},
+                                    {"audit-log-maxsize", "1G", "954"},
+                                    {"authentication-token-webhook-cache-ttl", "1.5m", "1m30s"},
+                                    {"authentication-token-webhook-cache-ttl", "120s", "120s"}};
+  for (const auto& [name, input, stored] : samples) {
+    EXPECT_EQ(settings_catalog().parse(name, input).value(), stored) << name;
+    EXPECT_EQ(read_setting(name, input).value(), stored) << name;
+  }
+}
+
 TEST(stored_rows, a_stored_value_does_not_become_a_flag) {
   cluster_config config;
   ASSERT_TRUE(apply_settings(config, {{"tls-san", "api.example.test"}}).has_value());

@@ -90,16 +90,6 @@ TEST(token, roles_are_a_list_of_two_words) {
   for (auto text : {"", ",", "worker,", "master", "worker, control-plane"}) EXPECT_FALSE(parse_roles(text)) << text;
 }
 
-TEST(token, times_are_written_as_people_do) {
-  EXPECT_EQ(*parse_ttl("90s"), 90);
-  EXPECT_EQ(*parse_ttl("24h"), 86'400);
-  EXPECT_EQ(*parse_ttl("1h30m"), 5400);
-  EXPECT_EQ(*parse_ttl("7d"), 7 * 86'400);
-  EXPECT_EQ(*parse_ttl("0"), 0);
-  for (auto text : {"", "h", "10", "0s", "-1h", "1y", "1 h", "99999999999d", "4000d"})
-    EXPECT_FALSE(parse_ttl(text).has_value()) << text;
-}
-
 TEST(token, ids_cannot_leave_their_prefix) {
   EXPECT_TRUE(is_token_id("bcd246"));
   for (auto text : {"", "A", "a/b", "..", "a b", "abcdefghijklmnopqrstuvwxyz0123456789"})

@@ -7,7 +7,9 @@ namespace {
 TEST(read_duration, takes_units_one_after_another) {
   EXPECT_EQ(read_duration("250ms"), 250u);
   EXPECT_EQ(read_duration("1h2m3s"), 3'723'000u);
-  for (auto bad : {"", "5", "s", "-1s", "1.5s", "5 s", "1d", "99999999999999999999s", "200h"})
+  EXPECT_EQ(read_duration("1d1.5s"), 86'401'500u);
+  EXPECT_EQ(read_signed_duration("-1.5s"), -1'500);
+  for (auto bad : {"", "5", "s", "-1s", "5 s", "99999999999999999999s", "200h"})
     EXPECT_FALSE(read_duration(bad)) << bad;
 }
 

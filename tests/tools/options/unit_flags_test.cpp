@@ -1,0 +1,27 @@
+#include "tools/options/unit_flags.hpp"
+#include <CLI/CLI.hpp>
+#include <gtest/gtest.h>
+
+namespace troupe::tools {
+namespace {
+
+template <class T> T unit_flag_value(T value, const std::string& input, const units::rule& valid) {
+  CLI::App app;
+  add_unit_flag(app, "--for", value, valid, "Help");
+  app.parse(std::vector<std::string>{input, "--for"});
+  return value;
+}
+
+TEST(unit_flags, store_the_value_in_the_unit_of_the_variable) {
+  const auto precise = units::durations(units::millisecond);
+  EXPECT_EQ(unit_flag_value(0, "1.5m", units::whole_seconds(0, units::hour)), 90);
+  EXPECT_EQ(unit_flag_value(0.0, "250ms", precise), 0.25);
+  EXPECT_EQ(unit_flag_value(std::chrono::seconds(1), "1d", precise).count(), 86'400);
+  EXPECT_EQ(unit_flag_value(std::string(), "1.5d", precise), "36h");
+  EXPECT_EQ(unit_flag_value(std::string(), "", precise), "");
+  EXPECT_THROW((void)unit_flag_value(std::string("1s"), "", precise), CLI::ValidationError);
+  EXPECT_THROW((void)unit_flag_value(0.0, "-1s", precise), CLI::ValidationError);
+}
+
+} // namespace
+} // namespace troupe::tools
