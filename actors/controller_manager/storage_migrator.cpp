@@ -14,6 +14,14 @@
 #include <fmt/format.h>
 #include <map>
 
+// The migrator sends an empty patch for each object. The API server stores this controller's writes even if they change
+// nothing. After each page, the controller saves the continue token in the annotation
+// `troupe.dev/migration-checkpoint`, together with the generation of the CRD.
+//
+// The update of `storedVersions` requires that the CRD is unchanged. As in Kubernetes, an API server that has not
+// loaded the new CRD yet can still update an object in the old version; the controller checks only the types of its own
+// host.
+
 namespace troupe::actors::controller {
 
 namespace {

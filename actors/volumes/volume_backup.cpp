@@ -11,6 +11,18 @@
 #include <fmt/format.h>
 #include <set>
 
+// restic sends its REST requests to a loopback port of its node. The API server that runs the backup fetches them over
+// the link and applies them to the destination. Each PVC has its own password and a repository per lineage, which a
+// node can use only during a job for that PVC.
+//
+// A running pod can replace a directory with a link, so restic reads a private copy, and restores below a `nosymfollow`
+// mount. A separate process freezes the pod, and thaws it at a timeout or when the node exits. A journal lets the next
+// start run post hooks and delete the copies.
+//
+// Unless the repository is verified and unchanged, a backup first rebuilds restic's index from the destination's files,
+// so that it never refers to missing data. The destination's index decides what is due, and a node runs one job at a
+// time, so API servers need no election.
+
 namespace troupe::actors::backup {
 
 namespace {

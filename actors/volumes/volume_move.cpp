@@ -5,6 +5,18 @@
 #include <fmt/format.h>
 #include <set>
 
+// The annotation `local.troupe.dev/move` of each PersistentVolume records the phase. A copy named `.move-ID-NAME` is
+// hidden: no release mounts it. At most one copy is visible at any time. The API server runs the first two phases, and
+// the volume controller runs the others:
+// - Copying: Relays changes into a hidden copy on the target, until a pass is short or stops shrinking.
+// - Stopping: Blocks scheduling through the node affinity, and evicts the pods. The source hides its copy once it is
+//   unmounted. The last pass follows.
+// - Activating: Makes the copy on the volume's node visible, and unblocks scheduling.
+// - Deleting: Deletes the other copy.
+//
+// One conditional update of the first volume enters `Activating`. A commit also changes the node, and a rollback does
+// not. The other volumes follow that one. The controller rolls back a move that was not renewed for 75 seconds.
+
 namespace troupe::actors::backup {
 
 namespace {

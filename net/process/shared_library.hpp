@@ -2,7 +2,7 @@
 #include "policies/text/error.hpp"
 #include <initializer_list>
 
-/// Shared libraries that are loaded on first use (docs/internals/decisions/0014).
+/// Shared libraries that are loaded on first use (docs/internals/decisions.md#linking).
 namespace troupe::net {
 
 struct imported_function {

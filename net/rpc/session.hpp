@@ -27,7 +27,7 @@ public:
   void greeted();
   /// Clients of grpc-go send a PING behind each answer, to learn how much the line holds. That takes both sides as long
   /// as a small call, and a few bytes tell nothing: such a one is answered when the line has carried more, or a second
-  /// later (docs/internals/decisions/0005).
+  /// later (docs/internals/decisions.md#etcd-api).
   void pinged(const std::uint8_t* payload);
   call& begin(int stream);
   /// False: the head of the request is too long.

@@ -53,7 +53,7 @@ private:
 /// Formats a failed call as Go's gRPC does: "rpc error: code = NotFound desc = no such volume".
 [[nodiscard]] std::string error_text(int code, const std::string& message);
 
-// The server's side of gRPC: HTTP/2 by nghttp2 on the loops of `net/http` (docs/internals/decisions/0005).
+// The server's side of gRPC: HTTP/2 by nghttp2 on the loops of `net/http` (docs/internals/decisions.md#etcd-api).
 
 /// The codes of gRPC.
 enum class code : int {

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The Kubernetes release whose API is served; docs/internals/extending.md says what the next one takes.
+/// The Kubernetes release whose API is served. To change it, see docs/internals/kubernetes-releases.md.
 #define TROUPE_KUBERNETES_MAJOR "1"
 #define TROUPE_KUBERNETES_MINOR "36"
 /// The oldest release whose components work with this one.

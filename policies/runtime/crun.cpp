@@ -5,6 +5,9 @@
 #include <filesystem>
 #include <fmt/format.h>
 
+// runc remains the fallback, because crun 1.8 and 1.27 do not start on hybrid cgroup hosts that have a controller in
+// cgroup v2.
+
 namespace troupe::policies::oci {
 
 namespace {

@@ -1,5 +1,9 @@
 """The public host-path driver with the provisioner, attacher and resizer that others use, beside a cluster: claims get
-volumes, grow, and give them back. TROUPE_CSI_PROGRAMS names the folder with their programs."""
+volumes, grow, and give them back. TROUPE_CSI_PROGRAMS names the folder with their programs.
+
+It needs hostpathplugin, csi-node-driver-registrar, csi-provisioner, csi-attacher and csi-resizer. For snapshots, add
+`csi-snapshotter`, `snapshot-controller` and `snapshot-crds/`.
+"""
 
 import contextlib
 import json

@@ -1,6 +1,12 @@
 """Pods look the same on Troupe's kubelet and on Kubernetes' kubelet. Nightly; needs kubelet and containerd 2 on the PATH.
 
 TROUPE_SEEDS=n sets the number of seeds (300). TROUPE_SEED=n replays one. TROUPE_MANIFESTS names a directory of manifests.
+
+Put kubelet 1.36, and containerd with its ctr, shim and runc, first on the PATH.
+
+The test compares files, mounts, variables, credentials, cgroups, probes, hooks, status and events, but not timing, event
+counts, restarts or user namespaces. Every container runs a stub, so the test checks how a pod is set up, not whether its
+application works.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Every shared library costs startup time and memory. Before you add one, read docs/internals/decisions/0014."""
+"""Every shared library costs startup time and memory. See docs/internals/decisions.md#linking."""
 
 import pathlib
 import re

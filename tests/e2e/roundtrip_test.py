@@ -1,4 +1,7 @@
-"""A client-go program writes and reads every served type with all its fields. The program is in roundtrip/."""
+"""A client-go program writes and reads every served type with all its fields. The program is in roundtrip/.
+
+It needs Go 1.27 on the PATH, or the built program in TROUPE_ROUNDTRIP.
+"""
 
 import os
 import pathlib

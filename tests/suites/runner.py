@@ -1,6 +1,11 @@
 """Runs long test suites for a limited time, and continues where the previous run stopped.
 
 Exit status: 0 if all steps have run and none has failed, 1 after a failure or if nothing has passed, 3 if steps remain.
+
+A step starts only if its estimated time fits into the remaining time. Builds and running steps finish even after the limit.
+Results and logs stay in `build/suites`, also across commits. The next run executes the pending steps and then the failed
+ones, or starts again if there are none. An interrupted step stays pending, and a step that skips any test is listed as
+skipped.
 """
 
 import argparse

@@ -1,4 +1,12 @@
-"""Kubernetes' e2e suite. Each spec runs in its own process, so it has its own timeout and log."""
+"""Kubernetes' e2e suite. Each spec runs in its own process, so it has its own timeout and log.
+
+The sets other than `default` leave out Disruptive, Flaky, Alpha and Windows specs. Of the specs that are generated for each
+volume driver, they contain only those for inline `emptyDir` and `hostPath` volumes. Each of the three nodes has its own
+`topology.kubernetes.io/zone` label and its data directory at `/run/kubelet`. Load balancers get their addresses from a pool.
+
+Slow and HPA specs start first, and get three times the `--timeout`. The runner skips the specs whose image is missing, and
+those that need `CAP_SYS_RESOURCE` on a machine without it.
+"""
 
 import contextlib
 import os

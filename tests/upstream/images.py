@@ -1,4 +1,15 @@
-"""Assembles stand-ins for the images of the e2e suite, and provides images to the test hosts."""
+"""Assembles stand-ins for the images of the e2e suite, and provides images to the test hosts.
+
+The images are stand-ins with the names that `e2e.test --list-images` prints. They share a root file system with Debian's
+busybox, bash and network tools. Some images that only other specs need, such as NFS servers, have no stand-in. To test with
+the original images, pass a directory of `*.tar` archives as `--images`.
+
+Specs outside the conformance set need more programs in `images --programs DIR`:
+- CSI mock and DRA: hostpathplugin, csi-node-driver-registrar, csi-provisioner, csi-attacher and csi-resizer. `hostpathplugin
+  --version` must print a version, or the sidecars reject the driver.
+- HPA: resource-consumer and consume-cpu. These specs need idle CPUs, so run them with `--jobs 2` and nothing else.
+- One DNS spec and one conntrack spec: coredns and regression-issue-74839.
+"""
 
 import argparse
 import hashlib

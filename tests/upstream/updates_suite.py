@@ -1,4 +1,14 @@
-"""Changes one field of an object on Troupe and on kube-apiserver. A test passes if both accept and store the same."""
+"""Changes one field of an object on Troupe and on kube-apiserver. A test passes if both accept and store the same.
+
+Each test creates an object from `update_objects.yaml`, and makes one field empty, absent, set, zero and null. It uses
+update, one of the three patch types, or apply. After each step, it compares the status code, the object with its defaults
+and `generation`, and whether the server wrote it. Error messages, warnings and the content of `managedFields` are not
+compared. CertificateSigningRequests, ClusterTrustBundles and mutating admission policies have no object in the file.
+
+By default, each built-in field is tested with one method. `--set all --all-pairs` makes every transition with every method.
+kube-apiserver starts only if `--recordings` lacks a response. `expected/updates.tsv` gives the reason for each known
+difference.
+"""
 
 import contextlib
 import dataclasses

@@ -1,4 +1,4 @@
-# Libraries that the program takes as Debian's archives, and tests as shared objects (docs/internals/decisions/0014).
+# Libraries that the program takes as Debian's archives, and tests as shared objects (docs/internals/decisions.md#linking).
 include_guard()
 
 # troupe_link_archives(target ARCHIVES names… [MORE_ARCHIVES names…] [NEEDING names…])

@@ -53,7 +53,7 @@ troupe_link_archives(troupe_abseil ARCHIVES absl_strings absl_symbolize absl_tim
 add_library(troupe_protobuf INTERFACE)
 troupe_link_archives(troupe_protobuf ARCHIVES protobuf-lite)
 
-# Only the troupe binary uses jemalloc (docs/internals/decisions/0010-jemalloc.md). Sanitizers have their own allocator.
+# Only the troupe binary uses jemalloc (docs/internals/decisions.md#jemalloc). Sanitizers have their own allocator.
 find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
 add_library(troupe_allocator INTERFACE)
 if(NOT TROUPE_SANITIZE)

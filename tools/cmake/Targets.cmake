@@ -22,7 +22,7 @@ foreach(file ${TROUPE_CODE})
 endforeach()
 
 # Replaces the files in the list `variable`, whose paths are relative to the source directory, with units of at most
-# `size` files (docs/internals/decisions/0011-unity-builds.md).
+# `size` files (docs/internals/decisions.md#unity-builds).
 function(_troupe_combine variable name size)
   if(NOT TROUPE_UNITS)
     list(TRANSFORM ${variable} PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE units)

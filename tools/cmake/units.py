@@ -4,6 +4,12 @@
 
 The files of a unit share their anonymous namespaces, so two files that declare the same name go into different units.
 Declarations are recognized by the project's layout: they start in the first column.
+
+CMake's `UNITY_BUILD` writes absolute paths, and does not separate conflicting files.
+
+Clones share only GCC's objects in ccache, and only if their build directories have the same depth, as `build/PRESET` does.
+CMake writes the clone's absolute path into each precompiled header and into Clang's command lines. So a second clone gets no
+hit for these headers, or for the files that use them in `dev`, `asan` and `tsan`. Files that embed data by path miss too.
 """
 
 import functools

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-/// `troupe node --discover`, and the control-plane nodes that it finds (docs/internals/decisions/0007).
+/// `troupe node --discover`, and the control-plane nodes that it finds (docs/internals/decisions.md#discovery).
 namespace troupe::tools {
 
 /// Returns the valid secret from the configuration or the environment, or an empty string if neither has one.

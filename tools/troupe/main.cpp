@@ -1,6 +1,6 @@
 #include "tools/troupe/subcommands.hpp"
 
-/// jemalloc reads this before MALLOC_CONF. See docs/internals/decisions/0010-jemalloc.md.
+/// jemalloc reads this before MALLOC_CONF. See docs/internals/decisions.md#jemalloc.
 extern "C" {
 const char* malloc_conf =
     "narenas_ratio:1,dirty_decay_ms:1000,tcache_max:8192,tcache_nslots_small_min:8,tcache_nslots_small_max:32";

@@ -3,6 +3,17 @@
 #include "policies/framework/election/term.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 
+// A write that changes the term of a Lease, from any client, rewrites the term key of its shard in the same
+// transaction, and those of the other shards afterwards. Writes of the former term then fail with 503. Comparing the
+// Lease itself works only in its own shard, and every renewal would fail the writes in flight.
+//
+// Terms need no order, and a missing key satisfies no write. A new shard, a volatile shard that lost its data, a
+// restore and a deleted Lease therefore need no special handling.
+//
+// Events are not fenced. They report what has already happened, and no controller acts on them. The host's recorder
+// queues and retries them, so a fence would discard the record of a leader's last valid writes, which its successor
+// does not repeat.
+
 namespace troupe::actors::apiserver {
 
 namespace {

@@ -10,6 +10,10 @@
 #include "policies/framework/mutations.hpp"
 #include <fmt/format.h>
 
+// An update or patch starts from the cached version of its object, without a consistent read, because the transaction
+// compares the revision. If it is rejected or changes nothing, a consistent read confirms that version, or the request
+// starts again. Dry runs, Services and objects that the cache lacks always need a consistent read.
+
 namespace troupe::actors::apiserver {
 
 namespace {

@@ -15,6 +15,14 @@
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
+// A host publishes its state as roles named `fitness/NODE/NOTICE`. Roles need no store or disk, and end with the link.
+// Older releases ignore them. Such hosts report no impairment, and as servers they log `offer_refused` for a worker's
+// notices.
+//
+// Pings and quorum reads detect a stuck peer, because a link's heartbeats continue while actors are blocked. Peers
+// count a node's restarts, because a killed process cannot record them. A node without peers does not report its own
+// restart loop.
+
 namespace troupe::actors::cluster {
 
 namespace {

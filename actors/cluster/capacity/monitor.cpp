@@ -17,6 +17,18 @@
 #include <span>
 #include <spdlog/spdlog.h>
 
+// The monitor measures the process's anonymous memory. Watch caches wake it as they grow, so it reacts to a burst
+// within a fraction of the budget and rarely runs on an idle node. API servers send each other their limits and levels
+// over links, and each ignores those of a clearly smaller server. A host of an older release applies every level that
+// it receives. The level is not stored, because an alarm in the store would outlive its host.
+//
+// Near the limit, a namespace may hold at most as much as is still free. This needs no configuration, lets a cluster
+// with one namespace use most of the room, and leaves some for the others. The rejection has status 403, as for a
+// ResourceQuota, so clients know that nothing was written and back off.
+//
+// A quota on the store's files would stay exceeded for minutes after a deletion, until the history is compacted. A
+// fixed default quota, such as etcd's 2 GiB, would stop larger clusters when they upgrade.
+
 namespace troupe::actors::cluster {
 
 namespace capacity = policies::capacity;

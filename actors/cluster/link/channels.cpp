@@ -7,6 +7,11 @@
 #include "storage/raft/encoding.hpp"
 #include <spdlog/spdlog.h>
 
+// Raft tolerates lost, duplicated and reordered messages, so a channel can open or close at any time. Peers negotiate
+// channels with ALPN and otherwise use CAF, so rolling upgrades work. A separate connection, as in etcd, would need its
+// own lifecycle. Running the store on the link's thread was no faster, and a stalled disk would block all of the node's
+// links.
+
 namespace troupe::actors::link {
 
 namespace {

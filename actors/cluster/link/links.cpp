@@ -16,6 +16,14 @@
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
+// The worker, or else the node with the higher ID, dials first. The other side dials after a second, and up to 3 s
+// later if its last handshake failed on a slow link.
+//
+// A worker polls the revision of shard 0, every 2 s in a small cluster. It greets a server at a new address only if
+// that server recorded the address at this revision or later. An isolated worker accepts a new server in the same way,
+// unless its roster shows that the node was removed or may have been demoted. The server reports the revision itself,
+// so the check prevents accidents, not attacks.
+
 namespace troupe::actors::link {
 
 namespace {

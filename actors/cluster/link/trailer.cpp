@@ -7,6 +7,13 @@
 #include <caf/actor_control_block.hpp>
 #include <caf/message.hpp>
 
+// A host sends trailers only after the peer has set a header flag, which older releases ignore. The causes of a Raft
+// message precede it in a frame for actor 0, which they also ignore. Causes travel with their message, because a
+// broadcast would hide a slow link and show all traces to workers.
+//
+// A worker's trailer has at most 256 bytes, or the link is closed. Its causes are ignored, and its context is accepted
+// only for a trace that the server records.
+
 namespace troupe::actors::link {
 
 namespace {

@@ -19,6 +19,17 @@
 #include <caf/io/network/default_multiplexer.hpp>
 #include <typeindex>
 
+// Released names and encodings must not change, because hosts of different versions share a cluster. Before you move a
+// type to `add_wire_types`, check each actor that a worker can address. If workers send the type, also add its layout
+// to worker_payload.cpp, or the link drops the message.
+//
+// Some encodings differ from the local message:
+// - `informer::update` has the changes, but not the shared table of all objects.
+// - `types::type_set` has the CRDs and APIServices. The receiver adds them to its own built-in types, of which it
+//   disables those that the sender does not list. The node API sends this encoding as a string, so it may only grow at
+//   its end.
+// - `store::shard_view` has the entire state of the shard, which the receiver holds in memory.
+
 namespace troupe::actors::link {
 
 void configure(caf::actor_system_config& config, const middleman_config& settings) {

@@ -10,6 +10,14 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+// Seeds, the last working version and the hosts' reports are store keys outside the API, encrypted like Secrets. An
+// upgrade therefore never exposes a host's credential files to API clients, and a revert never conflicts with a GitOps
+// controller.
+//
+// A host pulls its values and requests a turn before it restarts. The turn is a field that changes by compare-and-swap,
+// so the rollout needs no leader, and an offline host cannot hold it up. A stamp in the node records announces changes.
+// A host keeps its previous values until it has passed its trial, so it can revert without the cluster.
+
 namespace troupe::actors::cluster {
 
 // Reads and writes the API objects of the settings. Failures throw `join::rejection` or `request_error`.

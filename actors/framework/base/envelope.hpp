@@ -13,7 +13,7 @@
 #include <utility>
 
 // CAF generates several classes for each combination of field types that is sent. An envelope is one class for all of
-// them. Handlers and remote hosts cannot tell the difference (docs/internals/decisions/0015-envelopes-and-tasks.md).
+// them. Handlers and remote hosts cannot tell the difference (docs/internals/decisions.md#envelopes).
 namespace troupe::actors {
 
 /// The operations that an envelope needs on the type of one field.

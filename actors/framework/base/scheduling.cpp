@@ -2,6 +2,12 @@
 #include "actors/framework/base/ticks.hpp"
 #include <caf/actor_system.hpp>
 
+// An actor's turn ends after 300 messages or about 10 ms. CAF limits only the number of messages, which lets an actor
+// with slow handlers keep a thread for seconds.
+//
+// Requests do not run on the I/O thread. That suits a single client (caller_thread.hpp), but makes many clients wait
+// for one CPU.
+
 namespace troupe::actors {
 
 namespace {

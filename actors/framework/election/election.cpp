@@ -10,6 +10,14 @@
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
+// When the link to the holder closes, another node takes over within a second, unless it sees that the holder is still
+// renewing the Lease. A single renewal does not prove this, because the holder may have sent it just before it failed.
+// The other node must therefore see at least two. A holder without a link, such as one that failed before the candidate
+// started, loses the Lease after 8 s without a renewal. A holder outside Troupe keeps it for its full duration.
+//
+// A fitter candidate takes the Lease without a release, so the components keep running if no host takes over. An
+// unavailable holder keeps its Lease while it renews it, because two hosts can each see the other as unavailable.
+
 namespace troupe::actors::election {
 
 namespace {

@@ -5,6 +5,14 @@
 #include <algorithm>
 #include <utility>
 
+// One second after any impairment of its host, a leader transfers the leadership to an unimpaired voter, if one can
+// win. An impaired member campaigns only after 4 s without a leader, unless it reaches no unimpaired voter. While a
+// write hangs, the member drops new entries and postpones its background work. A host with an impaired disk uses
+// another host's member until its own has caught up.
+//
+// A leader also hands over if it has had no link for 3 s to a control-plane node that another one reaches, because that
+// node could neither read nor write. Both ends of the broken link count as partitioned, and neither is impaired.
+
 namespace troupe::actors::store {
 
 disk_guard::disk_guard(replica& member, const store_config& config, membership_admin& membership,

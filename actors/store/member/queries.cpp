@@ -2,6 +2,12 @@
 #include "actors/store/interface/error.hpp"
 #include "storage/mvcc/state.hpp"
 
+// Watch caches, lists and shard moves set `bounded_scan`. A page then ends at the next key once it has read 16 MiB,
+// including old and deleted versions. Such a page can be empty, and names the key at which to continue. Older hosts
+// ignore the flag. For other callers, `range_reader` reads the range in such steps at one revision, and then responds.
+// A transaction takes one step, so the leader checks the size of its ranges before it proposes the entry. Deleting a
+// range has no limit.
+
 namespace troupe::actors::store {
 
 /// A state to sum up, and at which revision.

@@ -4,6 +4,34 @@
 #include "policies/store/interface/lease_renewal.hpp"
 #include <spdlog/spdlog.h>
 
+// A plain renewal changes nothing in a held Lease but the times. The store's leader recognizes it by comparing the
+// stored values. A window has these steps:
+// - Open: the key `/troupe/renewals/SHARD` reserves the next revisions, and names the Leases.
+// - Renew: nothing is logged. Every member adds the version to its `mvcc::overlay` and publishes it. The leader
+//   responds when all members have acknowledged it in its term.
+// - Close: the last renewal of each Lease is logged at its own revision, so that the holder's next update does not
+//   conflict. This precedes any other write, membership change or requested transfer.
+// - Recover: a new leader that finds the key first jumps past the reserved revisions, writes each Lease at a new
+//   revision, and deletes the key.
+//
+// This is safe for the following reasons:
+// - No revision is reused. Only the leader that committed the key assigns reserved revisions. The next entry that takes
+//   a revision belongs to its close or follows a recovery.
+// - Compares and fencing are unchanged. Every other transaction runs after the window, on the replicated state.
+//   Replicas, checksums, snapshots and backups never depend on the overlay.
+// - A Lease has one holder. The holder changes only through the log. A new leader is elected after the last
+//   acknowledged renewal was sent, so the recovery can only extend a Lease. It sets `renewTime` to the current time:
+//   client-go compares the content, and a candidate that saw an old record again would consider it expired.
+// - A failover does not keep a failed host alive. A new leader that ran throughout the window has every acknowledged
+//   renewal. It keeps the content of node Leases and of the elected components' Leases. Troupe's candidates do not
+//   treat that write as evidence that the holder is running.
+// - Reads see every acknowledged renewal, because all members have it. A member that restarted or installed a snapshot
+//   during a window holds linearizable reads until the window ends. With acknowledgements from only a quorum, ReadIndex
+//   would have to carry the overlay's revision, and members would need a second way to catch up.
+// - Older releases can read the log, which has no new commands. They reject the leader's probe, so no window opens
+//   while one is a member. A sole member also writes the jump behind the end of its log, where the next write replaces
+//   it. An older release therefore skips the reserved revisions after a crash.
+
 namespace troupe::actors::store {
 
 namespace {

@@ -5,7 +5,7 @@
 #include "actors/store/member/watches.hpp"
 
 // Plain renewals of Kubernetes Leases stay in memory while a shard has no other writes. That period is a window.
-// docs/internals/decisions/0035-lease-renewals.md explains why this is safe.
+// renewals.cpp explains why this is safe.
 namespace troupe::actors::store {
 
 /// Every member's part of a window: it follows the log, and shows the renewals to readers.

@@ -13,6 +13,18 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+// To repair a replica, the node stops its member, takes a number from a counter in shard 0, and adds the resulting ID
+// to the shard as a learner. Only then does it move its files. Both steps are committed writes, so they prove that the
+// others have a quorum, and no copy of the data directory can make an ID repeat. The autopilot keeps the highest ID of
+// each node, and passes the vote on in one joint change.
+//
+// Other ways are worse:
+// - Fetching only the damaged blocks needs replicas that are identical on disk. RocksDB's tables differ between
+//   members.
+// - Removing the old member first would reduce three voters to one during the copy.
+// - Restarting the process would interrupt its API server and its other shards.
+// - Stopping a running member without a quorum would close files that may be the only complete copy.
+
 namespace troupe::actors::store {
 
 namespace {

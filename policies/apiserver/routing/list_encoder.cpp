@@ -7,6 +7,14 @@
 #include <bit>
 #include <fmt/format.h>
 
+// A list of more than 1 MiB is compressed in runs of about 256 KiB. Later lists reuse each run whose objects are
+// unchanged. Runs end at objects chosen by a hash of the name, so a new or deleted object changes only nearby runs.
+// They share the memory limit of cached encodings. Tables, converted objects and objects whose bodies stay in the store
+// are compressed for each request.
+//
+// A protobuf list begins with its length, so a first pass measures the items. Each object remembers its size for later
+// lists.
+
 namespace troupe::policies::routing {
 
 namespace {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-/// Decides when the heap uses transparent huge pages. See docs/internals/decisions/0010-jemalloc.md.
+/// Decides when the heap uses transparent huge pages. See docs/internals/decisions.md#jemalloc.
 namespace troupe::policies::capacity {
 
 /// A process that uses less memory keeps normal pages.

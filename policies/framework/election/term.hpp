@@ -5,7 +5,7 @@
 #include <string_view>
 
 /// A term lasts from the acquisition of a Lease until its next acquisition, its release or its deletion.
-/// docs/internals/decisions/0018-fenced-leaders.md explains how the store enforces it.
+/// docs/internals/decisions.md#fencing explains how the store enforces it.
 namespace troupe::policies::election {
 
 inline constexpr std::string_view lease_namespace = "kube-system";

@@ -7,6 +7,10 @@
 #include <fmt/format.h>
 #include <utility>
 
+// Three checks of Kubernetes can never reject a pod here: pod features (pod-level resources are always on), declared
+// features (`RestartAllContainers` is always on, and validation forbids `hostNetwork` with `hostUsers: false`) and
+// topology (the policy is `none`).
+
 namespace troupe::policies::node {
 
 namespace {

@@ -13,6 +13,10 @@
 #include <fmt/format.h>
 #include <set>
 
+// A DNS server that is removed stays a terminating endpoint for 6 seconds, and responds for 6 more. Proxies do not
+// delete conntrack entries to a former DNS endpoint at once, because that would lose responses in flight. They let idle
+// entries expire, and delete the rest after 4 seconds.
+
 namespace troupe::policies::traffic {
 
 namespace {

@@ -4,6 +4,15 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+// The choice between a direct route and VXLAN depends on the subnet of the interface that has the node's address. Both
+// nodes make the same choice, so traffic is symmetric and passes reverse-path filters. A device without next hops, such
+// as TUN or WireGuard, cannot carry direct routes. A node on such a device sets the annotation
+// `troupe.dev/needs-tunnel`, and two such nodes use VXLAN.
+//
+// Each family gets a direct route if the nodes share a subnet in that family. Otherwise it uses the one tunnel, which
+// runs over the primary family. IPv6 routes through the tunnel have a link-local next hop, which is derived from the
+// peer's MAC address.
+
 namespace troupe::policies::network {
 
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-/// Which writes of Kubernetes Leases may stay in memory (docs/internals/decisions/0035-lease-renewals.md).
+/// Which writes of Kubernetes Leases may stay in memory (docs/internals/decisions.md#lease-renewals).
 namespace troupe::policies::cluster {
 
 inline constexpr std::string_view lease_objects_prefix = "/registry/leases.coordination.k8s.io/";

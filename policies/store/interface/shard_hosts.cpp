@@ -2,6 +2,9 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+// A former host keeps its files, because a member that forgets its log and returns with the same ID could help an
+// outdated member win an election.
+
 namespace troupe::policies::cluster {
 
 node_ids hosts_of(const shard& s, std::span<const node_record> nodes) {

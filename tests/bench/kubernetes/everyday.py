@@ -5,6 +5,10 @@ Only Troupe runs controllers, which it needs to establish CRDs.
 
   python3 tests/bench/kubernetes/everyday.py MANIFESTS -o json > results.json
   python3 tests/bench/kubernetes/everyday.py MANIFESTS --peer-results results.json --runs 1 --only lease --profile /tmp/perf
+
+A request's cost is the CPU time of all server processes while its row runs, divided by the number of requests. Memory is
+their RSS. One client sends one request at a time over HTTP/1.1, with a ServiceAccount token, and accepts gzip. Deployments
+are paused, and pods are not scheduled. etcd and kube-apiserver must be on PATH.
 """
 
 import argparse

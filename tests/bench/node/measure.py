@@ -10,6 +10,10 @@ nodes run at the same time. Each Kubernetes node needs about 1 GiB of memory.
   python3 tests/bench/node/measure.py -o json > results.json
   python3 tests/bench/node/measure.py --runtime runc --start-only
   python3 tests/bench/node/measure.py --system troupe --runs 1
+
+Each run has a new host, made of Linux namespaces, with its own ext4 disk. All of its processes count, except the
+applications. Of the 30 pods, 24 have two HTTP probes. A reboot kills all processes and mounts the disk again; it excludes
+the kernel's boot.
 """
 
 import argparse

@@ -2,7 +2,10 @@
 
   python3 tests/bench/spread/measure.py --troupe build/release/troupe [--rounds 3]
 
-See docs/reference/benchmarks.md for the method.
+The two clusters run in turn with new data directories. Each has one kubelet and one store member.
+- Idle CPU is the sum over all Troupe processes, from 30 to 60 seconds after the start.
+- Pod latency comes from `troupe bench pods --count 50` with the embedded runtime.
+- Gets and creates come from `troupe bench api --http1` for 4 seconds, on the API server's host.
 """
 
 import argparse
