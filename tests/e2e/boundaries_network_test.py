@@ -1,4 +1,4 @@
-"""What a tenant cannot do to the network that all tenants share. docs/guide/security.md lists the boundaries."""
+"""What a tenant cannot do to the network that all tenants share. docs/reference/security.md lists the boundaries."""
 
 import contextlib
 import socket
