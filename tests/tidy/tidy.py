@@ -9,6 +9,7 @@ import sys
 
 import actor_rules
 import design_counts
+import doc_rules
 import problem_catalog
 from source_tree import source_files
 
@@ -132,6 +133,9 @@ held = [
     rule("define this problem in the catalog", list(matching(("actors/", "tools/"), r"problem_kind( \w+)?( = )?\{"))),
     rule("use a name from codes.hpp", list(matching(("policies/diagnostics/why/",), r'(\b(code|detail) [!=]?= |log_cause\{)"[A-Z][a-z]'))),
     rule("dead file", list(unincluded())),
+    rule("examples in doc_rules.py", ["failed"] if doctest.testmod(doc_rules).failed else []),
+    rule("shorten the documentation", list(doc_rules.excess_words(doc_rules.read_pages(root, files)))),
+    rule("broken reference to the documentation", list(doc_rules.broken_mentions(root, files))),
     rule("documented components", undocumented_components()),
     rule("clock or chance not injected", [x for x in matching(("actors/", "storage/"), r"system_clock::now|random_device|\brand\(\)") if not x.startswith("actors/framework/base/")]),
     rule("top level", sorted({f.split("/")[0] for f in files} - allowed_top - {t for t in {f.split("/")[0] for f in files} if t.startswith(".")})),

@@ -7,7 +7,7 @@
 #include <vector>
 
 /// Which servers are asked for the images of a registry: the files that containerd reads too
-/// (its `docs/hosts.md`: `certs.d/<registry>/hosts.toml`).
+/// (its `hosts.md`: `certs.d/<registry>/hosts.toml`).
 namespace troupe::policies::oci {
 
 struct registry_host {
