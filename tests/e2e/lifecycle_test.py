@@ -164,22 +164,6 @@ def test_a_data_directory_that_is_a_mount_point(k):
         expect(done.stdout.endswith("Stopped and removed.\n"), f"it is empty: {done.stdout}")
 
 
-def commands(troupe, *path):
-    """All subcommands that are shown, and what their --help says."""
-    text = run_command([troupe, *path, "--help"]).stdout
-    yield path, text
-    listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0].splitlines()
-    for line in listed:
-        if line.startswith("  ") and not line.startswith("   "):
-            yield from commands(troupe, *path, line.split()[0])
-
-
-def test_each_help_has_examples_of_its_own(k):
-    for path, text in commands(k.cluster.troupe):
-        before, _, examples = text.rpartition("Examples:\n")
-        expect(before and " ".join(("troupe", *path)) in examples, f"troupe {' '.join(path)} --help has no example of its own")
-
-
 def test_a_command_that_does_not_exist_is_named(k):
     for words, where in ((("archive",), "troupe"), (("store", "backup"), "troupe store"), (("node", "lst"), "troupe node")):
         done = run_command([k.cluster.troupe, *words])

@@ -148,11 +148,11 @@ def test_an_installed_program_has_its_manual_and_unit(k):
         page = gzip.decompress((prefix / "share/man/man1/troupe.1.gz").read_bytes()).decode()
         script = prefix / "share/bash-completion/completions/troupe"
         # Both know what --help shows.
-        shown = run_command([str(program), "--help"]).stdout.partition("Subcommands:")[2].partition("Examples:")[0]
+        shown = run_command([str(program), "--help"]).stdout.partition("Start and stop:")[2]
         listed = re.findall(r"^  (\w+) ", shown, re.MULTILINE)
         expect("up" in listed and "store" in listed, listed)
         for command in listed:
             expect_in(f'.SS "troupe {command}', page)
-        ask = f"source '{script}'; COMP_WORDS=(troupe ''); COMP_CWORD=1; _troupe; echo ${{COMPREPLY[@]}}"
+        ask = f"source '{script}'; PATH='{program.parent}' COMP_LINE='troupe ' COMP_POINT=7; _troupe; echo ${{COMPREPLY[@]}}"
         offered = subprocess.run(["bash", "-c", ask], capture_output=True, text=True).stdout.split()
         expect(set(listed) <= set(offered), f"{listed} are not all in {offered}")

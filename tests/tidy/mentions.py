@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+HELP_FLAGS = ("--help", "--help-all")
 OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
 # Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
 FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/api/cli", "net/nftables", "policies/controller_manager/helm")
@@ -29,17 +30,24 @@ OTHER_TOOLS |= {"--make-rshared", "--privileged"}  # Flags of mount and docker.
 NOT_COMMANDS = ("troupe discovery", "troupe store value")
 INVOCATION = re.compile(r"(?:^|[`'(|&;$] ?|sudo |  )troupe ([a-z][^`'|&;)#\n]*)", re.M)
 FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*[a-z0-9](?![\w*…-]|-\W)")
+INHERITED = re.compile(r"^- See \[(.*?)\]\S+ all flags(.*)", re.M)
 LITERALS = re.compile(r'(?:"(?:[^"\\\n]|\\.)*"\s*)+')
 
 Commands = dict[tuple[str, ...], set[str]]
 
 
 def read_commands() -> Commands:
-    commands: Commands = {(): {"--help", "--version"}, ("help",): set()}
+    commands: Commands = {(): {*HELP_FLAGS, "--version"}, ("help",): set()}
+    aliases: dict[tuple[str, ...], tuple[str, ...]] = {}
     for section in (ROOT / "docs/reference/commands.md").read_text().split("\n## troupe ")[1:]:
-        synopses = " ".join(re.findall(r"^\| `(.*?)` \|", section, re.M))
-        commands[tuple(section.partition("\n")[0].split())] = {"--help", *FLAG.findall(synopses)}
-    return commands
+        path = tuple(section.partition("\n")[0].split())
+        own = INHERITED.sub("", section)
+        commands[path] = {*HELP_FLAGS, *FLAG.findall(" ".join(re.findall(r"`(-[^`\n]+)`", own)))}
+        for source, exceptions in INHERITED.findall(section):
+            commands[path] |= commands[tuple(source.split())] - set(FLAG.findall(exceptions))
+        for name, others in re.findall(r"`(\w+)/(.*?)`", section.partition("\n- Aliases: ")[2].partition("\n")[0]):
+            aliases |= {(*path, alias): (*path, name) for alias in others.split("/")}
+    return commands | {alias: commands[path] for alias, path in aliases.items()}
 
 
 def unknown_in_invocations(text: str, commands: Commands) -> Iterator[str]:

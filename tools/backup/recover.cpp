@@ -254,7 +254,7 @@ command_runner declare_recover(CLI::App& store) {
                    "Data directory of the surviving control-plane node, which must be stopped")
       ->envname("TROUPE_DATA_DIR")
       ->capture_default_str();
-  command->add_flag("--yes", s->yes,
+  command->add_flag("-y,--yes", s->yes,
                     "Perform the recovery. Without this flag, the command only shows what would be lost");
   command->footer(
       "Choose the surviving node with the highest revision. Nodes without the store remain in the cluster.\n"

@@ -1,44 +1,14 @@
+#include "tools/options/completion.hpp"
 #include "tools/kubectl/verbs.hpp"
 
-// The scripts only hand the line to `kubectl __candidates`; where that has none, the shell offers files.
 namespace troupe::tools::kubectl {
 
 namespace {
 
-constexpr std::string_view bash_script = R"script(_troupe_kubectl() {
-  local line
-  read -ra line <<< "${COMP_LINE:0:COMP_POINT}"
-  [[ ${COMP_LINE:COMP_POINT-1:1} == " " ]] && line+=("")
-  mapfile -t COMPREPLY < <(kubectl __candidates "${line[@]:1}" 2>/dev/null)
-  # Bash replaces only what follows the last "=".
-  [[ ${line[-1]} == *=* && $COMP_WORDBREAKS == *=* ]] && COMPREPLY=("${COMPREPLY[@]#*=}")
-  return 0
-}
-complete -o default -F _troupe_kubectl kubectl
-)script";
-
-constexpr std::string_view zsh_script = R"script(#compdef kubectl
-_troupe_kubectl() {
-  local -a found
-  found=(${(f)"$(kubectl __candidates "${(@)words[2,CURRENT]}" 2>/dev/null)"})
-  if (( ${#found} )); then compadd -- $found; else _files; fi
-}
-compdef _troupe_kubectl kubectl
-)script";
-
-constexpr std::string_view fish_script = R"script(function __troupe_kubectl
-  set -l line (commandline -opc)
-  set -l last (commandline -ct)
-  set -e line[1]
-  kubectl __candidates $line "$last" 2>/dev/null
-end
-complete -c kubectl -f -n 'test (count (__troupe_kubectl)) -gt 0' -a '(__troupe_kubectl)'
-)script";
-
 words object_names(session& s, const std::string& word, const std::string& prefix = {}) {
   words out;
   for (const auto& each : select_items(s, s.type_named(word), s.ns(), ""))
-    out.push_back(prefix + each.name);
+    if (!each.name.starts_with('-')) out.push_back(prefix + each.name); // A Role can be named "--all".
   return out;
 }
 
@@ -109,7 +79,7 @@ void complete(const commands& known, words line, const std::string& last_resort)
   line.pop_back();
   try {
     for (const auto& each : candidates(known, line, last, last_resort))
-      if (each.starts_with(last)) say("{}\n", printable(each));
+      if (each.starts_with(last) && is_safe_candidate(each)) say("{}\n", each);
   } catch (const std::exception&) { // NOLINT(bugprone-empty-catch): a line that is wrong so far has no candidates.
   }
 }
@@ -120,7 +90,7 @@ void add_completion(commands& to) {
                   const auto shell = join(s.flags.operands, " ");
                   if (!contains({"bash", "zsh", "fish"}, shell))
                     s.misuse("Unsupported shell type " + quote(shell) + ".");
-                  write_out(shell == "bash" ? bash_script : shell == "zsh" ? zsh_script : fish_script);
+                  write_out(completion_script(shell, "kubectl"));
                 }});
 }
 

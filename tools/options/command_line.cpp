@@ -61,14 +61,69 @@ void apply_variables(CLI::App& command) {
   }
 }
 
+struct verb_aliases {
+  std::string_view verb, aliases;
+};
+
+/// An alias never does more than its word says, so `reset`, `retire` and `down` have none. Earlier rows win.
+constexpr verb_aliases verb_table[] = {
+    {"list", "ls"},
+    {"ls", "list"},
+    {"get", "list ls"},
+    {"remove", "rm delete"},
+    {"rm", "remove delete"},
+    {"delete", "remove rm"},
+    {"unset", "remove rm delete"},
+    {"add", "create"},
+    {"save", "create"},
+    {"move", "mv"},
+    {"load", "import"},
+};
+
+const CLI::App* resolve_verb(const CLI::App& parent, std::string_view word) {
+  const auto named = [&](std::string_view name) -> const CLI::App* {
+    const auto found = parent.get_subcommands([&](const CLI::App* each) { return each->get_name() == name; });
+    return found.empty() ? nullptr : found.front();
+  };
+  if (const auto* exact = named(word)) return exact;
+  if (!parent.get_options([](const CLI::Option* each) { return each->get_positional(); }).empty()) return nullptr;
+  for (const auto& row : verb_table)
+    if (std::ranges::count(text::split(row.aliases, ' '), word) > 0 && named(row.verb) != nullptr)
+      return named(row.verb);
+  return nullptr;
+}
+
+/// Replaces aliases only where the word cannot be a value. CLI11's own aliases would take the second name of
+/// `node --tls-san a rm` for a command.
+void replace_aliases(const CLI::App& program, std::vector<std::string>& arguments) {
+  const auto* command = &program;
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    auto& word = arguments[i];
+    if (word.starts_with('-')) {
+      const auto equals = word.find('=');
+      const auto* option = command->get_option_no_throw(word.substr(0, equals));
+      if (option == nullptr || option->get_items_expected_max() > 1 || option->get_allow_extra_args()) return;
+      if (option->get_items_expected_max() == 1 && (equals == std::string::npos || equals + 1 == word.size())) ++i;
+      continue;
+    }
+    command = resolve_verb(*command, word);
+    if (command == nullptr) return;
+    word = command->get_name();
+  }
+}
+
 constexpr std::size_t typing_errors_max = 2;
 
 /// Names of subcommands that people are shown.
 std::vector<std::string> names_like(const CLI::App& at, const std::string& word) {
   std::vector<std::string> out;
+  // Two edits turn a short word into an unrelated one, such as "join" into "down". Swapped letters are still a typo.
+  const auto is_near = [&](const std::string& name) {
+    const auto limit = word.size() > 4 || std::ranges::is_permutation(name, word) ? typing_errors_max : 1;
+    return name.starts_with(word) || policies::documents::edit_distance(name, word) <= limit;
+  };
   for (auto* each : at.get_subcommands({}))
-    if (!each->get_group().empty() && (each->get_name().starts_with(word) ||
-                                       policies::documents::edit_distance(each->get_name(), word) <= typing_errors_max))
+    if (!each->get_group().empty() && std::ranges::any_of(name_and_aliases(*each), is_near))
       out.push_back(each->get_name());
   return out;
 }
@@ -97,6 +152,23 @@ std::string flag_advice(const CLI::App& command, const std::string& flag) {
 
 } // namespace
 
+std::vector<std::string> name_and_aliases(const CLI::App& command) {
+  std::vector<std::string> out{command.get_name()};
+  for (const auto& row : verb_table) {
+    if (row.verb != command.get_name()) continue;
+    for (const auto alias : text::split(row.aliases, ' '))
+      if (resolve_verb(*command.get_parent(), alias) == &command) out.emplace_back(alias);
+  }
+  return out;
+}
+
+const CLI::App* incomplete_command(const CLI::App& program) {
+  const auto* selected = &program;
+  while (!selected->get_subcommands().empty())
+    selected = selected->get_subcommands().front();
+  return selected->get_require_subcommand_min() > 0 ? selected : nullptr;
+}
+
 bool is_overridden(const CLI::Option& option) {
   return option.count() > 0 ||
          std::ranges::any_of(option.get_excludes(), [](const CLI::Option* other) { return other->count() > 0; });
@@ -112,6 +184,7 @@ void parse_command_line(CLI::App& program, std::vector<std::string> arguments) {
     arguments.erase(arguments.begin() + 1);
     arguments.emplace_back("--help");
   }
+  replace_aliases(program, arguments);
   std::vector<const char*> words;
   for (const auto& each : arguments)
     words.push_back(each.c_str());

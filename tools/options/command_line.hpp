@@ -16,6 +16,12 @@ namespace troupe::tools {
 /// selected one. Throws CLI::ParseError.
 void parse_command_line(CLI::App& program, std::vector<std::string> arguments);
 
+/// The name of a subcommand, followed by the other verbs that `parse_command_line` accepts for it.
+[[nodiscard]] std::vector<std::string> name_and_aliases(const CLI::App& command);
+
+/// After a failed parse, returns the selected command if it needs a subcommand, or else null.
+[[nodiscard]] const CLI::App* incomplete_command(const CLI::App& program);
+
 /// Whether the option, or one that excludes it, already has a value. A source of lower precedence must then skip it.
 [[nodiscard]] bool is_overridden(const CLI::Option& option);
 

@@ -1,10 +1,13 @@
 #include "tools/options/commands.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/options/command_line.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <map>
+#include <set>
 #include <sstream>
 
 namespace troupe::tools {
@@ -39,52 +42,146 @@ void read_kind(const std::string& kind, described_option& to) {
 
 /// A group of options that exclude each other is an App without a name.
 void add_options(const CLI::App& command, described_command& to) {
-  for (auto* o : command.get_options({}))
-    if (!o->get_group().empty() && o != command.get_help_ptr()) to.options.push_back(describe_option(*o));
+  std::vector<std::string> names;
+  for (auto* o : command.get_options({})) {
+    if (o->get_group().empty() || o == command.get_help_ptr() || o == command.get_help_all_ptr()) continue;
+    to.options.push_back(describe_option(*o));
+    names.push_back(o->get_name());
+  }
+  if (command.get_require_option_min() == 1)
+    to.footer = fmt::format("Pass either {}.\n{}", text::join(names, " or "), to.footer);
   for (auto* group : command.get_subcommands({}))
     if (group->get_name().empty()) add_options(*group, to);
 }
 
-void add_commands(const CLI::App& command, const std::string& path, std::vector<described_command>& to) {
-  described_command own{path, command.get_description(), command.get_footer(), {}, {}};
-  add_options(command, own);
-  std::vector<const CLI::App*> below;
-  for (auto* each : command.get_subcommands({})) {
-    if (each->get_name().empty() || each->get_group().empty()) continue;
-    below.push_back(each);
-    own.commands.push_back(each->get_name());
-  }
-  to.push_back(std::move(own));
-  for (auto* each : below)
-    add_commands(*each, path.empty() ? each->get_name() : path + " " + each->get_name(), to);
+bool is_listed_command(const CLI::App* command) {
+  return !command->get_name().empty() && !command->get_group().empty();
 }
 
-constexpr std::size_t help_indent = 30, help_width = 100;
+described_command describe_command(const CLI::App& command) {
+  described_command out{"", command.get_description(), command.get_footer(), {}, {}};
+  for (const auto* at = &command; at->get_parent() != nullptr; at = at->get_parent())
+    out.path = at->get_name() + (out.path.empty() ? "" : " ") + out.path;
+  add_options(command, out);
+  for (const auto* child : command.get_subcommands(is_listed_command))
+    out.commands.push_back({name_and_aliases(*child), child->get_description()});
+  return out;
+}
 
-class readable_help : public CLI::Formatter {
-public:
-  /// CLI11 2.1 ends the help of a command without a footer with an empty line, and 2.4 does not.
-  std::string make_help(const CLI::App* command, std::string name, CLI::AppFormatMode mode) const override {
-    auto text = CLI::Formatter::make_help(command, std::move(name), mode);
-    if (mode != CLI::AppFormatMode::Sub && text.ends_with("\n\n")) text.pop_back();
-    return text;
-  }
+void add_commands(const CLI::App& command, std::vector<described_command>& to) {
+  to.push_back(describe_command(command));
+  for (const auto* child : command.get_subcommands(is_listed_command))
+    add_commands(*child, to);
+}
 
-  std::string make_option(const CLI::Option* option, bool /*positional*/) const override {
-    const auto described = describe_option(*option);
-    std::string out, line = "  " + option_synopsis(described) + " ";
-    std::istringstream words(option_summary(described));
-    bool first = true;
-    for (std::string word; words >> word; first = false) {
-      if (first ? line.size() >= help_indent : line.size() + 1 + word.size() > help_width) {
-        out += CLI::detail::rtrim(line) + "\n";
-        line.clear();
-      }
-      line = fmt::format("{:<{}} {}", line, help_indent - 1, word);
+std::string invocation(const described_command& c) { return c.path.empty() ? "troupe" : "troupe " + c.path; }
+
+std::string argument_synopsis(const described_option& o) {
+  const auto name = o.names.front() + (o.repeats ? "..." : "");
+  return o.required ? name : fmt::format("[{}]", name);
+}
+
+std::string usage(const described_command& c) {
+  auto out = invocation(c);
+  if (!std::ranges::all_of(c.options, &described_option::is_argument)) out += " [OPTION]...";
+  for (auto& o : c.options)
+    if (o.is_argument) out += fmt::format(" {}", argument_synopsis(o));
+  return out;
+}
+
+constexpr std::size_t help_indent = 30, help_width = 100, common_flags_max = 12;
+constexpr std::string_view default_flag_group = "Options";
+
+std::string help_row(const std::string& term, const std::string& description, std::size_t indent = help_indent) {
+  std::string out, line = term.empty() ? "" : fmt::format("  {} ", term);
+  std::istringstream words(description);
+  bool first = true;
+  for (std::string word; words >> word; first = false) {
+    if (first ? line.size() >= indent : line.size() + 1 + word.size() > help_width) {
+      out += CLI::detail::rtrim(line) + "\n";
+      line.clear();
     }
-    return out + CLI::detail::rtrim(line) + "\n";
+    line = fmt::format("{:<{}} {}", line, indent - 1, word);
   }
-};
+  return out + CLI::detail::rtrim(line) + "\n";
+}
+
+std::string help_block(std::string_view title, const std::string& rows) {
+  return rows.empty() ? "" : fmt::format("\n{}:\n{}", title, rows);
+}
+
+std::string subcommands_help(std::vector<described_subcommand> rest, help_detail detail,
+                             std::span<const help_section> sections) {
+  std::size_t indent = 0;
+  for (const auto& each : rest)
+    indent = std::max(indent, text::join(each.names, ", ").size() + 4);
+  const auto row = [&](const auto& each) { return help_row(text::join(each.names, ", "), each.description, indent); };
+  std::string out;
+  for (const auto& section : sections) {
+    std::string rows;
+    for (const auto name : text::split(section.commands, ' ')) {
+      const auto found = std::ranges::find_if(rest, [&](const auto& each) { return each.names.front() == name; });
+      if (found == rest.end()) continue;
+      rows += row(*found);
+      rest.erase(found);
+    }
+    out += help_block(section.title, rows);
+  }
+  std::string rows;
+  std::vector<std::string> names;
+  for (const auto& each : rest) {
+    rows += row(each);
+    names.push_back(each.names.front());
+  }
+  if (sections.empty()) return help_block("Subcommands", rows);
+  if (detail == help_detail::overview && !names.empty()) rows = help_row("", text::join(names, ", "), 2);
+  return out + help_block("Other commands", rows);
+}
+
+/// The examples show the common uses of a command, so they also decide which flags are common.
+std::set<const described_option*> common_flags_of(const described_command& c) {
+  std::set<std::string> mentioned;
+  std::istringstream words(c.footer);
+  for (std::string word; words >> word;)
+    mentioned.emplace(text::trim(word.substr(0, word.find('=')), ".,;"));
+  std::vector<const described_option*> flags;
+  for (const auto& o : c.options)
+    if (!o.is_argument) flags.push_back(&o);
+  const auto rank = [&](const described_option* o) {
+    if (o->required) return 0;
+    return std::ranges::any_of(o->names, [&](const auto& name) { return mentioned.contains(name); }) ? 1 : 2;
+  };
+  std::ranges::sort(flags, {}, [&](const described_option* o) { return std::pair(rank(o), o - c.options.data()); });
+  flags.resize(std::min(flags.size(), common_flags_max));
+  return {flags.begin(), flags.end()};
+}
+
+std::string options_help(const described_command& c, help_detail detail) {
+  const auto common = common_flags_of(c);
+  const auto add_once = [](std::vector<std::string>& to, const std::string& title) {
+    if (std::ranges::count(to, title) == 0) to.push_back(title);
+  };
+  std::vector<std::string> titles{"Arguments"}, topics;
+  std::map<std::string, std::string> rows;
+  std::size_t omitted = 0;
+  for (const auto& o : c.options) {
+    if (detail != help_detail::all && !o.is_argument && !common.contains(&o)) {
+      ++omitted;
+      if (o.group != default_flag_group) add_once(topics, o.group.substr(0, o.group.find(" (")));
+      continue;
+    }
+    auto title = detail == help_detail::all ? o.group : std::string(default_flag_group);
+    if (o.is_argument) title = titles.front();
+    add_once(titles, title);
+    rows[title] += help_row(option_synopsis(o), option_summary(o));
+  }
+  std::string out;
+  for (const auto& title : titles)
+    out += help_block(title, rows[title]);
+  if (omitted == 0) return out;
+  out += fmt::format("\nRun '{} --help-all' to list all {} flags.", invocation(c), common.size() + omitted);
+  return out + (topics.empty() ? "\n" : " They also cover:\n" + help_row("", text::join(topics, ", "), 2));
+}
 
 } // namespace
 
@@ -135,13 +232,26 @@ std::string option_summary(const described_option& o) {
 
 std::vector<described_command> described_commands(const CLI::App& program) {
   std::vector<described_command> out;
-  add_commands(program, "", out);
+  add_commands(program, out);
   return out;
 }
 
-void use_readable_help(CLI::App& program) {
-  program.formatter(std::make_shared<readable_help>());
+std::string command_help(const CLI::App& command, help_detail detail, std::span<const help_section> sections) {
+  const auto c = describe_command(command);
+  auto out = fmt::format("{}\n\nUsage: {}", as_sentence(c.description), usage(c));
+  if (!c.commands.empty()) out += command.get_require_subcommand_min() > 0 ? " COMMAND" : " [COMMAND]";
+  out += c.footer.empty() ? "\n" : fmt::format("\n\n{}\n", text::trim(c.footer, "\n"));
+  out += subcommands_help(c.commands, detail, c.path.empty() ? sections : std::span<const help_section>());
+  if (detail != help_detail::overview) return out + options_help(c, detail);
+  return out + fmt::format("\nRun '{} COMMAND --help' for the examples and flags of a command.\n", invocation(c));
+}
+
+void use_readable_help(CLI::App& program, std::span<const help_section> sections) {
+  program.formatter_fn([sections](const CLI::App* command, const std::string&, CLI::AppFormatMode mode) {
+    return command_help(*command, mode == CLI::AppFormatMode::All ? help_detail::all : help_detail::common, sections);
+  });
   program.set_help_flag("-h,--help", "Show this help");
+  program.set_help_all_flag("--help-all", "Show all flags");
 }
 
 namespace {
@@ -159,20 +269,6 @@ std::string escape(const std::string& text) {
     else
       out += c;
     at_begin = c == '\n';
-  }
-  return out;
-}
-
-std::string usage(const described_command& c) {
-  auto out = "troupe" + (c.path.empty() ? "" : " " + c.path);
-  bool flags = false;
-  for (auto& o : c.options)
-    flags |= !o.is_argument;
-  if (flags) out += " [OPTION]...";
-  for (auto& o : c.options) {
-    if (!o.is_argument) continue;
-    auto name = o.names.front() + (o.repeats ? "..." : "");
-    out += o.required ? " " + name : " [" + name + "]";
   }
   return out;
 }
@@ -195,17 +291,74 @@ std::string command_entry(const described_command& c) {
   return out;
 }
 
-/// Escapes the characters that Markdown would interpret in a table cell.
-std::string markdown_cell(const std::string& text) {
-  return text::escape_characters(text::replace_all(text, "\n", " "), "|<*");
+std::string markdown_item(described_option o) {
+  // The introduction explains how the variables of node settings are named.
+  if (o.group != default_flag_group) o.environment.clear();
+  return fmt::format("- `{}`: {}\n", o.is_argument ? argument_synopsis(o) : option_synopsis(o),
+                     text::escape_characters(text::replace_all(option_summary(o), "\n", " "), "<*"));
 }
 
-std::string markdown_entry(const described_command& c) {
-  auto out = fmt::format("\n## troupe {}\n\n{}\n\n```text\n{}\n```\n", c.path, as_sentence(c.description), usage(c));
-  if (!c.options.empty()) out += "\n| Option | Description |\n|---|---|\n";
-  for (auto& o : c.options)
-    out += fmt::format("| `{}` | {} |\n", option_synopsis(o), markdown_cell(option_summary(o)));
-  return c.footer.empty() ? out : out + fmt::format("\n```text\n{}\n```\n", c.footer);
+/// The flags that the page has described so far.
+struct flag_links {
+  std::map<std::string, std::string> section_of;         ///< By the flag's list item
+  std::map<std::string, std::set<std::string>> flags_in; ///< By the link to the section
+
+  /// Returns false if an earlier section has described the flag.
+  bool add(const std::string& item, const std::string& name, const std::string& section) {
+    if (!section_of.emplace(item, section).second) return false;
+    flags_in[section].insert(name);
+    return true;
+  }
+};
+
+/// Names the flags that a command shares with a section. For a long list, it names the exceptions.
+std::string markdown_flag_names(const std::set<std::string>& names, std::set<std::string> others) {
+  constexpr std::size_t listed_max = 20;
+  std::erase_if(others, [&](const auto& name) { return names.contains(name); });
+  if (names.size() <= std::max(listed_max, others.size())) return fmt::format("`{}`", text::join(names, "`, `"));
+  return others.empty() ? "all flags" : fmt::format("all flags except `{}`", text::join(others, "`, `"));
+}
+
+/// Lists the flags that many commands share. If a flag has several meanings, only the most frequent one is listed.
+std::string markdown_shared_flags(const std::vector<described_command>& commands, flag_links& links) {
+  constexpr int commands_min = 8;
+  std::map<std::string, std::map<std::string, int>> uses;
+  for (const auto& c : commands)
+    for (const auto& o : c.options)
+      if (!o.is_argument) ++uses[text::join(o.names, "/")][markdown_item(o)];
+  std::string out = "\n## Shared flags\n\n";
+  for (const auto& [name, meanings] : uses) {
+    const auto most = std::ranges::max_element(meanings, {}, [](const auto& meaning) { return meaning.second; });
+    if (most->second < commands_min) continue;
+    out += most->first;
+    links.add(most->first, name, "[Shared](#shared-flags)");
+  }
+  return out;
+}
+
+std::string markdown_entry(const described_command& c, flag_links& links) {
+  const auto link = fmt::format("See [{}](#troupe-{})", c.path, text::replace_all(c.path, " ", "-"));
+  std::map<std::string, std::set<std::string>> elsewhere;
+  std::string items, grouped, group;
+  for (const auto& o : c.options) {
+    const auto item = markdown_item(o), name = text::join(o.names, "/");
+    if (!o.is_argument && !links.add(item, name, link)) {
+      elsewhere[links.section_of.at(item)].insert(name);
+    } else if (o.is_argument || o.group == default_flag_group) {
+      items += item;
+    } else {
+      grouped += o.group == group ? item : fmt::format("\n{}:\n\n{}", o.group, item);
+      group = o.group;
+    }
+  }
+  for (const auto& [section, names] : elsewhere)
+    items += fmt::format("- {}: {}\n", section, markdown_flag_names(names, links.flags_in.at(section)));
+  std::vector<std::string> aliases;
+  for (const auto& child : c.commands)
+    if (child.names.size() > 1) aliases.push_back(text::join(child.names, "/"));
+  if (!aliases.empty()) items += fmt::format("- Aliases: `{}`\n", text::join(aliases, "`, `"));
+  return fmt::format("\n## troupe {}\n\n{}\n{}{}{}", c.path, as_sentence(c.description), items.empty() ? "" : "\n",
+                     items, grouped);
 }
 
 constexpr auto end_of_page = R"(.SH FILES
@@ -233,7 +386,8 @@ std::string manual_page(const std::vector<described_command>& commands, const st
                          "Kubernetes\\-compatible cluster in one binary\n.SH SYNOPSIS\n.B troupe\n.I COMMAND\n"
                          "[\\fIOPTION\\fR]...\n.SH DESCRIPTION\n{}\n",
                          escape(version), escape(as_sentence(program.description)));
-  out += ".PP\nEvery command takes \\fB\\-h\\fR and \\fB\\-\\-help\\fR. Flags override environment variables.\n";
+  out += ".PP\nEvery command takes \\fB\\-\\-help\\fR and \\fB\\-\\-help\\-all\\fR. "
+         "Flags override environment variables.\n";
   if (!program.footer.empty()) out += fmt::format(".PP\n.EX\n{}\n.EE\n", escape(program.footer));
   out += ".SH COMMANDS\n";
   for (auto& c : commands)
@@ -242,164 +396,15 @@ std::string manual_page(const std::vector<described_command>& commands, const st
 }
 
 std::string markdown_reference(const std::vector<described_command>& commands) {
-  std::string out = "# Commands and flags\n\nThis page is the output of `troupe manual --markdown`. Every command also "
-                    "accepts `--help`.\n";
+  std::string out =
+      "# Commands and flags\n\nThis page is the output of `troupe manual --markdown`. For examples and "
+      "notes, run a command with\n`--help`, or with `--help-all` to include every flag and its environment variable.\n"
+      "Node settings have variables named after their flags: `--api-port` has `TROUPE_API_PORT`.\n";
+  flag_links links;
+  out += markdown_shared_flags(commands, links);
   for (auto& c : commands)
-    if (!c.path.empty()) out += markdown_entry(c);
+    if (!c.path.empty()) out += markdown_entry(c, links);
   return out;
-}
-
-namespace {
-
-/// In single quotes, which these shells end, escape and begin again for a quote.
-std::string shell_quote(const std::string& text) { return fmt::format("'{}'", text::replace_all(text, "'", "'\\''")); }
-
-/// The first line says enough.
-std::string brief(const std::string& text) { return text.substr(0, text.find('\n')); }
-
-const described_command& at_path(const std::vector<described_command>& all, const std::string& path) {
-  return *std::find_if(all.begin(), all.end(), [&](auto& c) { return c.path == path; });
-}
-
-std::string below(const std::string& path, const std::string& name) { return path.empty() ? name : path + " " + name; }
-
-bool takes_arguments(const described_command& c) {
-  return std::any_of(c.options.begin(), c.options.end(), [](auto& o) { return o.is_argument; });
-}
-
-constexpr auto bash_functions = R"sh(
-_troupe() {
-  local current=${COMP_WORDS[COMP_CWORD]} path='' option='' word i
-  local commands flags valued
-  _troupe_at ''
-  for ((i = 1; i < COMP_CWORD; i++)); do
-    word=${COMP_WORDS[i]}
-    if [[ $word == '=' ]]; then continue
-    elif [[ -n $option ]]; then option=''
-    elif [[ " $valued " == *" $word "* ]]; then option=$word
-    elif [[ " $commands " == *" $word "* ]]; then
-      path="${path:+$path }$word"
-      _troupe_at "$path"
-    fi
-  done
-  [[ $current == '=' ]] && current=''
-  COMPREPLY=()
-  if [[ -n $option ]]; then
-    mapfile -t COMPREPLY < <(compgen -W "$(_troupe_choices "$path" "$option")" -- "$current")
-  elif [[ $current == -* ]]; then
-    mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$current")
-  elif [[ -n $commands ]]; then
-    mapfile -t COMPREPLY < <(compgen -W "$commands" -- "$current")
-  fi
-}
-complete -o default -F _troupe troupe
-)sh";
-
-} // namespace
-
-std::string bash_completion(const std::vector<described_command>& commands) {
-  std::string places, choices;
-  for (auto& c : commands) {
-    std::vector<std::string> flags{"-h", "--help"}, valued;
-    for (auto& o : c.options) {
-      if (o.is_argument) continue;
-      flags.insert(flags.end(), o.names.begin(), o.names.end());
-      if (!o.value.empty()) valued.insert(valued.end(), o.names.begin(), o.names.end());
-      for (auto& name : o.names)
-        if (!o.choices.empty())
-          choices += fmt::format("    {}) echo {} ;;\n", shell_quote(c.path + ":" + name),
-                                 shell_quote(fmt::format("{}", fmt::join(o.choices, " "))));
-    }
-    places += fmt::format("    '{}') commands='{}' flags='{}' valued='{}' ;;\n", c.path, fmt::join(c.commands, " "),
-                          fmt::join(flags, " "), fmt::join(valued, " "));
-  }
-  return fmt::format("# Completion of troupe for bash\n_troupe_at() {{\n  case $1 in\n{}  esac\n}}\n"
-                     "_troupe_choices() {{\n  case $1:$2 in\n{}  esac\n}}{}",
-                     places, choices, bash_functions);
-}
-
-namespace {
-
-/// Of _arguments, where brackets and colons have a meaning.
-std::string zsh_text(const std::string& text) { return text::escape_characters(brief(text), "[]:\\"); }
-
-std::string zsh_function(const std::string& path) {
-  auto out = "_troupe" + (path.empty() ? "" : "_" + path);
-  std::replace(out.begin(), out.end(), ' ', '_');
-  return out;
-}
-
-std::string zsh_action(const described_option& o) {
-  return o.choices.empty() ? "_files" : fmt::format("({})", fmt::join(o.choices, " "));
-}
-
-std::string zsh_command(const std::vector<described_command>& all, const described_command& c) {
-  std::string out = fmt::format("{}() {{\n  local state\n  _arguments -C", zsh_function(c.path));
-  out += " \\\n    '(-h --help)'{-h,--help}'[show the help]'";
-  for (auto& o : c.options) {
-    if (o.is_argument) continue;
-    for (auto& name : o.names) {
-      auto value = o.value.empty() ? "" : fmt::format(":{}:{}", zsh_text(o.value), zsh_action(o));
-      out += " \\\n    " +
-             shell_quote(fmt::format("{}{}[{}]{}", o.repeats ? "*" : "", name, zsh_text(o.description), value));
-    }
-  }
-  if (c.commands.empty()) return out + (takes_arguments(c) ? " \\\n    '*:argument:_files'\n}\n" : "\n}\n");
-  out += " \\\n    '1:command:->command' \\\n    '*::argument:->below'\n  case $state in\n    command)\n      local -a "
-         "commands=(";
-  std::string cases;
-  for (auto& name : c.commands) {
-    auto& next = at_path(all, below(c.path, name));
-    out += "\n        " + shell_quote(name + ":" + zsh_text(next.description));
-    cases += fmt::format("        {}) {} ;;\n", name, zsh_function(next.path));
-  }
-  return out + ")\n      _describe command commands ;;\n    below)\n      case $words[1] in\n" + cases +
-         "      esac ;;\n  esac\n}\n";
-}
-
-} // namespace
-
-std::string zsh_completion(const std::vector<described_command>& commands) {
-  std::string out = "#compdef troupe\n# Completion of troupe for zsh\n";
-  for (auto& c : commands)
-    out += zsh_command(commands, c);
-  // The file is the body of _troupe when it is loaded for the first time.
-  return out + "[ \"$funcstack[1]\" = _troupe ] && _troupe \"$@\" || compdef _troupe troupe\n";
-}
-
-std::string fish_completion(const std::vector<described_command>& commands) {
-  std::string names, rules;
-  for (auto& c : commands) {
-    auto here = fmt::format("complete -c troupe -n \"__troupe_at '{}'\"", c.path);
-    if (!c.path.empty()) names += " " + shell_quote(c.path);
-    if (!takes_arguments(c)) rules += here + " -f\n";
-    for (auto& name : c.commands)
-      rules += fmt::format("{} -a {} -d {}\n", here, name,
-                           shell_quote(brief(at_path(commands, below(c.path, name)).description)));
-    for (auto& o : c.options) {
-      if (o.is_argument) continue;
-      rules += here;
-      for (auto& name : o.names)
-        rules += name.starts_with("--") ? " -l " + name.substr(2) : " -s " + name.substr(1);
-      if (!o.choices.empty())
-        rules += fmt::format(" -x -a '{}'", fmt::join(o.choices, " "));
-      else if (!o.value.empty())
-        rules += " -r -F";
-      rules += " -d " + shell_quote(brief(o.description)) + "\n";
-    }
-  }
-  return fmt::format(R"fish(# Completion of troupe for fish
-set -g __troupe_commands{}
-function __troupe_at
-    set -l path ''
-    for word in (commandline -opc)[2..-1]
-        set -l next (string trim -- "$path $word")
-        contains -- $next $__troupe_commands; and set path $next
-    end
-    test "$path" = "$argv[1]"
-end
-{})fish",
-                     names, rules);
 }
 
 } // namespace troupe::tools

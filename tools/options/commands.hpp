@@ -1,5 +1,8 @@
 #pragma once
+#include <cstdint>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace CLI {
@@ -21,11 +24,16 @@ struct described_option {
   bool required = false, repeats = false;
 };
 
+struct described_subcommand {
+  std::vector<std::string> names; ///< The name, followed by its aliases
+  std::string description;
+};
+
 struct described_command {
   std::string path; ///< "store check"; empty: the program
   std::string description, footer;
   std::vector<described_option> options; ///< without --help, which all have
-  std::vector<std::string> commands;     ///< names of those one word longer
+  std::vector<described_subcommand> commands;
 };
 
 [[nodiscard]] described_option describe_option(const CLI::Option& option);
@@ -39,19 +47,29 @@ struct described_command {
 /// Every command that people are shown, each before those below it.
 [[nodiscard]] std::vector<described_command> described_commands(const CLI::App& program);
 
-/// Makes `--help` wrap descriptions and state limits and defaults in words. Call it before adding subcommands, which
-/// inherit the format when they are created.
-void use_readable_help(CLI::App& program);
+/// A heading in the program's help. Commands that no section names come last.
+struct help_section {
+  std::string_view title;
+  std::string_view commands; ///< Separated by spaces
+};
 
-/// The manual page troupe(1) for man(7), from what `--help` shows.
+enum class help_detail : std::uint8_t {
+  overview, ///< No flags, and only the names of the commands outside of the sections
+  common,   ///< --help: the required flags, those in the examples, and then the first ones, up to twelve
+  all,      ///< --help-all
+};
+
+[[nodiscard]] std::string command_help(const CLI::App& command, help_detail detail,
+                                       std::span<const help_section> sections = {});
+
+/// Adds `--help` and `--help-all`. Call it before adding subcommands, which inherit the flags when they are created.
+/// `sections` must outlive `program`.
+void use_readable_help(CLI::App& program, std::span<const help_section> sections = {});
+
+/// The manual page troupe(1) for man(7), from what `--help-all` shows.
 [[nodiscard]] std::string manual_page(const std::vector<described_command>& commands, const std::string& version);
 
-/// The same content as a Markdown page.
+/// A Markdown page without the examples. It describes each flag once.
 [[nodiscard]] std::string markdown_reference(const std::vector<described_command>& commands);
-
-/// Shell scripts that complete commands, flags and their values.
-[[nodiscard]] std::string bash_completion(const std::vector<described_command>& commands);
-[[nodiscard]] std::string zsh_completion(const std::vector<described_command>& commands);
-[[nodiscard]] std::string fish_completion(const std::vector<described_command>& commands);
 
 } // namespace troupe::tools

@@ -9,13 +9,16 @@
 #include "tools/chaos/command.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/options/commands.hpp"
+#include "tools/options/completion.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
+#include "tools/troupe/live_names.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdlib>
 #include <fmt/format.h>
 #include <memory>
@@ -37,19 +40,14 @@ std::string manual_text(const CLI::App& app, bool markdown) {
   return markdown ? markdown_reference(commands) : manual_page(commands, program_version());
 }
 
-std::string completion_script(const CLI::App& app, const std::string& shell) {
-  const auto commands = described_commands(app);
-  if (shell == "bash") return bash_completion(commands);
-  return shell == "zsh" ? zsh_completion(commands) : fish_completion(commands);
-}
-
 command_runner declare_references(CLI::App& app) {
   auto shell = std::make_shared<std::string>();
   auto* completing = app.add_subcommand("completion", "Print a shell completion script");
   completing->add_option("SHELL", *shell, "Shell to print the script for")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
-  completing->footer("Examples:\n  source <(troupe completion bash)\n"
+  completing->footer("It completes commands, flags, nodes, actors, namespaces, objects and local clusters.\n\n"
+                     "Examples:\n  source <(troupe completion bash)\n"
                      "  troupe completion fish > ~/.config/fish/completions/troupe.fish");
   auto* printing = app.add_subcommand("manual", "Print the manual page for all commands");
   auto* markdown = printing->add_flag("--markdown")->description("Print Markdown instead of a man page");
@@ -60,7 +58,7 @@ command_runner declare_references(CLI::App& app) {
     else if (!*completing)
       return std::nullopt;
     else
-      fmt::print("{}", completion_script(app, *shell));
+      fmt::print("{}", completion_script(*shell, "troupe"));
     return 0;
   };
 }
@@ -96,7 +94,7 @@ struct command_group {
 
 command_runner declare_image_commands(CLI::App& app) { return image::declare(app, default_data_dir()); }
 
-/// The help lists the commands in this order.
+/// The manual lists the commands in this order.
 constexpr command_group command_groups[] = {
     {"token", declare_token},          {"kubeconfig", declare_user_kubeconfig},
     {"component", declare_component},  {"config", declare_config},
@@ -133,11 +131,49 @@ std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node, s
   return runners;
 }
 
+constexpr help_section help_sections[] = {
+    {"Start and stop", "up join status restart down cluster"},
+    {"Run applications", "kubectl image volume import dashboard"},
+    {"Manage the cluster", "node token kubeconfig component config backup upgrade"},
+    {"Find problems", "doctor inspect logs chaos"},
+};
+
+/// Prints the help or the error that ended the parse, and returns the exit status.
+int report_parse_result(const CLI::App& app, const CLI::ParseError& result) {
+  if (result.get_exit_code() == 0) return app.exit(result);
+  auto unknown = unknown_command(app);
+  if (unknown.empty()) unknown = unknown_flag(app);
+  if (!unknown.empty())
+    fmt::print(stderr, "{}\n", unknown);
+  else if (const auto* group = incomplete_command(app))
+    fmt::print(stderr, "{}", command_help(*group, help_detail::overview, help_sections));
+  else
+    return app.exit(result);
+  return result.get_exit_code();
+}
+
+/// Handles `troupe __candidates WORD...`. The last word is incomplete, so it does not select a command.
+int complete_arguments(CLI::App& app, CLI::App& node, const std::vector<std::string>& arguments) {
+  const auto runners = declare_subcommands(app, node, arguments.size() > 3 ? arguments[2] : "");
+  print_candidates(described_commands(app), {arguments.begin() + 2, arguments.end()});
+  return 0;
+}
+
+/// Handles the words that every command accepts, including those with their own parser.
+void prepare_arguments(std::vector<std::string>& arguments) {
+  if (arguments.size() < 2) return;
+  if (arguments[1] == candidates_command) limit_completion_time();
+  const bool has_own_parser = arguments[1] == "kubectl" || arguments[1] == "import";
+  if (has_own_parser && arguments.back() == "--help-all" && std::ranges::count(arguments, std::string("--")) == 0)
+    arguments.back() = "--help";
+}
+
 } // namespace
 
 int run_troupe(int argc, char** argv) {
   std::vector<std::string> arguments(argv, argv + argc);
   hide_secrets(argc, argv);
+  prepare_arguments(arguments);
   if (auto code = kubectl::run_if_called(arguments)) {
     std::fflush(nullptr);
     std::_Exit(*code); // The destructors of libraries that it has not used take as long as its requests.
@@ -147,7 +183,7 @@ int run_troupe(int argc, char** argv) {
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};
-  use_readable_help(app);
+  use_readable_help(app, help_sections);
   app.require_subcommand(1);
   const auto version_line = version_text();
   app.set_version_flag("--version", version_line, "Print the version and exit");
@@ -168,17 +204,14 @@ int run_troupe(int argc, char** argv) {
   version_command->footer("Examples:\n  troupe version\n  troupe version -o yaml");
 
   const auto first_word = argc > 1 ? arguments[1] : std::string();
+  if (first_word == candidates_command) return complete_arguments(app, *node.command, arguments);
   const auto runners = declare_subcommands(app, *node.command, first_word);
   try {
     parse_command_line(app, arguments);
     for (auto* each : {&up, &node, &service})
       each->read_file();
   } catch (const CLI::ParseError& e) {
-    auto unknown = e.get_exit_code() == 0 ? std::string() : unknown_command(app); // 0: help was asked for.
-    if (unknown.empty() && e.get_exit_code() != 0) unknown = unknown_flag(app);
-    if (unknown.empty()) return app.exit(e);
-    fmt::print(stderr, "{}\n", unknown);
-    return e.get_exit_code();
+    return report_parse_result(app, e);
   }
   if (up.chosen() || node.chosen() || service.chosen() || first_word == "store") raise_open_file_limit();
   try {

@@ -34,6 +34,24 @@ struct command_line_test : testing::Test {
   }
 };
 
+TEST_F(command_line_test, an_alias_selects_a_command_but_never_replaces_a_value) {
+  std::vector<std::string> names;
+  auto* start = app.get_subcommand("start");
+  start->add_option("--names", names);
+  auto* removal = start->add_subcommand("remove");
+  removal->add_option("name", token);
+  parse({"start", "--dir", "rm", "--port=1", "--stdin", "delete", "rm"});
+  EXPECT_TRUE(removal->parsed());
+  EXPECT_EQ(parent_dir, "rm");
+  EXPECT_EQ(token, "rm");
+  parse({"start", "--names", "a", "rm"});
+  EXPECT_FALSE(removal->parsed());
+  EXPECT_EQ(names, (std::vector<std::string>{"a", "rm"}));
+  start->add_option("file", token);
+  parse({"start", "delete"});
+  EXPECT_EQ(token, "delete");
+}
+
 TEST_F(command_line_test, a_flag_overrides_a_variable_that_other_commands_share) {
   for (const char* command : {"stop", "show"}) {
     parse({command});

@@ -80,6 +80,8 @@ TEST(options, a_word_that_is_no_command_is_named) {
   EXPECT_NE(unknown({"backup", "--to", "x"}).find("\"backup\" for \"troupe\""), std::string::npos);
   EXPECT_NE(unknown({"store", "chekc"}).find("\"chekc\" for \"troupe store\"\nDid you mean check?"), std::string::npos);
   EXPECT_NE(unknown({"node", "list"}).find("\"list\" for \"troupe node\""), std::string::npos);
+  EXPECT_NE(unknown({"ndoe"}).find("Did you mean node?"), std::string::npos);
+  EXPECT_EQ(unknown({"ls"}).find("Did you mean"), std::string::npos);
   EXPECT_EQ(unknown({"secre"}).find("secret"), std::string::npos) << "what is not in the help is not advised";
 }
 

@@ -1,12 +1,8 @@
 #include "tools/options/commands.hpp"
+#include "tools/options/completion.hpp"
 #include <CLI/CLI.hpp>
-#include <cstdio>
-#include <filesystem>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
-#include <fstream>
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 namespace troupe::tools {
 namespace {
@@ -28,51 +24,45 @@ std::vector<described_command> sample() {
   check->add_option("FILE", text, "what to look at")->required();
   auto* either = check->add_option_group("which");
   either->add_option("--pid", number, "a process");
+  store->add_subcommand("list", "List it")->add_option("--pid", number, "a process");
   return described_commands(app);
 }
 
-/// What bash offers for the last word.
-std::string offered(const std::vector<std::string>& words) {
-  auto file = std::filesystem::temp_directory_path() / fmt::format("troupe-completion-{}", getpid());
-  std::ofstream(file) << bash_completion(sample())
-                      << fmt::format("COMP_WORDS=(troupe '{}')\nCOMP_CWORD={}\n_troupe\necho \"${{COMPREPLY[*]}}\"\n",
-                                     fmt::join(words, "' '"), words.size());
-  auto* out = popen(("bash " + file.string() + " 2>&1").c_str(), "r"); // NOLINT(bugprone-command-processor)
-  std::string text;
-  for (int c; (c = std::fgetc(out)) != EOF;)
-    text += static_cast<char>(c);
-  pclose(out);
-  std::filesystem::remove(file);
-  return text;
+std::string offered(const std::vector<std::string>& typed) {
+  std::string out;
+  for (const auto& each : parse_partial_line(sample(), typed).candidates)
+    out.append(out.empty() ? "" : " ").append(each, 0, each.find('\t'));
+  return out;
 }
 
-TEST(references, bash_completes_commands_flags_and_values) {
-  EXPECT_EQ(offered({""}), "up store\n");
-  EXPECT_EQ(offered({"st"}), "store\n");
-  EXPECT_EQ(offered({"store", ""}), "check\n");
-  EXPECT_EQ(offered({"up", "--de"}), "--detach\n");
-  EXPECT_EQ(offered({"up", "-"}), "-h --help --runtime -n --number --detach\n");
-  EXPECT_EQ(offered({"store", "check", "--p"}), "--pid\n") << "an option of a group";
-  EXPECT_EQ(offered({"up", "--runtime", ""}), "embedded hollow\n");
-  EXPECT_EQ(offered({"up", "--runtime", "=", "h"}), "hollow\n") << "bash cuts words at equals signs";
-  EXPECT_EQ(offered({"up", "--number", ""}), "\n") << "left to files";
-  EXPECT_EQ(offered({"--help", "store", "ch"}), "check\n");
+TEST(references, commands_flags_and_values_are_completed) {
+  EXPECT_EQ(offered({""}), "up store");
+  EXPECT_EQ(offered({"help", "st"}), "store");
+  EXPECT_EQ(offered({"store", ""}), "check list");
+  EXPECT_EQ(offered({"up", "-"}), "-h --help --help-all --runtime -n --number --detach");
+  EXPECT_EQ(offered({"store", "check", "--p"}), "--pid") << "an option of a group";
+  EXPECT_EQ(offered({"store", "ls", "--p"}), "--pid");
+  EXPECT_EQ(offered({"up", "--detach", "--runtime", ""}), "embedded hollow");
+  EXPECT_EQ(offered({"up", "--runtime=h"}), "--runtime=hollow");
+  EXPECT_EQ(offered({"up", "--number", ""}), "") << "left to files";
+  EXPECT_EQ(offered({"--help", "store", "ch"}), "check");
+  EXPECT_EQ(offered({"up", "--", "-"}), "");
 }
 
 TEST(references, a_value_is_no_command) {
-  EXPECT_EQ(offered({"up", "--runtime", "store", "--nu"}), "--number\n");
-  EXPECT_EQ(offered({"up", "--runtime", "=", "store", "--nu"}), "--number\n");
+  const auto line = parse_partial_line(sample(), {"up", "-n", "store", "--runtime=a=b", "x", "--number=1"});
+  EXPECT_EQ(line.command, "up");
+  EXPECT_EQ(line.flags, (std::map<std::string, std::string>{{"--number", "store"}, {"--runtime", "a=b"}}));
+  EXPECT_EQ(line.arguments, std::vector<std::string>{"x"});
+  EXPECT_EQ(line.flag, "--number");
+  EXPECT_EQ(line.value, "1");
 }
 
-TEST(references, other_shells_get_the_same_words) {
-  const auto commands = sample();
-  const auto zsh = zsh_completion(commands), fish = fish_completion(commands);
-  EXPECT_NE(zsh.find("'--runtime[what \\[runs\\] it]:TEXT:(embedded hollow)'"), std::string::npos) << zsh;
-  EXPECT_NE(zsh.find("'up:Start it, don'\\''t wait'"), std::string::npos) << zsh;
-  EXPECT_NE(fish.find("-n \"__troupe_at 'store'\" -a check"), std::string::npos) << fish;
-  EXPECT_NE(fish.find("-l runtime -x -a 'embedded hollow'"), std::string::npos) << fish;
-  for (auto* hidden : {"hold", "secret"})
-    EXPECT_EQ((zsh + fish).find(hidden), std::string::npos) << hidden;
+TEST(references, names_with_shell_syntax_are_no_candidates) {
+  for (const auto* name : {"web-1", "informer/pods", "system:node", "admin@dev.example"})
+    EXPECT_TRUE(is_safe_candidate(name)) << name;
+  for (const auto* name : {"", "$(id)", "`id`", "a;b", "a b", "a\nb", "a\tb", "*", "~", "a'", "a>b", "!!", "\x1b"})
+    EXPECT_FALSE(is_safe_candidate(name)) << name;
 }
 
 TEST(references, the_manual_has_all_that_help_shows) {
@@ -85,10 +75,11 @@ TEST(references, the_manual_has_all_that_help_shows) {
   EXPECT_EQ(page.find("secret"), std::string::npos);
 }
 
-TEST(references, markdown_has_a_section_and_a_table_for_each_command) {
+TEST(references, markdown_describes_each_flag_once) {
   const auto page = markdown_reference(sample());
-  for (auto* part : {"\n## troupe store check\n", "| `--pid int` | a process. |",
-                     "| `-n, --number int` | how many. Default: 7. Variable: TROUPE_NUMBER. |"})
+  for (auto* part : {"\n## troupe store check\n", "- `--pid int`: a process.\n",
+                     "List it.\n\n- See [store check](#troupe-store-check): `--pid`\n", "- Aliases: `list/ls`\n",
+                     "- `-n, --number int`: how many. Default: 7. Variable: TROUPE_NUMBER.\n"})
     EXPECT_NE(page.find(part), std::string::npos) << part << "\n" << page;
   EXPECT_EQ(page.find("secret"), std::string::npos);
 }
@@ -108,6 +99,31 @@ TEST(references, help_wraps_descriptions_and_hides_parser_internals) {
             "                              Allowed: 1 to 100. Default: 3.\n"
             "  --a-flag-with-a-very-long-name\n"
             "                              Short.\n");
+}
+
+TEST(references, short_help_has_required_flags_those_of_examples_and_the_first_ones) {
+  CLI::App app;
+  use_readable_help(app);
+  auto* run = app.add_subcommand("run")->footer("Examples:\n  troupe run --flag28=1");
+  for (int i = 10; i < 30; ++i)
+    run->add_option(fmt::format("--flag{}", i))->description("A flag")->required(i == 29);
+  const auto brief = run->help(), full = run->help("", CLI::AppFormatMode::All);
+  for (int i = 10; i < 30; ++i) {
+    const auto row = fmt::format("\n  --flag{} ", i);
+    EXPECT_EQ(brief.find(row) != std::string::npos, i < 20 || i >= 28) << row;
+    EXPECT_NE(full.find(row), std::string::npos) << row;
+  }
+  EXPECT_TRUE(brief.ends_with("Run 'troupe run --help-all' to list all 20 flags.\n")) << brief;
+}
+
+TEST(references, the_overview_groups_common_commands_and_names_the_others) {
+  CLI::App app;
+  for (const auto* name : {"down", "bench", "up", "store"})
+    app.add_subcommand(name, "Text");
+  const help_section sections[] = {{"Start", "up down"}};
+  const auto help = command_help(app, help_detail::overview, sections);
+  EXPECT_NE(help.find("\nStart:\n  up     Text\n  down   Text\n\nOther commands:\n  bench, store\n"), std::string::npos)
+      << help;
 }
 
 } // namespace
