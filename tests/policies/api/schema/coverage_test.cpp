@@ -21,38 +21,39 @@ std::string verbs_text(verb_set verbs) {
   return names.size() == 8 ? "all" : join(names);
 }
 
-std::string notes(const descriptor& d) {
-  std::vector<std::string> out;
-  if (d.convert) out.push_back("stored as " + d.storage_kind.api_version() + " " + d.storage_kind.kind);
+std::string resource_line(const descriptor& d) {
+  std::vector<std::string> names{d.resource.resource}, subresources;
+  names.insert(names.end(), d.short_names.begin(), d.short_names.end());
+  for (auto& sub : d.subresources)
+    subresources.push_back(sub.name);
+  std::string out = "- " + d.gvk.kind + " (" + join(names) + ")";
+  if (!d.namespaced) out += "; cluster-scoped";
+  if (const auto verbs = verbs_text(d.verbs); verbs != "all") out += "; only " + verbs;
+  if (!subresources.empty()) out += "; subresources " + join(subresources);
+  if (d.convert) out += "; stored as " + d.storage_kind.api_version() + " " + d.storage_kind.kind;
   std::vector<std::string> fields;
   for (auto& field : d.fields)
     if (!field.name.starts_with("metadata.")) fields.push_back("`" + field.name + "`");
-  if (!fields.empty()) out.push_back("field selectors " + join(fields));
-  return join(out);
+  if (!fields.empty()) out += "; field selectors " + join(fields);
+  return out + "\n";
 }
 
 std::string page() {
-  std::string out =
-      "# API resources\n\n"
-      "The API server serves these resources. "
-      "A test generates this page from `policies/api/schema`.\n\n"
-      "The verb \"all\" means create, delete, deletecollection, get, list, patch, update and watch. Every resource\n"
-      "also supports the field selectors `metadata.name` and `metadata.namespace`.\n";
+  std::string out = "# API resources\n\n"
+                    "The API server serves these resources. "
+                    "A test generates this page from `policies/api/schema`.\n\n"
+                    "Unless its entry says otherwise, a resource is namespaced and supports all verbs. Every resource\n"
+                    "also supports the field selectors `metadata.name` and `metadata.namespace`.\n";
   std::size_t resources = 0, subresources = 0;
   for (auto& gv : registry::builtin().group_versions()) {
     out +=
         "\n## " + (gv.group.empty() ? std::string(gv.version) : std::string(gv.group) + "/" + std::string(gv.version));
-    out += "\n\n| Resource | Kind | Short | Scope | Verbs | Subresources | Notes |\n|---|---|---|---|---|---|---|\n";
+    out += "\n\n";
     for (auto& d : registry::builtin().all()) {
       if (d.gvk.group != gv.group || d.gvk.version != gv.version) continue;
-      std::vector<std::string> subs;
-      for (auto& sub : d.subresources)
-        subs.push_back(sub.name);
-      out += "| " + d.resource.resource + " | " + d.gvk.kind + " | " + join(d.short_names) + " | " +
-             (d.namespaced ? "namespace" : "cluster") + " | " + verbs_text(d.verbs) + " | " + join(subs) + " | " +
-             notes(d) + " |\n";
+      out += resource_line(d);
       ++resources;
-      subresources += subs.size();
+      subresources += d.subresources.size();
     }
   }
   return out + fmt::format("\n{} resources, {} subresources, {} types.\n", resources, subresources,
