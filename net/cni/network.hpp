@@ -9,6 +9,10 @@
 #include <vector>
 
 /// Networks that an administrator or a DaemonSet defines in a CNI configuration directory.
+///
+/// CHECK and GC are never called. ADD has 60 seconds and DEL 45, for all plugins together. The runtime retries a failed
+/// DEL in the background, but only three times after a failed ADD. If DEL fails in `troupe down`, as Calico's does
+/// without an API server, the next start repeats it.
 namespace troupe::net::cni {
 
 /// The configuration of each plugin of a network in the order of ADD, with the network's name and version.

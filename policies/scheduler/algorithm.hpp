@@ -3,6 +3,9 @@
 #include <random>
 #include <tl/expected.hpp>
 
+/// The scheduler chooses among the first 100 nodes that fit and have no PreferNoSchedule taint against the pod.
+/// Kubernetes considers up to half of all nodes, so it spreads replicas and finds cached images slightly better. With
+/// preferred affinity or a ScheduleAnyway constraint, both consider the same number.
 namespace troupe::policies::scheduling {
 
 /// Why a pod fits no node, in the words of kube-scheduler's `FitError`.

@@ -13,6 +13,10 @@
 
 /// The steps by which a driver brings volumes to pods and takes them away. All of them block, may be repeated, and keep
 /// what the next ones must know in files beside the mounts, as kubelets do. Errors are texts for users.
+///
+/// Unlike in Kubernetes, a raw volume is staged and published at the paths of a file system, not below volumeDevices,
+/// and metrics come from the file system, not from NodeGetVolumeStats. A driver whose socket is not below
+/// /var/lib/kubelet receives paths below the data directory.
 namespace troupe::actors::csi {
 
 using text_map = std::map<std::string, std::string>;

@@ -12,6 +12,9 @@
 #include <optional>
 #include <string>
 
+/// Unlike in Kubernetes, fsGroup is applied to a `local` volume for each pod, and a missing subPath is created even if
+/// that volume is read-only. A file that is mounted over a file of a ConfigMap or Secret volume stays mounted during
+/// updates, so other containers do not see the covered file change atomically.
 namespace troupe::actors::kubelet {
 
 /// Mounts the volumes of one pod, and keeps projected files and service account tokens up to date.

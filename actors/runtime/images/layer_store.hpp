@@ -8,6 +8,9 @@
 #include <string>
 #include <string_view>
 
+/// Unpacking differs from containerd's. An entry that escapes the root is an error, and a layer may replace its own
+/// directory. A directory that is listed after its files loses the extended attributes of lower layers. A new directory
+/// without an entry gets group 0, even if its parent has an inherited setgid bit.
 namespace troupe::actors::runtime {
 
 /// Directories that a layer needs for its files but has no entry for, relative to the layer's root.

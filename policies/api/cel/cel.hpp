@@ -5,7 +5,7 @@
 #include <functional>
 #include <span>
 
-/// The Common Expression Language as Kubernetes has it; docs/reference/cel.md tells what is in it.
+/// The Common Expression Language with the libraries of Kubernetes 1.36.
 namespace troupe::policies::cel {
 
 /// Kubernetes' limits on costs at run time: of one expression, and of all that one object meets.

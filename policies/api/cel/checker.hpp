@@ -2,6 +2,8 @@
 #include "policies/api/cel/diagnostics.hpp"
 #include "policies/api/cel/syntax.hpp"
 
+/// Unlike in Kubernetes, only the first syntax error is reported, and an invalid clause of a `format` string fails at
+/// run time. Some cost estimates are lower, as for `split`, so Troupe can accept a rule that Kubernetes rejects.
 namespace troupe::policies::cel {
 
 /// Gives every node its type, every name its slot and every call its overloads. Returns what is wrong; throws a

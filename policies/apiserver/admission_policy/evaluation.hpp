@@ -3,6 +3,9 @@
 #include "policies/apiserver/webhooks/admission_review.hpp"
 #include "policies/text/error.hpp"
 
+/// Unlike in Kubernetes, an expression of unknown type needs no `== true`, and `dyn(variables)` is empty. `request` and
+/// `namespaceObject` are untyped, so a misspelled field fails only at run time. Defaults are applied after all mutating
+/// policies, not between them, and IfNeeded reinvokes a policy only if another one changed the object.
 namespace troupe::policies::admission_policy {
 
 /// A request that a bound policy matches, with all that its expressions may look at.

@@ -11,6 +11,9 @@
 #include <string_view>
 #include <vector>
 
+/// Unlike in Kubernetes, a read in any version of `status.storedVersions` adds that version's defaults, and server-side
+/// apply compares fields by name if a manager's version was removed. An unknown `format` or an unchanged invalid value
+/// causes no warning, /scale has no Table format, and a wrong UID can return 409 instead of 422.
 namespace troupe::policies::custom_resources {
 
 /// What `kubectl get` shows of one version: the name, then `additionalPrinterColumns` or else the age.

@@ -3,6 +3,9 @@
 #include <string>
 #include <string_view>
 
+/// Unlike in Kubernetes, discovery documents, flow control rejections, and errors of exec, logs and proxies are JSON
+/// even if the client prefers protobuf. YAML responses use JSON syntax, and scripts in a browser need `pretty=true` for
+/// indentation. In a gzip response, data that would not shrink by half stays uncompressed.
 namespace troupe::policies::routing {
 
 /// In which encoding and shape a client wants an object, a list or a watch event.

@@ -7,6 +7,8 @@
 #include <tl/expected.hpp>
 
 /// The decisions of the controller for StorageVersionMigrations. `definition` is the CRD of the migrated resource.
+///
+/// If a CRD's spec changes, its migration starts again. In Kubernetes, it succeeds without updating `storedVersions`.
 namespace troupe::policies::storage_migration {
 
 enum class phase : std::uint8_t { running, stalled, succeeded, failed };

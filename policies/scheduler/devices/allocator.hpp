@@ -2,6 +2,7 @@
 #include "policies/scheduler/devices/request.hpp"
 #include <functional>
 
+/// Unlike in Kubernetes, a request with adminAccess ignores the capacity and counters that other claims consume.
 namespace troupe::policies::dra {
 
 /// The search for one node ends after so much work; a unit is a device that is tried, or one of CEL's cost.

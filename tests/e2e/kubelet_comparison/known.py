@@ -1,4 +1,4 @@
-"""The accepted differences. docs/reference/differences.md lists those that the test's own setup does not cause.
+"""The accepted differences from Kubernetes' kubelet, with their reasons. docs/reference/differences.md refers to this list.
 
 All patterns are regular expressions. A missing fact has the value ABSENT.
 """
