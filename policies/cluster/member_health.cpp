@@ -83,7 +83,7 @@ health::problem clone_incident(const std::string& name, const std::string& addre
 std::string clone_error(const std::string& name) {
   return fmt::format("node {} is already running elsewhere, so {} (for example, of a cloned VM); if this is the "
                      "original, stop the other host instead; otherwise run 'troupe node reset' here, and then "
-                     "'troupe node --join TOKEN --node-name NEW-NAME'",
+                     "'troupe join TOKEN --node-name NEW-NAME'",
                      name, clone_marker);
 }
 

@@ -239,8 +239,12 @@ def check_old_iptables(m: Machine) -> None:
 
 
 def check_restart_leaves_pods_alone(m: Machine) -> None:
-    before = pods(m)
-    m.run("systemctl restart troupe", 1800)
+    before, main = pods(m), service_property(m, "MainPID")
+    broken = "echo TROUPE_API_PORT=high >>/etc/default/troupe; troupe restart 2>&1; sed -i '$d' /etc/default/troupe"
+    expect("was not restarted" in m.run(broken), "invalid settings were accepted")
+    expect(service_property(m, "MainPID") == main, "invalid settings stopped the node")
+    m.run("troupe restart && troupe status --ready", 1800)
+    expect(service_property(m, "MainPID") not in (main, "0"), "systemd did not restart the node")
     expect(pods(m) == before, "pods were restarted")
     sample_answers(m)
     expect(pods(m) == before, "pods were restarted later")
@@ -339,7 +343,23 @@ def check_down_stays_down(m: Machine) -> None:
     m.run("troupe down")
     expect(m.call("systemctl is-active troupe")[1] == "inactive\n", "systemd has started it again")
     expect(m.run(PODS) == "", "pods run on")
-    m.run("systemctl start troupe", 1800)
+    m.run("troupe restart && systemctl is-active troupe", 1800)
+    sample_answers(m)
+
+
+def check_join_stores_its_flags_and_starts_the_service(m: Machine) -> None:
+    settings, other = "/etc/default/troupe", "--data-dir /var/lib/other"
+    m.run(f"troupe down && cp {settings} /tmp/settings && echo TROUPE_DATA_DIR=/var/lib/joined >>{settings}")
+    try:
+        m.run(f"troupe up --detach --runtime hollow {other} && troupe token create {other} >/tmp/token", 1800)
+        join = "troupe join - --runtime hollow --node-name joined </tmp/token"
+        m.run(f"{join} --max-pods 42 && systemctl is-active troupe", 1800)
+        m.run(f"grep 'MAX_PODS=.42' {settings} && grep '^# Settings of' {settings} && ! grep -Ff /tmp/token {settings}")
+        expect("already has --max-pods 42" in m.run(f"! {join} --max-pods 43 2>&1"), "a stored setting was replaced")
+        m.run(f"troupe restart && troupe node list {other} | grep joined", 1800)
+    finally:
+        m.call(f"troupe down --purge --data-dir /var/lib/joined; troupe down --purge {other}")
+        m.run(f"cp /tmp/settings {settings} && systemctl restart troupe", 1800)
     sample_answers(m)
 
 

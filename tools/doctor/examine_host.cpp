@@ -256,7 +256,7 @@ rules::finding examine_node(const cluster_config& node, bool is_member, bool is_
   if (is_running) return {"node", verdict::passed, fmt::format("Node {} is running", node.node_name)};
   if (is_member)
     return {"node", verdict::failed, fmt::format("Node {} is not running", node.node_name),
-            "Start it with 'systemctl start troupe', or with the command that you used before."};
+            "Start it with 'troupe restart'."};
   if (const auto valid = policies::joining::validate_node_name(node.node_name); !valid)
     return {"node", verdict::warning, "The hostname is not a valid node name", "Start with --node-name.",
             valid.error().message()};

@@ -28,7 +28,7 @@ inspection::health_report cluster_health(api_client& cluster) {
   return response ? inspection::read_health_report(*response) : unknown_health("the nodes", response.error().message);
 }
 
-error_or<> check_local_readiness(const std::string& data_dir) {
+error_or<api::json::object> local_process_status(const std::string& data_dir) {
   constexpr std::chrono::seconds timeout{10};
   const auto node = load_instance(data_dir);
   if (!node) return tl::unexpected(node.error());
@@ -37,8 +37,14 @@ error_or<> check_local_readiness(const std::string& data_dir) {
   if (!client) return failure("the node does not respond", client.error());
   const auto response = (*client)->get("/troupe/v1/upgrade/status?node=" + net::http::percent_encode(node->node_name));
   if (!response) return failure("the node does not respond: " + response.error().message);
-  for (const auto& status : objects_at(*response, "nodes"))
-    if (api::bool_at(status, {"ready"})) return {};
+  const auto nodes = objects_at(*response, "nodes");
+  return nodes.empty() ? api::json::object() : nodes.front();
+}
+
+error_or<> check_local_readiness(const std::string& data_dir) {
+  const auto status = local_process_status(data_dir);
+  if (!status) return failure(status.error());
+  if (api::bool_at(*status, {"ready"})) return {};
   return failure("the node is still starting; its log shows what it is waiting for");
 }
 

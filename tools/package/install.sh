@@ -99,9 +99,12 @@ sed "s|@TROUPE_PROGRAM@|$link|" "$home/share/troupe.service.in" >"$unit"
 if [ "$prefix" = /usr/local ] && [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   systemctl enable troupe.service
-  echo "Start the service, or restart it with this version: systemctl restart troupe"
+  echo "Start a cluster with: systemctl start troupe"
+  echo "Or join a cluster with: troupe join TOKEN"
+  echo "Or restart this host's node with this version: troupe restart"
 elif ! command -v systemctl >/dev/null; then
   echo "This host has no systemd. Start a cluster with: $link up --detach"
+  echo "Or join a cluster with: $link join TOKEN"
 else
   echo "Enable and start the service: systemctl enable --now $unit"
 fi

@@ -1,5 +1,6 @@
 #include "tools/troupe/confidential.hpp"
 #include "policies/api/documents/encoding.hpp"
+#include "policies/cluster/interface/join_string.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <array>
@@ -23,6 +24,9 @@ void overwrite(char* text) { std::memset(text, '*', std::strlen(text)); }
 } // namespace
 
 void hide_secrets(int argc, char** argv) {
+  if (argc > 1 && std::string_view(argv[1]) == "join")
+    for (int i = 2; i < argc; ++i)
+      if (policies::joining::parse_join_string(argv[i])) overwrite(argv[i]);
   for (int i = 1; i < argc; ++i)
     for (auto option : secret_options) {
       std::string_view word = argv[i];

@@ -37,6 +37,7 @@
 #include "tools/image/image.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
+#include "tools/troupe/node_command.hpp"
 #include <algorithm>
 #include <atomic>
 #include <csignal>
@@ -142,17 +143,36 @@ void close_all_on_exec() {
       ::fcntl(*number, F_SETFD, FD_CLOEXEC);
 }
 
+/// Returns the path at which a package or install.sh puts a new version of the running binary.
+std::string installed_binary_path() {
+  std::error_code error;
+  const auto running = std::filesystem::read_symlink("/proc/self/exe", error).string();
+  return text::replace_all(text::replace_all(running, " (deleted)", ""), ".previous/bin/", "/bin/");
+}
+
 /// Carries out what the lifecycle actor requests of the process.
 struct process_owner {
   restarter process;
   std::shared_ptr<process_control> control = std::make_shared<process_control>();
+  std::string installed_binary = installed_binary_path();
+  std::string next_binary = "/proc/self/exe";
+
+  /// Also handles the signal of `troupe restart`, which switches to the installed binary as systemd would.
+  int wait_for_signal(const sigset_t& signals, const timespec* timeout) {
+    const int number = timeout != nullptr ? sigtimedwait(&signals, nullptr, timeout) : sigwaitinfo(&signals, nullptr);
+    if (number != actors::cluster::restart_signal) return number;
+    spdlog::info("troupe: restart_requested");
+    if (::access(installed_binary.c_str(), X_OK) == 0) next_binary = installed_binary;
+    control->request(process_exit::restart);
+    return number;
+  }
 
   /// Returns the exit status if the process must end. After a successful restart, it does not return.
   std::optional<int> exit_if_requested(cluster_process& cluster, int ready_fd) const {
     if (control->requested == process_exit::none) return std::nullopt;
     const auto restart = [&] {
       prepare_upgrade_restart();
-      return process.restart(ready_fd);
+      return process.restart(ready_fd, next_binary.c_str());
     };
     // A worker that is stuck in a mount or in the OCI runtime must not turn a restart into an outage.
     cluster.stop([&] {
@@ -184,12 +204,12 @@ struct process_owner {
   void set_serving() const { control->set_serving(); }
 };
 
-int serve(cluster_process& cluster, const process_owner& owner, const sigset_t& signals) {
+int serve(cluster_process& cluster, process_owner& owner, const sigset_t& signals) {
   for (;;) {
     if (cluster.failed() && !owner.reverts_trial(cluster))
       return complain(cluster.failure_text("an essential component failed repeatedly; see the log above"));
     if (const auto status = owner.exit_if_requested(cluster, -1)) return *status;
-    if (is_stop_signal(sigwaitinfo(&signals, nullptr))) return stop_on_signal(cluster);
+    if (is_stop_signal(owner.wait_for_signal(signals, nullptr))) return stop_on_signal(cluster);
   }
 }
 
@@ -252,14 +272,14 @@ void report_offline(const cluster_config& c, starter& to, service_manager& manag
 /// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
 /// process stops waiting.
 tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cluster, const std::atomic<bool>& ready,
-                                                             const sigset_t& signals, const process_owner& owner,
+                                                             const sigset_t& signals, process_owner& owner,
                                                              start_settings& s, service_manager& manager) {
   patience reporter;
   starter to(s.ready_fd);
   bool offline = false;
   for (start_progress progress;;) {
     const timespec limit{0, std::chrono::nanoseconds(progress.poll_interval).count()};
-    int got = sigtimedwait(&signals, nullptr, &limit);
+    int got = owner.wait_for_signal(signals, &limit);
     // A node may serve the API for a long time without being Ready. Stopping it is then not a failure.
     const bool serving = ready || cluster.started_offline();
     if (serving && is_stop_signal(got)) {
@@ -369,7 +389,7 @@ static error_or<> keep_discovery_secret(cluster_config& config) {
 }
 
 int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock::time_point began) {
-  const process_owner owner;
+  process_owner owner;
   actors::runtime::apply_program_settings(saved);
   start_upgrade_agent(owner.process, s.ready_fd);
   auto lock = data_dir_lock::take(saved.data_dir);
@@ -390,7 +410,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   forget_discovery_secret();
   const auto import_errors =
       actors::runtime::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
-  auto signals = block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1});
+  auto signals = block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1, actors::cluster::restart_signal});
   auto manager = service_manager::of_this_process();
   std::atomic<bool> ready{false};
   owner.control->wake = [main_thread = pthread_self()] { pthread_kill(main_thread, SIGUSR1); };
@@ -408,6 +428,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   if (!cluster && revert_settings(config, local_host(), cluster.error().message()))
     return owner.process.restart(s.ready_fd);
   if (!cluster) return fail(s, cluster.error().message());
+  if (const auto noted = save_own_command(config.data_dir); !noted)
+    spdlog::warn("troupe: start_command_not_saved error=\"{}\"", noted.error().message());
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto warnings = wait_until_ready(**cluster, ready, signals, owner, s, manager);
   if (!warnings) return warnings.error();

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/process/process.hpp"
+#include "net/owned/process.hpp"
 #include "tools/troupe/settings.hpp"
 #include <chrono>
 #include <csignal>
@@ -41,6 +42,15 @@ int turned_away(const start_settings& settings, const std::string& why);
 [[nodiscard]] int run_member(start_settings settings, actors::cluster::cluster_config saved,
                              std::chrono::steady_clock::time_point began);
 
+/// Completes `settings.cluster` with the components that this start will have. Fails if the node cannot start.
+[[nodiscard]] error_or<> settle_components(start_settings& settings, bool joins);
+/// Returns the join token from the flags, or else searches the LAN for the cluster. Throws a `command_error`.
+[[nodiscard]] std::string join_string_of(const start_settings& settings);
+/// Whether a member must join again, because its certificate has expired or was revoked.
+[[nodiscard]] bool needs_new_token(const start_settings& settings, const actors::cluster::cluster_config& known);
+/// Makes the node a member without starting it.
+[[nodiscard]] error_or<actors::cluster::cluster_config> join_now(const start_settings& settings);
+
 /// `troupe up`: starts the cluster's first node and runs until a signal ends it; the exit status. `arguments` are those
 /// of the program, to start it again in the background.
 [[nodiscard]] int run_up(start_settings settings, const std::vector<std::string>& arguments);
@@ -55,6 +65,8 @@ int run_node(start_settings settings, const std::vector<std::string>& arguments)
 /// Tells systemd to stop the unit that runs the node of an instance, if one does; waits for its end.
 void stop_unit(const std::string& instance);
 
+/// Returns the process if it holds the lock of the data directory.
+[[nodiscard]] std::optional<net::owned::process> node_process(pid_t pid, const std::string& data_dir);
 /// Stops the process if it still holds the lock of the data directory, with SIGKILL if necessary. False if it remains.
 [[nodiscard]] bool stop_process(pid_t pid, const std::string& data_dir);
 

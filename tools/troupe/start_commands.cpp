@@ -51,77 +51,6 @@ error_or<component_set> requested_components(const start_settings& s) {
   return out;
 }
 
-/// Completes `s.cluster` with the components that this start will have. Fails if the node cannot start.
-error_or<> settle_components(start_settings& s, bool joins) {
-  auto& c = s.cluster;
-  if (s.components && s.components->empty()) return failure("--components: give at least one component");
-  const bool joins_without_store =
-      s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
-  if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact)
-    return failure(intact.error());
-  if (const auto saved = load_instance(c.data_dir)) {
-    c.place(saved->components());
-    c.disabled = saved->disabled;
-    c.network = saved->network;
-    c.disabled_in_cluster = saved->disabled_in_cluster;
-    // The usual port may belong to another node on this machine. Port 0 keeps the saved port while it is free.
-    const auto assigned = assigned_placement(*saved);
-    if (!c.api_listener().port_given && (assigned.generation > 1 || !joining::is_role_placement(assigned.components())))
-      c.api_port = 0;
-  } else if (joins) {
-    const auto requested = requested_components(s);
-    if (!requested) return failure(requested.error());
-    c.place(*requested);
-  } else if (s.components) {
-    if (!s.components->has_all(policies::cluster::trusted_components))
-      return failure("--components: the first node of a cluster needs store and apiserver; after other hosts have "
-                     "joined, you can move them with 'troupe component move'");
-    c.place(*s.components);
-  }
-  c.disabled = s.disabled.value_or(c.disabled);
-  if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
-    return failure("--disable network cannot be combined with --network wireguard; remove network from --disable");
-  return check_can_start(s);
-}
-
-/// Returns the join token from the flags, or else searches the LAN for the cluster.
-std::string join_string_of(const start_settings& s) {
-  if (s.join == "-") return unwrap(read_secret_input("--join -"));
-  if (!s.join.empty()) return s.join;
-  if (!s.join_file.empty()) return unwrap(read_secret_file("--join-file", s.join_file, "use it to join the cluster"));
-  if (!s.discover)
-    throw command_error(fmt::format("the node in {} has not joined a cluster; run 'troupe token create' on a "
-                                    "control-plane node and pass the token with --join", s.cluster.data_dir));
-  const auto keys = unwrap(discovery_keys(s));
-  if (!keys)
-    throw command_error("--discover needs the cluster's discovery secret; create one with 'troupe token "
-                        "discovery-secret', and pass it to a control-plane node and to this node with "
-                        "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
-  fmt::print(stderr, "troupe: searching the LAN for the cluster for up to {} s\n", s.discover_s);
-  net::discovery::search_config search;
-  search.also = net::discovery::ipv6_group();
-  search.limit = std::chrono::seconds(s.discover_s);
-  const auto found = unwrap(discover(*keys, search));
-  fmt::print(stderr, "troupe: {}\n", found.where);
-  return found.join;
-}
-
-error_or<cluster_config> join_now(const start_settings& s) try {
-  const auto components = s.components.value_or(s.cluster.components());
-  if (const auto valid = check_etcd_flag(s.cluster); !valid) return failure(valid.error());
-  auto prepared = unwrap(prepare_node(s.cluster, local_host()));
-  // A node whose certificate has expired joins again and keeps its saved options.
-  if (auto known = load_instance(prepared.data_dir)) {
-    unwrap(update_options(*known, s.cluster));
-    prepared.options = known->options;
-  }
-  const join_options options{join_string_of(s), components, s.cluster.link_listener().port,
-                             !s.cluster.api_listener().port_given && !joining::is_role_placement(components)};
-  return run_blocking(join_cluster({local_host()}, std::move(prepared), options));
-} catch (const command_error& error) {
-  return tl::make_unexpected(error.what());
-}
-
 error_or<cluster_config> return_to(const start_settings& s) {
   auto known = load_instance(s.cluster.data_dir);
   if (!known) return known;
@@ -170,14 +99,83 @@ bool is_joined_node(const start_settings& s) {
   return known ? !known->founder : s.joins();
 }
 
+} // namespace
+
+error_or<> settle_components(start_settings& s, bool joins) {
+  auto& c = s.cluster;
+  if (s.components && s.components->empty()) return failure("--components: give at least one component");
+  const bool joins_without_store =
+      s.joins() && !requested_components(s).value_or(component_set()).has(joining::component::store);
+  if (const auto intact = check_saved_state(c.data_dir, joins_without_store, local_host()); !intact)
+    return failure(intact.error());
+  if (const auto saved = load_instance(c.data_dir)) {
+    c.place(saved->components());
+    c.disabled = saved->disabled;
+    c.network = saved->network;
+    c.disabled_in_cluster = saved->disabled_in_cluster;
+    // The usual port may belong to another node on this machine. Port 0 keeps the saved port while it is free.
+    const auto assigned = assigned_placement(*saved);
+    if (!c.api_listener().port_given && (assigned.generation > 1 || !joining::is_role_placement(assigned.components())))
+      c.api_port = 0;
+  } else if (joins) {
+    const auto requested = requested_components(s);
+    if (!requested) return failure(requested.error());
+    c.place(*requested);
+  } else if (s.components) {
+    if (!s.components->has_all(policies::cluster::trusted_components))
+      return failure("--components: the first node of a cluster needs store and apiserver; after other hosts have "
+                     "joined, you can move them with 'troupe component move'");
+    c.place(*s.components);
+  }
+  c.disabled = s.disabled.value_or(c.disabled);
+  if (c.disables(joining::component::network) && (c.uses_wireguard() || c.requested().network == "wireguard"))
+    return failure("--disable network cannot be combined with --network wireguard; remove network from --disable");
+  return check_can_start(s);
+}
+
+std::string join_string_of(const start_settings& s) {
+  if (s.join == "-") return unwrap(read_secret_input("--join -"));
+  if (!s.join.empty()) return s.join;
+  if (!s.join_file.empty()) return unwrap(read_secret_file("--join-file", s.join_file, "use it to join the cluster"));
+  if (!s.discover)
+    throw command_error(fmt::format("the node in {} has not joined a cluster; run 'troupe token create' on a "
+                                    "control-plane node and pass the token with --join", s.cluster.data_dir));
+  const auto keys = unwrap(discovery_keys(s));
+  if (!keys)
+    throw command_error("--discover needs the cluster's discovery secret; create one with 'troupe token "
+                        "discovery-secret', and pass it to a control-plane node and to this node with "
+                        "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
+  fmt::print(stderr, "troupe: searching the LAN for the cluster for up to {} s\n", s.discover_s);
+  net::discovery::search_config search;
+  search.also = net::discovery::ipv6_group();
+  search.limit = std::chrono::seconds(s.discover_s);
+  const auto found = unwrap(discover(*keys, search));
+  fmt::print(stderr, "troupe: {}\n", found.where);
+  return found.join;
+}
+
+error_or<cluster_config> join_now(const start_settings& s) try {
+  const auto components = s.components.value_or(s.cluster.components());
+  if (const auto valid = check_etcd_flag(s.cluster); !valid) return failure(valid.error());
+  auto prepared = unwrap(prepare_node(s.cluster, local_host()));
+  // A node whose certificate has expired joins again and keeps its saved options.
+  if (auto known = load_instance(prepared.data_dir)) {
+    unwrap(update_options(*known, s.cluster));
+    prepared.options = known->options;
+  }
+  const join_options options{join_string_of(s), components, s.cluster.link_listener().port,
+                             !s.cluster.api_listener().port_given && !joining::is_role_placement(components)};
+  return run_blocking(join_cluster({local_host()}, std::move(prepared), options));
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
+}
+
 bool needs_new_token(const start_settings& s, const actors::cluster::cluster_config& known) {
   if (must_join_again(known, local_host())) return true;
   // After an error, the node starts as a member, which checks this again and reports the result.
   return actors::cluster::run_blocking(actors::cluster::rejoins_after_revocation({local_host()}, known, s.join))
       .value_or(false);
 }
-
-} // namespace
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
@@ -218,7 +216,7 @@ int run_up(start_settings s, const std::vector<std::string>& arguments) {
   return fork_detached(config->data_dir, run_cluster);
 }
 
-bool stop_process(pid_t pid, const std::string& data_dir) {
+std::optional<net::owned::process> node_process(pid_t pid, const std::string& data_dir) {
   // A node in another PID namespace records a number that means another process here.
   const auto has_lock_open = [&] {
     std::error_code error;
@@ -226,7 +224,11 @@ bool stop_process(pid_t pid, const std::string& data_dir) {
       if (std::filesystem::equivalent(descriptor.path(), data_dir + "/lock", error)) return true;
     return false;
   };
-  const auto node = net::owned::process::verified(pid, [&] { return running_in(data_dir) == pid && has_lock_open(); });
+  return net::owned::process::verified(pid, [&] { return running_in(data_dir) == pid && has_lock_open(); });
+}
+
+bool stop_process(pid_t pid, const std::string& data_dir) {
+  const auto node = node_process(pid, data_dir);
   if (!node) {
     // A process that is exiting has no descriptors any more, but may still hold the lock.
     for (int attempt = 0; attempt < 100 && running_in(data_dir); ++attempt)

@@ -21,7 +21,7 @@ using policies::cluster::node_record;
 
 api::status removed() {
   return api::unauthorized("this node was removed from the cluster; to join it again, run 'troupe node reset' and "
-                           "then 'troupe node --join TOKEN'");
+                           "then 'troupe join TOKEN'");
 }
 
 /// Null unless the secret is right: a stranger learns nothing about tokens.

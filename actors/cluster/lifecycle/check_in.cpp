@@ -29,8 +29,8 @@ using join::renewed;
 using policies::cluster::component;
 
 constexpr auto check_in_timeout = std::chrono::milliseconds(1500), renewal_timeout = std::chrono::milliseconds(10'000);
-constexpr std::string_view join_again = "run 'troupe token create' on a control-plane node, and then 'troupe node "
-                                        "--join TOKEN' on this node";
+constexpr std::string_view join_again = "run 'troupe token create' on a control-plane node, and then "
+                                        "'troupe join TOKEN' on this node";
 
 /// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
 auto credential_saver(const cluster_config& config, const std::string& name, node_disk& disk) {

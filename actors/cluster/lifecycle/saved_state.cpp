@@ -161,7 +161,7 @@ std::string rejoin_command(const std::string& data_dir, node_disk& disk) {
   if (const auto node = load_instance(data_dir, disk);
       node && node->components() != policies::cluster::worker_components)
     roles = " " + policies::joining::placement_flag(node->components());
-  return fmt::format("troupe node --join TOKEN{} --data-dir {}", roles, text::shell_word(data_dir));
+  return fmt::format("troupe join TOKEN{} --data-dir {}", roles, text::shell_word(data_dir));
 }
 
 std::string removed_text(const std::string& data_dir, node_disk& disk) {

@@ -76,8 +76,9 @@ error_or<data_dir_lock> data_dir_lock::take(const std::string& data_dir) {
   if (!lock_exclusively(fd, file)) {
     auto pid = pid_in_lock(fd);
     return failure(
-        fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
-                    "SIGTERM and wait for the process to exit; to also stop the pods, run 'troupe down --data-dir {}'",
+        fmt::format("a cluster is running in {0} (process {1}); to restart the node and keep its pods running, run "
+                    "'troupe restart --data-dir {2}'; to change its flags, send SIGTERM and wait for the process to "
+                    "exit; to also stop the pods, run 'troupe down --data-dir {2}'",
                     data_dir, pid ? std::to_string(*pid) : "unknown", text::shell_word(data_dir)));
   }
   return write_own_pid(fd, file).map([&] { return data_dir_lock(std::move(lock)); });

@@ -55,6 +55,7 @@ bool is_membership_state(const std::string& name) {
                                         "logs",
                                         "kubeconfig",
                                         "kubeconfig.path",
+                                        start_command_file,
                                         drill_directory_name,
                                         initializing_marker};
   const bool has_suffixes = name.starts_with("store-") || name.starts_with("recovery-") ||

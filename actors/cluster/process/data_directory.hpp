@@ -8,6 +8,9 @@
 /// The entries of a data directory: their permissions, and their deletion while the node is stopped.
 namespace troupe::actors::cluster {
 
+/// Has the command of the last start. With this prefix, a purge by an older release deletes it too.
+inline constexpr const char* start_command_file = "cluster.json.command";
+
 /// Whether Troupe uses this name in a data directory. Other entries belong to the user and are never changed.
 [[nodiscard]] bool is_troupe_entry(const std::string& name);
 

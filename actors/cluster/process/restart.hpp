@@ -1,4 +1,5 @@
 #pragma once
+#include <csignal>
 #include <string>
 #include <utility>
 #include <vector>
@@ -6,6 +7,9 @@
 namespace troupe::actors::cluster {
 
 inline constexpr const char* discovery_variable = "TROUPE_DISCOVERY_SECRET";
+
+/// `troupe restart` sends this signal. It would kill a node whose status lacks "restartsOnSignal".
+inline constexpr int restart_signal = SIGUSR2;
 
 /// The failure that a node reports if it is stopped during its start.
 inline constexpr const char* stopped_early = "stopped by a signal before the node was ready";

@@ -135,6 +135,7 @@ json::object agent_status(agent_state& a) {
   out.insert({{"ready", a.ready.load()},
               {"restarting", a.restarting || a.on_trial},
               {"obstacle", replaceable ? std::string() : replaceable.error().message()},
+              {"restartsOnSignal", true},
               {"runID", a.run_id},
               {"failure", a.failure}});
   return out;

@@ -30,7 +30,7 @@ error_or<std::string> registry_settings::path_of(std::string_view setting) const
   const auto file = record_path(setting);
   if (!files::exists(file)) return stored_path(setting);
   auto path = files::read(file).value_or("");
-  if (!path.starts_with('/')) return tl::unexpected(file + " is unreadable or damaged; restart the node to rewrite it");
+  if (!path.starts_with('/')) return tl::unexpected(file + " is unreadable or damaged; 'troupe restart' rewrites it");
   return path;
 }
 

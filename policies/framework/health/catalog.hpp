@@ -257,7 +257,7 @@ inline constexpr problem_kind node_keys_outdated{
 /// The CA was revoked while a node was offline.
 inline constexpr problem_kind node_must_rejoin{
     node_keys_outdated.reason,
-    "Run 'troupe token create' on a control-plane node, and then restart the worker with 'troupe node --join TOKEN'."};
+    "Run 'troupe token create' on a control-plane node, and then 'troupe join TOKEN' on the worker."};
 /// The node cannot get or load the cluster's current keys.
 inline constexpr problem_kind keys_not_updated{"KeysNotUpdated", check_server_and_disk, seconds(60)};
 /// The node cannot get the keys of a rotation that it missed.
@@ -347,7 +347,7 @@ inline constexpr problem_kind manifest_object_not_deleted{
     true};
 /// The API has rejected an object that Troupe creates at startup.
 inline constexpr problem_kind default_object_rejected{"DefaultObjectRejected",
-                                                      "Remove the cause, and then restart this node."};
+                                                      "Remove the cause, and then run 'troupe restart' on the node."};
 /// The node cannot write an object that every cluster has.
 inline constexpr problem_kind default_object_not_written{
     "DefaultObjectNotWritten",
@@ -360,9 +360,9 @@ inline constexpr problem_kind watches_unavailable{
     "WatchesUnavailable", "Run 'troupe store members', and start or reconnect the members that are down."};
 /// A stored object cannot be decrypted or decoded. See docs/guide/troubleshooting.md#unreadable-objects.
 inline constexpr problem_kind object_unreadable{
-    "ObjectUnreadable",
-    "If an encryption key is missing, restore the current pki directory and restart the node. Otherwise, restore a "
-    "backup, or delete the object as described in docs/guide/troubleshooting.md."};
+    "ObjectUnreadable", "If an encryption key is missing, restore the current pki directory and run 'troupe restart' "
+                        "on the node. Otherwise, restore a "
+                        "backup, or delete the object as described in docs/guide/troubleshooting.md."};
 /// The node lacks a key for encryption at rest.
 inline constexpr problem_kind encryption_secret_missing{
     "EncryptionSecretMissing", "Restore the current pki directory of this node, and restart it."};
@@ -509,12 +509,14 @@ inline constexpr problem_kind node_update_failing{"NodeUpdateFailing", "Check th
 inline constexpr problem_kind node_metrics_missing{"NodeMetricsMissing", "Check the node's kubelet."};
 /// The node cannot open the kubelet's HTTPS port.
 inline constexpr problem_kind kubelet_port_closed{
-    "KubeletPortClosed", "Search this node's log for kubelet_port_closed, remove the cause, and restart the node."};
+    "KubeletPortClosed",
+    "Search this node's log for kubelet_port_closed, remove the cause, and run 'troupe restart' on the node."};
 /// A pod mounts `/var/lib/kubelet`, which this node does not use. See docs/reference/nodes.md#the-kubelet-directory.
 inline constexpr problem_kind kubelet_directory_unavailable{
-    "KubeletDirectoryUnavailable", "Remove the cause, and restart the node.", {}, true};
+    "KubeletDirectoryUnavailable", "Remove the cause, and run 'troupe restart' on the node.", {}, true};
 /// The node cannot create the socket of the Pods API. See docs/reference/nodes.md#pods-api.
-inline constexpr problem_kind pods_api_unavailable{"PodsAPIUnavailable", "Correct the cause and restart the node."};
+inline constexpr problem_kind pods_api_unavailable{"PodsAPIUnavailable",
+                                                   "Correct the cause and run 'troupe restart' on the node."};
 /// The node cannot enforce the memory limits of its pods.
 inline constexpr problem_kind memory_cgroup_missing{
     "MemoryCgroupMissing", "Add cgroup_enable=memory to the kernel command line and reboot. On Raspberry Pi OS, edit "
@@ -569,8 +571,8 @@ inline constexpr problem_kind offline_state_ignored{
 inline constexpr problem_kind containers_not_listed{
     "ContainersNotListed", "Check the container runtime and the log of the node.", seconds(30)};
 /// The runtime cannot watch for container exits with inotify.
-inline constexpr problem_kind container_exits_not_watched{"ContainerExitsNotWatched",
-                                                          "Raise fs.inotify.max_user_instances and restart the node."};
+inline constexpr problem_kind container_exits_not_watched{
+    "ContainerExitsNotWatched", "Raise fs.inotify.max_user_instances and run 'troupe restart' on the node."};
 /// A background operation on a container or sandbox failed.
 inline constexpr problem_kind runtime_operation_failed{
     "RuntimeOperationFailed", "Check the container runtime, the network plugins and the node's disk."};
@@ -590,11 +592,11 @@ inline constexpr problem_kind image_access_not_saved{
 inline constexpr problem_kind registry_credentials_invalid{
     "RegistryCredentialsInvalid", "Correct the file. The next pull reads it again.", {}, true};
 /// The node could not record the path of a registry flag, so mirrors and `troupe image pull` may not use it.
-inline constexpr problem_kind registry_settings_not_saved{"RegistrySettingsNotSaved",
-                                                          "Check the node's disk, and restart the node."};
+inline constexpr problem_kind registry_settings_not_saved{
+    "RegistrySettingsNotSaved", "Check the node's disk, and run 'troupe restart' on the node."};
 /// The configuration of the credential providers cannot be loaded.
 inline constexpr problem_kind credential_providers_invalid{"CredentialProvidersInvalid",
-                                                           "Correct the file and restart the node."};
+                                                           "Correct the file and run 'troupe restart' on the node."};
 /// A credential provider's binary is missing.
 inline constexpr problem_kind credential_provider_missing{
     "CredentialProviderMissing", "Install the provider's binary. The next pull of a matching image checks it again."};
@@ -628,7 +630,7 @@ inline constexpr problem_kind csi_node_outdated{
     "CSINodeOutdated", "Remove the driver from the node's CSINode, or start the driver again."};
 /// The node cannot create the socket for device plugins.
 inline constexpr problem_kind device_plugins_unavailable{"DevicePluginsUnavailable",
-                                                         "Correct the cause and restart the node."};
+                                                         "Correct the cause and run 'troupe restart' on the node."};
 /// A device plugin cannot register, or does not list its devices.
 inline constexpr problem_kind device_plugin_not_ready{"DevicePluginNotReady", "Check the plugin's log.", seconds(20)};
 /// The node's record of allocated devices is damaged. See docs/reference/nodes.md#damaged-records.
@@ -641,7 +643,7 @@ inline constexpr problem_kind device_health_unavailable{"DeviceHealthUnavailable
                                                         seconds(60)};
 /// The node cannot create the socket of the PodResources API.
 inline constexpr problem_kind pod_resources_unavailable{"PodResourcesUnavailable",
-                                                        "Correct the cause and restart the node."};
+                                                        "Correct the cause and run 'troupe restart' on the node."};
 /// The record of a prepared ResourceClaim is unreadable.
 inline constexpr problem_kind claim_record_unreadable{
     "ClaimRecordUnreadable", "Release the devices with their DRA driver, and remove the file."};
@@ -677,7 +679,7 @@ inline constexpr problem_kind wireguard_failed{
     "WireGuardFailed", "Check that wg is installed, and that its UDP port is free.", seconds(30)};
 /// The node cannot remove the kernel objects of a stopped component.
 inline constexpr problem_kind cleanup_failed{
-    "CleanupFailed", "Kernel objects of a stopped component may remain. Restart this node to retry."};
+    "CleanupFailed", "Kernel objects of a stopped component may remain. To retry, run 'troupe restart' on the node."};
 /// The node cannot start or configure HAProxy.
 inline constexpr problem_kind ingress_proxy_failed{
     "IngressProxyFailed", "Check that HAProxy is installed, and that its ports are free.", seconds(30)};
@@ -726,7 +728,8 @@ inline constexpr problem_kind cni_configuration_not_published{
 inline constexpr problem_kind actor_keeps_failing{"ActorKeepsFailing",
                                                   "Resolve the error. Troupe keeps restarting it."};
 /// Troupe no longer restarts the failing part.
-inline constexpr problem_kind actor_abandoned{actor_keeps_failing.reason, "Resolve the error, and restart the node."};
+inline constexpr problem_kind actor_abandoned{actor_keeps_failing.reason,
+                                              "Resolve the error, and run 'troupe restart' on the node."};
 /// An actor has thrown an exception.
 inline constexpr problem_kind actor_crashed{"ActorCrashed", report_crash};
 /// An actor has detected a bug.

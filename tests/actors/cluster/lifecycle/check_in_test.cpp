@@ -58,7 +58,7 @@ TEST(check_in, a_removed_node_does_not_run) {
   const auto said = run_blocking(check_in({local_host()}, it.config));
   ASSERT_FALSE(said.has_value());
   EXPECT_NE(said.error().message().find("removed"), std::string::npos);
-  EXPECT_NE(said.error().message().find("troupe node --join"), std::string::npos);
+  EXPECT_NE(said.error().message().find("troupe join"), std::string::npos);
 }
 
 TEST(check_in, what_the_cluster_has_said_holds_until_it_says_otherwise) {

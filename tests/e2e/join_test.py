@@ -1,0 +1,67 @@
+"""`troupe join` and `troupe restart` without systemd. tests/vm/checks.py has the cases with it."""
+
+import contextlib
+import os
+import pathlib
+
+from cluster import Cluster
+from harness import expect, expect_equal, expect_in, expect_not_in, run_command
+
+RUNS = "clusters"
+
+
+def troupe(k, data, *words, status=0, **options):
+    done = run_command([k.cluster.troupe, *words, "--data-dir", str(data)], **options)
+    expect(done.returncode == status, f"{words[0]} exited with {done.returncode}: {done.stdout}{done.stderr}")
+    return done.stderr if status else done.stdout
+
+
+@contextlib.contextmanager
+def foreground_cluster(k, folder, *flags):
+    cluster = Cluster(k.cluster.troupe, folder, "first", "hollow", "--link-port", "0", *flags)
+    try:
+        cluster.start()
+        yield cluster
+    finally:
+        cluster.stop()
+
+
+def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
+    with k.folder() as folder:
+        expect_in("there is no node in", troupe(k, folder, "restart", status=1))
+        config, policy = pathlib.Path(folder, "config.yaml"), pathlib.Path(folder, "policy.yaml")
+        config.write_text("")
+        policy.write_text("rules: [")
+        with foreground_cluster(k, folder, "--config", str(config)) as cluster:
+            for broken in ("max-pods: many", "cluster-domain: other.example", f"audit-policy-file: {policy}"):
+                config.write_text(broken)
+                expect_in("was not restarted", troupe(k, cluster.dir, "restart", status=1))
+            config.write_text("tls-san: [restarted.example]")
+            expect_in("is ready", troupe(k, cluster.dir, "restart"))
+            expect_equal(cluster.process.poll(), None)
+            expect_equal(pathlib.Path(cluster.log).read_text().count("restart_requested"), 1)
+            expect_in("restarted.example", pathlib.Path(cluster.dir, "cluster.json").read_text())
+
+
+def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):
+    with k.folder() as folder, foreground_cluster(k, folder) as cluster:
+        data = pathlib.Path(folder, "worker")
+        token = troupe(k, cluster.dir, "token", "create").strip()
+        join = ["join", "--no-service", "--runtime", "hollow", "--link-port", "0", "--node-name", "worker"]
+
+        def of_process(name):
+            return pathlib.Path("/proc", (data / "lock").read_text().strip(), name).read_text()
+
+        try:
+            expect_in("troupe token create", troupe(k, data, *join, status=1))
+            expect_in("Node worker ready", troupe(k, data, *join, "--node-label", "a=b", token))
+            expect_not_in(token, of_process("cmdline") + of_process("environ") + (data / "cluster.json.command").read_text())
+            expect_in("already running", troupe(k, data, *join, "-", stdin=token))
+            with foreground_cluster(k, folder) as other:
+                expect_in("belongs to another cluster", troupe(k, other.dir, *join, token, status=1))
+            expect_in("Node worker is ready", troupe(k, data, "restart"))
+            troupe(k, data, "down")
+            troupe(k, data, "restart", env={**os.environ, "TROUPE_MAX_PODS": "many"})
+            expect_in("--runtime=hollow", of_process("cmdline"))
+        finally:
+            run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])

@@ -1,0 +1,209 @@
+#include "tools/troupe/restart_command.hpp"
+#include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/restart.hpp"
+#include "actors/framework/settings/stored.hpp"
+#include "policies/framework/command_error.hpp"
+#include "policies/framework/queueing/backoff.hpp"
+#include "policies/text/encoding.hpp"
+#include "tools/inspect/problems.hpp"
+#include "tools/local_cluster/current.hpp"
+#include "tools/troupe/background.hpp"
+#include "tools/troupe/flag_group.hpp"
+#include "tools/troupe/run.hpp"
+#include "tools/troupe/service_unit.hpp"
+#include "tools/troupe/subcommands.hpp"
+#include <filesystem>
+#include <fmt/format.h>
+#include <memory>
+#include <sys/stat.h>
+#include <thread>
+#include <unistd.h>
+
+namespace troupe::tools {
+
+using actors::cluster::load_instance, actors::cluster::running_in;
+
+namespace {
+
+struct restart_flags {
+  std::string data_dir, config_file;
+  bool force = false;
+};
+
+std::string resolved_directory(const std::string& path) {
+  std::error_code failed;
+  const auto resolved = std::filesystem::canonical(path, failed);
+  return (failed ? std::filesystem::absolute(path, failed) : resolved).string();
+}
+
+/// Whether the process has the same binary or namespace as this one.
+bool shares_proc_entry(pid_t pid, const std::string& entry) {
+  struct stat theirs{}, ours{};
+  return ::stat(fmt::format("/proc/{}/{}", pid, entry).c_str(), &theirs) == 0 &&
+         ::stat(("/proc/self/" + entry).c_str(), &ours) == 0 && theirs.st_dev == ours.st_dev &&
+         theirs.st_ino == ours.st_ino;
+}
+
+/// Waits until a run other than `previous_run` is ready. Returns the exit status.
+int await_next_run(const net::owned::process& node, const std::string& data_dir, std::string_view previous_run,
+                   const std::string& log) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  policies::queueing::backoff delays(std::chrono::milliseconds(20), std::chrono::milliseconds(500));
+  while (std::chrono::steady_clock::now() < deadline) {
+    const auto status = inspect::local_process_status(data_dir);
+    if (status && api::bool_at(*status, {"ready"}) && api::string_at(*status, {"runID"}) != previous_run) {
+      fmt::print("Node {} is ready.\n", unwrap(load_instance(data_dir)).node_name);
+      return 0;
+    }
+    // With "detach: true" in its configuration file, the node continues in another process.
+    if (node.wait(std::chrono::milliseconds(0)) && !running_in(data_dir))
+      return complain("the node exited during startup; see " + log);
+    std::this_thread::sleep_for(delays.next());
+  }
+  complain("the node is running but not ready, and keeps trying; see 'troupe status' and " + log);
+  return status_waiting;
+}
+
+std::string directory_to_restart(const restart_flags& flags) {
+  if (!flags.data_dir.empty()) return flags.data_dir;
+  if (!flags.config_file.empty()) return unwrap(data_dir_in_file(flags.config_file));
+  const auto unit = find_service_unit(default_unit_name);
+  if (!unit) return default_data_dir();
+  const auto settings = adopt_settings(unit->command);
+  if (!settings)
+    throw command_error(fmt::format("the node was not restarted, because the settings of {} are invalid (see {}): {}",
+                                    unit->name, service_settings_file, settings.error()));
+  return settings->cluster.data_dir;
+}
+
+void require_own_node(const std::string& data_dir) {
+  struct stat file{};
+  const bool has_lock = ::stat((data_dir + "/lock").c_str(), &file) == 0;
+  if (has_lock ? file.st_uid != ::geteuid() : errno == EACCES)
+    throw command_error(fmt::format("the node in {} belongs to another user: run this command {}", data_dir,
+                                    file.st_uid == 0 ? "with sudo" : "as that user"));
+  // A start would create a new cluster in a directory that is empty or was reset.
+  if (::access((data_dir + "/cluster.json").c_str(), F_OK) == 0 || actors::cluster::has_node_files(data_dir)) return;
+  std::string advice = "start one with 'troupe up' or 'troupe join', or select one with --data-dir";
+  if (::geteuid() != 0) advice += "; for root's node, use sudo";
+  if (const auto local = local_cluster::current_cluster())
+    advice = fmt::format("to restart the local cluster, run 'troupe cluster stop {0}' and 'troupe cluster start {0}'",
+                         local->name);
+  throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
+}
+
+error_or<> check_next_start(const node_command& command, const std::string& data_dir, bool force) {
+  auto next = adopt_settings(command);
+  if (!next) return failure(next.error());
+  if (!is_same_directory(next->cluster.data_dir, data_dir))
+    return failure("its settings select another data directory, " + next->cluster.data_dir);
+  // A stopped node makes the other checks itself, and has nothing to lose.
+  if (force || !running_in(data_dir)) return {};
+  if (auto valid = settle_components(*next, false); !valid) return valid;
+  if (const auto known = load_instance(data_dir)) {
+    // This saves nothing while the node holds its lock.
+    const auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
+    if (!applied) return failure(applied.error());
+  }
+  return check_input_files(*next);
+}
+
+int restart_running_node(const net::owned::process& node, const node_command& command, const std::string& data_dir) {
+  std::error_code ignored;
+  const auto log = data_dir + "/troupe.log";
+  const bool is_detached =
+      std::filesystem::read_symlink(fmt::format("/proc/{}/fd/1", node.pid()), ignored).string().starts_with(log);
+  const auto status = inspect::local_process_status(data_dir).value_or(api::json::object());
+  if (api::bool_at(status, {"restarting"})) return complain("the node is being upgraded; try again afterwards");
+  if (api::bool_at(status, {"restartsOnSignal"}) && node.signal(actors::cluster::restart_signal)) {
+    const int result =
+        await_next_run(node, data_dir, api::string_at(status, {"runID"}), is_detached ? log : "its output");
+    if (result == 0 && !shares_proc_entry(running_in(data_dir).value_or(node.pid()), "exe"))
+      complain("warning: the node runs another binary than this command; to change that, use 'troupe upgrade'");
+    return result;
+  }
+  // A replacement would escape from the terminal, container or supervisor that runs this node.
+  if (!is_detached)
+    return complain(
+        fmt::format("process {} does not respond, or runs a release that cannot restart on request. It is in "
+                    "the foreground, so stop it with Ctrl+C or SIGTERM, and start it again",
+                    node.pid()));
+  if (!stop_process(node.pid(), data_dir)) return complain(fmt::format("process {} did not exit", node.pid()));
+  return detach(data_dir, command.arguments);
+}
+
+int run_restart(const restart_flags& flags) {
+  const auto data_dir = resolved_directory(directory_to_restart(flags));
+  require_own_node(data_dir);
+  const auto pid = running_in(data_dir);
+  const auto node = node_process(pid.value_or(0), data_dir);
+  if (pid && (!node || !shares_proc_entry(*pid, "ns/net")))
+    return complain("the node runs in a container or a local cluster; run this command there, or restart that instead");
+  auto command = saved_command(data_dir);
+  if (pid) command = unwrap(command_of_process(std::to_string(*pid)));
+  const auto unit = find_service_unit(command ? command->flag("--unit") : default_unit_name);
+  if (unit) command = unit->command;
+  if (!command) {
+    const auto known = load_instance(data_dir);
+    return complain(fmt::format("the node is stopped, and its last flags are unknown; start it with those flags and "
+                                "'troupe {} --detach --data-dir {}'",
+                                known && !known->founder ? "node" : "up", text::shell_word(data_dir)));
+  }
+  if (const auto valid = check_next_start(*command, data_dir, flags.force); !valid)
+    return complain(fmt::format("{} was not restarted: {}", unit ? unit->name : "the node", valid.error()));
+  fmt::print(stderr, "{} the node in {}\n", pid ? "Restarting" : "Starting", data_dir);
+  if (unit) return restart_service(unit->name, data_dir);
+  return node ? restart_running_node(*node, *command, data_dir) : detach(data_dir, command->arguments);
+}
+
+} // namespace
+
+bool is_same_directory(const std::string& one, const std::string& other) {
+  return resolved_directory(one) == resolved_directory(other);
+}
+
+error_or<> check_input_files(start_settings settings) {
+  const auto table = settings_table(settings);
+  for (const auto& row : table.rows()) {
+    if (row.format == nullptr || row.format->is_directory || row.value().empty()) continue;
+    if ((row.needed_by & settings.cluster.components()).empty()) continue;
+    const auto flag = fmt::format("--{} {}", row.name, row.value());
+    const auto content = actors::settings::stored_value(row, row.value());
+    if (!content) return failure(flag, content.error());
+    if (row.format->validate == nullptr) continue;
+    if (const auto valid = row.format->validate(*content); !valid) return failure(flag, valid.error());
+  }
+  return {};
+}
+
+int restart_service(const std::string& unit, const std::string& data_dir) {
+  control_unit("restart", unit);
+  const auto log = fmt::format("'journalctl -eu {}'", unit);
+  const auto node = node_process(running_in(data_dir).value_or(0), data_dir);
+  return node ? await_next_run(*node, data_dir, "", log) : complain("the node is not running; see " + log);
+}
+
+command_runner declare_restart(CLI::App& app) {
+  const auto flags = std::make_shared<restart_flags>();
+  auto* command = app.add_subcommand("restart", "Restart the node on this machine, and keep its pods running");
+  const flag_group group(*command, "Options");
+  group.add("--data-dir", "DIR", flags->data_dir, "Data directory of the node")
+      ->check([](const std::string& path) { return path.empty() ? "the path is empty" : ""; })
+      ->default_str(default_data_dir());
+  group.add("--config", "FILE", flags->config_file, "YAML file that the node was started with; only data-dir is read");
+  command->add_flag("--force", flags->force, "Check only the syntax of the settings, not their files and addresses");
+  command->footer(
+      "The node keeps its flags, and reads its --config file again. If systemd runs it, it also reads\n"
+      "/etc/default/troupe. If the settings are invalid, the node keeps running. A stopped node is started.\n"
+      "The exit status is 3 if the node is running but not yet ready.\n\n"
+      "Examples:\n  troupe restart\n  troupe restart --data-dir /var/lib/troupe-test");
+  return [=]() -> std::optional<int> {
+    if (!*command) return std::nullopt;
+    return run_restart(*flags);
+  };
+}
+
+} // namespace troupe::tools
