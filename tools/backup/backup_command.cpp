@@ -2,6 +2,7 @@
 #include "policies/text/strings.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/volume/command.hpp"
 #include <CLI/CLI.hpp>
 #include <ctime>
@@ -149,7 +150,7 @@ int run_backup_restore(const backup_command_flags& flags) {
 
 CLI::App* add_claim_verb(CLI::App& parent, backup_command_flags& flags, const char* verb, const char* summary) {
   auto* command = parent.add_subcommand(verb, summary);
-  command->add_option("pvc", flags.name, "Name of a PersistentVolumeClaim (default: the cluster and its volumes)");
+  declare_pvc(*command, flags.name, "Name of a PersistentVolumeClaim (default: the cluster and its volumes)");
   command->add_option("-n,--namespace", flags.ns,
                       "Namespace of the volumes (default: all, or the context's for a PVC)");
   return command;
@@ -187,7 +188,7 @@ void declare_restore_verb(CLI::App& parent, const std::shared_ptr<backup_command
   command->get_option("--data-dir")
       ->description("Data directory of a control-plane node. With --from, the directory to restore into");
   from->type_name("PATH")->excludes("pvc", "--namespace", "--backup", "--to", "--node", "--overwrite", "--all",
-                                    "--kubeconfig", "--context");
+                                    "--kubeconfig", "--context", "--cluster");
   command->footer(
       "To restore the cluster, use --from on the host that will run it, while its node is stopped. From a\n"
       "directory, the command uses the newest backup that passes verification. Then start the cluster, and\n"

@@ -35,7 +35,7 @@ constexpr flag flag_table[] = {
     {"certificate-authority", 0, textual, "CA certificate file that verifies the server"},
     {"client-certificate", 0, textual, "Client certificate file"},
     {"client-key", 0, textual, "Private key file of the client certificate"},
-    {"cluster", 0, textual, "Kubeconfig cluster to use"},
+    {"cluster", 0, textual, "Kubeconfig cluster or local cluster to use"},
     {"context", 0, textual, "Kubeconfig context to use"},
     {"help", 'h', truth, "Show this help"},
     {"insecure-skip-tls-verify", 0, truth, "Do not verify the server's certificate"},

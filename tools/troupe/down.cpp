@@ -182,7 +182,7 @@ int run_status(const std::string& data_dir, const std::string& format, bool need
 
 struct down_flags {
   down_settings settings;
-  std::string config_file;
+  std::string config_file, cluster;
   bool purge = false, needs_ready = false;
 };
 
@@ -222,6 +222,9 @@ Examples:
   auto* status = program.add_subcommand("status", "Show whether the node on this machine is running, and its problems");
   declare_node_selection(*status, *flags);
   status->add_flag("--ready", flags->needs_ready, "Also fail if the node is still starting or does not respond");
+  status->add_option("--cluster", flags->cluster, "Local cluster, as shown by 'troupe cluster list'")
+      ->type_name("NAME")
+      ->excludes("--data-dir", "--config", "--ready");
   status->footer("If the current context is a local cluster, the command shows that cluster instead.\n"
 "The exit status is 0 if the node is running and 1 if it is not.\n\nExamples:\n  troupe status\n"
                  "  troupe status --data-dir /var/lib/troupe-test -o json");
@@ -236,11 +239,13 @@ If the cluster still lists the node, first run 'troupe node remove NAME' on a co
 
 Examples:
   troupe node reset
-  troupe node --detach --join-file /run/secrets/join)");
+  troupe join --join-file /run/secrets/join)");
 
   return [=]() -> std::optional<int> {
     if (!*down && !*status && !*reset) return std::nullopt;
     auto settings = flags->settings;
+    if (!flags->cluster.empty())
+      return local_cluster::print_status(local_cluster::load_spec(flags->cluster), settings.format);
     if (*status && settings.data_dir.empty() && flags->config_file.empty() && !flags->needs_ready)
       if (const auto local = local_cluster::current_cluster())
         return local_cluster::print_status(*local, settings.format);

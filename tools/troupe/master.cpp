@@ -2,6 +2,7 @@
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/framework/command_error.hpp"
+#include "tools/local_cluster/spec.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
 #include <cstdlib>
@@ -12,10 +13,27 @@ namespace troupe::tools {
 
 namespace json = api::json;
 
+void declare_cluster_flag(CLI::App& command, std::string& kubeconfig) {
+  const auto select = [&command, &kubeconfig](const std::string& name) {
+    // Commands declare these flags later, or not at all.
+    for (const char* flag : {"--kubeconfig", "--data-dir", "--server", "--endpoint"})
+      if (const auto* other = command.get_option_no_throw(flag); other != nullptr && other->count() > 0)
+        throw CLI::ExcludesError("--cluster", flag);
+    try {
+      if (!name.empty()) kubeconfig = local_cluster::load_spec(name).admin_kubeconfig();
+    } catch (const command_error& unknown) {
+      throw CLI::ValidationError("--cluster", unknown.what());
+    }
+  };
+  command.add_option_function<std::string>("--cluster", select, "Local cluster, as shown by 'troupe cluster list'")
+      ->type_name("NAME");
+}
+
 void declare_kubeconfig(CLI::App& command, std::string& kubeconfig, std::string& context) {
   command.add_option("--kubeconfig", kubeconfig,
                      "Path of the kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
   command.add_option("--context", context, "Kubeconfig context (default: the current context)");
+  declare_cluster_flag(command, kubeconfig);
 }
 
 void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to) {

@@ -22,9 +22,11 @@ struct cluster_choice {
   [[nodiscard]] bool json() const noexcept { return is_document(format); }
   [[nodiscard]] std::string text_of(const api::json::value& document) const { return document_text(document, format); }
 };
-/// Adds --kubeconfig and --context.
+/// Adds --cluster, which sets `kubeconfig` to that of a local cluster.
+void declare_cluster_flag(CLI::App& command, std::string& kubeconfig);
+/// Adds --kubeconfig, --context and --cluster.
 void declare_kubeconfig(CLI::App& command, std::string& kubeconfig, std::string& context);
-/// Adds --kubeconfig, --context, --data-dir and --output.
+/// Adds --kubeconfig, --context, --cluster, --data-dir and --output.
 void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to);
 
 /// Returns the kubeconfig of --kubeconfig, of --data-dir or of the local node. The result is empty if kubectl's rules

@@ -3,6 +3,7 @@
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/run.hpp"
@@ -152,12 +153,14 @@ command_runner declare_node_members(CLI::App& node) {
       "STATUS shows whether a node responds now. For an unresponsive worker, it shows the last heartbeat.\n\n"
       "Examples:\n  troupe node list\n  troupe node list -o json");
   auto* removing = node.add_subcommand("remove", "Remove nodes from the cluster permanently");
-  removing->add_option("name", s->names, "Names of the nodes, as shown by 'troupe node list'")->required();
+  removing->add_option("name", s->names, "Names of the nodes, as shown by 'troupe node list'")
+      ->required()
+      ->transform([](const std::string& name) { return bare_node_name(name); });
   declare_choice(*removing, s);
   removing->footer(
       "The node loses its vote in the store, its certificate and its API objects, and its pods are recreated on other\n"
       "nodes. 'kubectl delete node' has the same effect. To join the machine again, run 'troupe node reset' on it and\n"
-      "then 'troupe node --join TOKEN'.\n\n"
+      "then 'troupe join TOKEN'.\n\n"
       "Local volumes stay on the node. Move them first with 'troupe volume move --from NAME --to NODE'.\n\n"
       "Examples:\n  troupe node remove host3");
   auto* readdressing = node.add_subcommand("readdress", "Tell this node the new addresses of the control-plane nodes");

@@ -12,7 +12,6 @@
 #include "tools/chaos/app/cluster.hpp"
 #include "tools/chaos/report/app_report.hpp"
 #include "tools/chaos/scenario_run.hpp"
-#include "tools/local_cluster/spec.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/master.hpp"
 #include <CLI/CLI.hpp>
@@ -185,8 +184,6 @@ model::object_list read_application(init_settings& settings) {
     if (settings.ns.empty()) settings.ns = namespaces.size() == 1 ? *namespaces.begin() : "default";
     return out;
   }
-  if (!settings.cluster.empty())
-    settings.where.kubeconfig = local_cluster::load_spec(settings.cluster).admin_kubeconfig();
   const auto client = connect_cluster(settings.where);
   if (settings.ns.empty()) settings.ns = client->to().ns;
   for (const std::string_view kind : {"Deployment", "StatefulSet", "DaemonSet", "Service"}) {
@@ -261,8 +258,7 @@ std::pair<CLI::App*, std::function<int()>> declare_init(CLI::App& chaos) {
   command->add_option("--image", settings->images, "Image archive or name for the scenario to load")
       ->allow_extra_args(false);
   declare_kubeconfig(*command, settings->where.kubeconfig, settings->where.context);
-  command->add_option("--cluster", settings->cluster, "Read the namespace from this local cluster")
-      ->excludes("--kubeconfig");
+  command->get_option("--cluster")->each([settings](const std::string& name) { settings->cluster = name; });
   declare_output(*command, settings->where.format);
   command->footer("The scenario deletes and kills one pod of each Deployment, StatefulSet and DaemonSet. Its checks\n"
                   "send the requests of the HTTP probes through the Services.\n\n"

@@ -1,5 +1,7 @@
 #include "tools/kubectl/client/session.hpp"
 #include "actors/cluster/process/version.hpp"
+#include "policies/framework/command_error.hpp"
+#include "tools/local_cluster/spec.hpp"
 #include <algorithm>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -30,13 +32,30 @@ words version_paths(view root) {
   return out;
 }
 
+/// Lets --cluster name a local cluster, as in other commands. A cluster of that name in the kubeconfig has priority.
+arguments with_local_cluster(arguments flags, const std::string& last_resort) {
+  const auto name = flags.text("cluster");
+  if (name.empty() || flags.given("kubeconfig") || flags.given("context")) return flags;
+  const auto config = merge_configs(read_configs(flags, last_resort), true);
+  if (view(config)["clusters"].item_with("name", name)) return flags;
+  try {
+    if (!contains(local_cluster::cluster_names(), name)) return flags;
+    flags.set("kubeconfig", local_cluster::load_spec(name).admin_kubeconfig());
+  } catch (const command_error& unreadable) {
+    fail("--cluster {}: {}", name, unreadable.what());
+  }
+  flags.set("cluster", "");
+  return flags;
+}
+
 } // namespace
 
 const chosen_context& session::context() {
   if (context_) return *context_;
   if (const auto named = flags.text("kubeconfig"); !named.empty() && !path_exists(named))
     fail("stat {}: no such file or directory", named);
-  auto chosen = choose_context(merge_configs(read_configs(flags, last_resort), true), flags);
+  const auto selection = with_local_cluster(flags, last_resort);
+  auto chosen = choose_context(merge_configs(read_configs(selection, last_resort), true), selection);
   complete_from_pod(chosen);
   chosen.preferences = preferences;
   chosen.stdin_in_use = contains(flags.all("filename"), "-") || contains(flags.all("env"), "-");
