@@ -9,7 +9,7 @@ namespace troupe::actors::cloud {
 using refresh_atom = caf::atom_constant<caf::atom("refresh")>;
 
 /// Knows about load balancers, instances and routes. Its messages hold nothing but text, so that they can be carried to
-/// another process as they are; docs/reference/cloud-providers.md has the operations.
+/// another process as they are; docs/reference/nodes.md#cloud-providers has the operations.
 using provider_actor = caf::typed_actor<
     /// The name of an operation and its request as JSON; the answer as JSON, also when it has failed.
     caf::replies_to<call_atom, std::string, std::string>::with<std::string>,

@@ -7,7 +7,8 @@
 #include <string>
 #include <string_view>
 
-/// What the cloud controller and a provider say to each other; docs/reference/cloud-providers.md has the documents.
+/// What the cloud controller and a provider say to each other; docs/reference/nodes.md#cloud-providers has the
+/// documents.
 namespace troupe::policies::cloud {
 
 namespace json = boost::json;

@@ -17,8 +17,8 @@ struct clock_sample {
   [[nodiscard]] api::time_point boot_time() const { return wall - uptime; }
 };
 
-/// Decides whether a node follows the wall clock (docs/guide/clocks.md). While the wall clock is implausible, the
-/// node's time continues from the last plausible reading.
+/// Decides whether a node follows the wall clock (docs/guide/recovery.md#wrong-clocks). While the wall clock is
+/// implausible, the node's time continues from the last plausible reading.
 class clock_guard {
 public:
   /// `last_run` is the last plausible time before this start, if the node has saved one.

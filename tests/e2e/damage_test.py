@@ -27,7 +27,7 @@ SELECTED = os.environ.get("TROUPE_DAMAGE", "." if os.environ.get("TROUPE_NIGHTLY
 REPAIR_SECONDS = 60
 SHARED_KEYS = "pki/ca.crt", "pki/ca.key", "pki/sa.key"
 SECRETS = "/api/v1/namespaces/default/secrets"
-# docs/guide/self-repair.md lists these limits of a sole node.
+# docs/guide/recovery.md lists these limits of a sole node.
 UNDETECTABLE = {"older store", "older store-1"}
 
 

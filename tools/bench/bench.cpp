@@ -14,8 +14,8 @@ namespace {
 using subcommands = std::vector<std::pair<CLI::App*, std::function<int()>>>;
 
 template <class Options>
-void add_benchmark(subcommands& all, CLI::App& bench, CLI::App* (*declare_flags)(CLI::App&, Options&),
-                   int (*run)(const Options&)) {
+Options& add_benchmark(subcommands& all, CLI::App& bench, CLI::App* (*declare_flags)(CLI::App&, Options&),
+                       int (*run)(const Options&)) {
   auto options = std::make_shared<Options>();
   all.emplace_back(declare_flags(bench, *options), [options, run] {
     try {
@@ -24,6 +24,7 @@ void add_benchmark(subcommands& all, CLI::App& bench, CLI::App* (*declare_flags)
       return complain(reason.what());
     }
   });
+  return *options;
 }
 
 template <class Number>
@@ -65,15 +66,14 @@ CLI::App* declare_api(CLI::App& bench, api_options& s) {
   add_number(app, "--threads", s.threads, 1, 64, "Number of client threads");
   app->add_flag("--http1", s.http1,
                 "Use HTTP/1.1, with one connection per client and watch (default: HTTP/2, like kubectl)");
-  app->add_option("--connections", s.connections,
-                  "Number of HTTP/2 connections (default: as few as the clients need)");
+  app->add_option("--connections", s.connections, "Number of HTTP/2 connections (default: as few as the clients need)");
   add_unit_flag(*app, "--object-bytes", s.object_bytes, units::sizes(1, 0, 900'000).or_number(),
                 "Size of the data in each ConfigMap");
   add_number(app, "--objects", s.objects, 1, 1'000'000, "Number of ConfigMaps to get and list");
   app->add_option("--list-limit", s.list_limit, "Page size of list requests")->capture_default_str();
   add_number(app, "--watchers", s.watchers, 1, 50'000, "Number of concurrent watches");
   add_number(app, "--writes", s.writes, 1, 1'000'000, "Number of sequential writes that the watchers receive");
-  app->add_option("--namespace", s.name_space,
+  app->add_option("-n,--namespace", s.name_space,
                   "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
   app->add_option("--pid", s.pids, "Process IDs of the server, to report its CPU time and memory");
@@ -145,7 +145,7 @@ CLI::App* declare_pods(CLI::App& bench, pods_options& s) {
   add_unit_flag(*app, "--grace", s.grace_s, units::whole_seconds(0, units::minute),
                 "Termination grace period of the pods");
   add_seconds(app, "--timeout", s.timeout_s, "Timeout for each pod");
-  app->add_option("--namespace", s.name_space,
+  app->add_option("-n,--namespace", s.name_space,
                   "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
   app->add_flag("--keep", s.keep, "Do not delete the namespace afterwards");
@@ -210,7 +210,7 @@ loop_options load_options::plan(wire how, std::uint64_t objects) const {
   return {how, spread(clients, threads, how, connections, usual_streams), limit, 0, objects};
 }
 
-std::function<std::optional<int>()> declare(CLI::App& app) {
+std::function<std::optional<int>()> declare(CLI::App& app, cluster_flag_declaration declare_cluster) {
   auto* bench = app.add_subcommand("bench", "Run benchmarks");
   bench->require_subcommand(1);
   bench->footer(
@@ -218,8 +218,10 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
       "published results and their method.\n\nExamples:\n  troupe bench api --mode create --clients 64\n  troupe bench "
       "startup\n  troupe bench idle --data-dir /var/lib/troupe -o json");
   subcommands all;
-  add_benchmark(all, *bench, declare_api, run_api);
-  add_benchmark(all, *bench, declare_pods, run_pods);
+  auto& api_flags = add_benchmark(all, *bench, declare_api, run_api);
+  declare_cluster(*all.back().first, api_flags.server.kubeconfig);
+  auto& pods_flags = add_benchmark(all, *bench, declare_pods, run_pods);
+  declare_cluster(*all.back().first, pods_flags.server.kubeconfig);
   add_benchmark(all, *bench, declare_startup, run_startup);
   add_benchmark(all, *bench, declare_idle, run_idle);
   add_benchmark(all, *bench, declare_etcd, run_etcd);

@@ -19,7 +19,6 @@
 #include "tools/chaos/report/page.hpp"
 #include "tools/chaos/scenario_run.hpp"
 #include "tools/chaos/simulated_run.hpp"
-#include "tools/local_cluster/spec.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
@@ -335,17 +334,12 @@ int run(const run_settings& s) {
 /// A subcommand and what it does.
 using part = std::pair<CLI::App*, std::function<int()>>;
 
-std::function<cluster_choice()> choose_cluster(CLI::App& command, const std::shared_ptr<std::string>& node) {
+std::shared_ptr<cluster_choice> choose_cluster(CLI::App& command, const std::shared_ptr<std::string>& node) {
   auto where = std::make_shared<cluster_choice>();
   where->format = "text";
   declare_choice(command, where);
   command.add_option("--node", *node, "Limit the command to this node");
-  auto name = std::make_shared<std::string>();
-  command.add_option("--cluster", *name, "Use this local cluster")->excludes("--kubeconfig", "--context", "--data-dir");
-  return [=] {
-    if (!name->empty()) where->kubeconfig = local_cluster::load_spec(*name).admin_kubeconfig();
-    return *where;
-  };
+  return where;
 }
 
 part declare_inject(CLI::App& chaos) {
@@ -385,7 +379,7 @@ part declare_heal(CLI::App& chaos) {
             "Examples:\n"
             "  troupe chaos heal\n"
             "  troupe chaos heal --kubeconfig ~/.kube/config --node host2");
-  return {c, [=] { return heal_nodes(where(), *node); }};
+  return {c, [=] { return heal_nodes(*where, *node); }};
 }
 
 part declare_status(CLI::App& chaos) {
@@ -393,14 +387,13 @@ part declare_status(CLI::App& chaos) {
   auto* c =
       chaos.add_subcommand("status", "Show the active faults of a running cluster and of this machine's live runs");
   auto where = choose_cluster(*c, node);
-  c->footer(
-      "A run is shown as dead if it exited and left resources behind. Its cleanup process or\n"
-      "'troupe chaos heal' removes them. If a flag selects a cluster or node, live runs are not shown.\n\n"
-      "Examples:\n"
-      "  troupe chaos status\n"
-      "  troupe chaos status -o json\n"
-      "  troupe chaos status --kubeconfig ~/.kube/config");
-  return {c, [=] { return show_faults(where(), *node); }};
+  c->footer("A run is shown as dead if it exited and left resources behind. Its cleanup process or\n"
+            "'troupe chaos heal' removes them. If a flag selects a cluster or node, live runs are not shown.\n\n"
+            "Examples:\n"
+            "  troupe chaos status\n"
+            "  troupe chaos status -o json\n"
+            "  troupe chaos status --kubeconfig ~/.kube/config");
+  return {c, [=] { return show_faults(*where, *node); }};
 }
 
 /// What this program says to itself.
@@ -466,8 +459,8 @@ part declare_run(CLI::App& chaos) {
                     "directory or the current directory");
   running->add_flag("--log", s->log, "Print component logs and all changes in the store");
   declare_output(*running, s->format);
-  running->footer("A scenario with the key 'app' tests your application; see docs/guide/chaos-apps.md. Other\n"
-                  "scenarios test Troupe itself; see docs/guide/chaos.md.\n\n"
+  running->footer("A scenario with the key 'app' tests your application. Other\n"
+                  "scenarios test Troupe itself. See docs/guide/chaos.md.\n\n"
                   "A failed run prints the command that reproduces it. On SIGINT, the run stops early and reports\n"
                   "its results so far.\n\n"
                   "Exit status:\n"

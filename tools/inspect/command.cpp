@@ -1,5 +1,6 @@
 #include "policies/diagnostics/inspector/component_tree.hpp"
 #include "tools/inspect/subcommand.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
@@ -138,7 +139,7 @@ CLI::App* add_trace(CLI::App& to, const settings_ptr& s) {
 CLI::App* add_object(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
                      const std::string& examples) {
   auto* c = add(to, s, name, what, examples);
-  c->add_option("object", s->object, "Object as TYPE/NAME, such as pod/web-1")->required();
+  declare_object(*c, "object", s->object, "Object as TYPE/NAME or TYPE NAME, such as pod/web-1")->required();
   c->add_option("-n,--namespace", s->ns, "Namespace of the object (default: the context's namespace, or default)");
   return c;
 }
@@ -148,14 +149,14 @@ CLI::App* add_why(CLI::App& to, const settings_ptr& s) {
                        "  troupe inspect why deploy/web -n shop\n  troupe inspect why -n shop --exit-code\n"
                        "  troupe inspect why -A -o json\n  troupe inspect why --from deploy/web --to svc/db:5432");
   auto* object = c->get_option("object")->required(false);
-  object->description("Object as TYPE/NAME, such as pod/web-1 (default: all objects of the namespace)");
+  object->description("Object as TYPE/NAME or TYPE NAME (default: all objects of the namespace)");
   auto* all =
       c->add_flag("-A,--all-namespaces", s->all_namespaces, "Examine all objects of the cluster")->excludes(object);
   c->add_flag("--exit-code", s->exit_code, "Exit with status 3 if a problem is found");
-  auto* from =
-      c->add_option("--from", s->from, "Client of a connection: a pod or workload as TYPE/NAME")->excludes(object, all);
+  auto* from = declare_object(*c, "--from", s->from, "Client of a connection: a pod or workload as TYPE/NAME")
+                   ->excludes(object, all);
   from->needs(
-      c->add_option("--to", s->to, "Destination of the connection: a Service, pod or workload as TYPE/NAME[:PORT]")
+      declare_object(*c, "--to", s->to, "Destination of the connection: a Service, pod or workload as TYPE/NAME[:PORT]")
           ->needs(from));
   c->add_option("--to-namespace", s->to_namespace, "Namespace of the destination (default: that of the client)")
       ->needs(from);

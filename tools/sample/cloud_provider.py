@@ -4,7 +4,7 @@
     cloud_provider.py --instances instances.json --state state.json [--trouble 0.4]
 
 instances.json maps each node name to {"zone": …, "address": …, "shutdown": false}. Remove an entry to delete
-its instance. state.json lists the cloud's resources. docs/reference/cloud-providers.md describes the protocol.
+its instance. state.json lists the cloud's resources. docs/reference/nodes.md#cloud-providers describes the protocol.
 """
 
 import argparse

@@ -14,6 +14,7 @@
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/live_names.hpp"
+#include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -92,18 +93,29 @@ struct command_group {
   command_runner (*declare)(CLI::App&);
 };
 
+command_runner declare_benchmarks(CLI::App& app) { return bench::declare(app, declare_cluster_flag); }
 command_runner declare_image_commands(CLI::App& app) { return image::declare(app, default_data_dir()); }
 
 /// The manual lists the commands in this order.
 constexpr command_group command_groups[] = {
-    {"token", declare_token},          {"kubeconfig", declare_user_kubeconfig},
-    {"component", declare_component},  {"config", declare_config},
-    {"image", declare_image_commands}, {"volume", volume::declare},
-    {"backup", backup::declare},       {"bench", bench::declare},
-    {"chaos", chaos::declare},         {"inspect", inspect::declare},
-    {"logs", inspect::declare_logs},   {"dashboard", declare_dashboard},
-    {"rotate", declare_rotate},        {"upgrade", upgrade::declare},
-    {"doctor", doctor::declare},       {"cluster", local_cluster::declare},
+    {"join", declare_join},
+    {"restart", declare_restart},
+    {"token", declare_token},
+    {"kubeconfig", declare_user_kubeconfig},
+    {"component", declare_component},
+    {"config", declare_config},
+    {"image", declare_image_commands},
+    {"volume", volume::declare},
+    {"backup", backup::declare},
+    {"bench", declare_benchmarks},
+    {"chaos", chaos::declare},
+    {"inspect", inspect::declare},
+    {"logs", inspect::declare_logs},
+    {"dashboard", declare_dashboard},
+    {"rotate", declare_rotate},
+    {"upgrade", upgrade::declare},
+    {"doctor", doctor::declare},
+    {"cluster", local_cluster::declare},
     {"envtest", envtest::declare},
 };
 
@@ -193,7 +205,7 @@ int run_troupe(int argc, char** argv) {
              "  troupe help up              Show the help of a command");
 
   start_command up(app, "up", "Start a cluster on this machine", declare_up);
-  start_command node(app, "node", "Join this machine to a cluster, or manage nodes", declare_node);
+  start_command node(app, "node", "Manage nodes, or run a node that joins a cluster", declare_node);
   start_command service(app, "service", "Run this machine's node as a systemd service", declare_service);
 
   std::string format = "text";

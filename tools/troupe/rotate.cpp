@@ -448,7 +448,7 @@ void rotate_key(const rotate_settings& s, key_kind key) {
 CLI::App* declare_rotation(CLI::App& rotate, const std::shared_ptr<rotate_settings>& s, key_kind key,
                            const std::string& summary) {
   auto* command = rotate.add_subcommand(std::string(joining::key_name(key)), summary);
-  command->add_flag("--yes", s->yes, "Perform the rotation. Without this flag, the command only shows its effects");
+  command->add_flag("-y,--yes", s->yes, "Perform the rotation. Without this flag, the command only shows its effects");
   add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node");
   if (key != key_kind::encryption) {
     auto* keep_old =
@@ -485,7 +485,7 @@ command_runner declare_rotate(CLI::App& app) {
   add_unit_flag(*cancel, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node");
   add_unit_flag(*cancel, "--grace", s->grace, units::whole_seconds(),
                 "How long pods can still use tokens from the new key");
-  cancel->add_flag("--yes", s->yes)->group(""); // Scripts pass it to all the other rotation commands.
+  cancel->add_flag("-y,--yes", s->yes)->group(""); // Scripts pass it to all the other rotation commands.
   declare_choice(*cancel, s);
   cancel->footer("Certificates and tokens from the new key stop working.\n\nExamples:\n  troupe rotate cancel");
   auto* status = rotate->add_subcommand("status", "Show the progress of a rotation");

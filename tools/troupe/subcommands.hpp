@@ -15,6 +15,8 @@ namespace troupe::tools {
 /// command of another runner. May throw a `command_error`.
 using command_runner = std::function<std::optional<int>()>;
 
+[[nodiscard]] command_runner declare_join(CLI::App& app);
+[[nodiscard]] command_runner declare_restart(CLI::App& app);
 [[nodiscard]] command_runner declare_token(CLI::App& app);
 [[nodiscard]] command_runner declare_user_kubeconfig(CLI::App& app);
 [[nodiscard]] command_runner declare_rotate(CLI::App& app);

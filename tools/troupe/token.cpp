@@ -1,4 +1,3 @@
-#include "policies/cluster/join/token.hpp"
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
@@ -89,13 +88,12 @@ CLI::App* declare_discovery_secret(CLI::App& token, token_settings& s) {
   auto* command =
       token.add_subcommand("discovery-secret", "Create a secret that lets nodes discover the cluster on their LAN");
   command->add_option("--out", s.out, "File to create, readable only by its owner (default: standard output)");
-  command->footer(
-      "Give the same secret to a control-plane node and to each node that uses --discover. A host with\n"
-      "the secret can join as a worker, and can impersonate the cluster to nodes that search for it.\n\n"
-      "Examples:\n"
-      "  troupe token discovery-secret --out /etc/troupe/discovery.secret\n"
-      "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret\n"
-      "  troupe node --detach --discover --discovery-secret-file /etc/troupe/discovery.secret   on another host");
+  command->footer("Give the same secret to a control-plane node and to each node that uses --discover. A host with\n"
+                  "the secret can join as a worker, and can impersonate the cluster to nodes that search for it.\n\n"
+                  "Examples:\n"
+                  "  troupe token discovery-secret --out /etc/troupe/discovery.secret\n"
+                  "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret\n"
+                  "  troupe join --discover --discovery-secret-file /etc/troupe/discovery.secret   on another host");
   return command;
 }
 
@@ -130,7 +128,7 @@ command_runner declare_token(CLI::App& app) {
                  "  troupe token create\n"
                  "  troupe token create --roles control-plane,worker --ttl 1h --uses 1\n"
                  "  troupe token create --components scheduler,dns\n"
-                 "  troupe token create | ssh host2 troupe node --detach --join -");
+                 "  troupe token create | ssh host2 troupe join -");
 
   auto* listing = command->add_subcommand("list", "List valid join tokens");
   declare_choice(*listing, s);

@@ -3,6 +3,7 @@
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -107,7 +108,7 @@ command_runner declare(CLI::App& app) {
 namespace {
 
 void declare_claim_flags(CLI::App& command, backup_flags& flags) {
-  command.add_option("pvc", flags.name, "Name of the PersistentVolumeClaim");
+  declare_pvc(command, flags.name, "Name of the PersistentVolumeClaim");
   command.add_option("-n,--namespace", flags.ns, "Namespace (default: the context's, or every one with --all)");
 }
 
@@ -271,7 +272,7 @@ int run_move(const move_options& options) {
 command_runner declare_move(CLI::App& parent) {
   const auto options = std::make_shared<move_options>();
   auto* command = parent.add_subcommand("move", "Move local volumes and their pods to another node");
-  auto* claim = command->add_option("pvc", options->claim, "Name of the PersistentVolumeClaim");
+  auto* claim = declare_pvc(*command, options->claim, "Name of the PersistentVolumeClaim");
   auto* ns = command->add_option("-n,--namespace", options->ns, "Namespace of the PVC (default: the context's)");
   command->add_option("--from", options->from, "Move all volumes of this node")
       ->type_name("NODE")

@@ -61,7 +61,7 @@ template <auto Parse> error_or<> validate_with(const std::string& input) { retur
 struct parsed_field {
   validator set;
   std::function<std::string()> get;
-  bool repeats = false; ///< The flag can be repeated, and `set` gets the values separated by commas.
+  bool repeats = false;                   ///< The flag can be repeated, and `set` gets the values separated by commas.
   std::optional<units::rule> unit_rule{}; ///< Set for a duration or a size.
 };
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-/// Decides how much more data a cluster can take. See docs/guide/memory.md.
+/// Decides how much more data a cluster can take. See docs/guide/recovery.md.
 namespace troupe::policies::capacity {
 
 /// How close a host is to its memory budget or storage quota. Hosts exchange these numbers.

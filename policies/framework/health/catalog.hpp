@@ -96,7 +96,7 @@ inline constexpr problem_kind raft_log_unreadable{
 inline constexpr problem_kind scrub_failing{"ScrubFailing", "Check this node's disk and its limit of open files.",
                                             seconds(60)};
 /// A part of the store's only copy was lost while the node ran. The node postpones its own restarts. See
-/// docs/guide/troubleshooting.md#a-node-has-lost-state.
+/// docs/guide/recovery.md#a-node-has-lost-state.
 inline constexpr problem_kind state_lost{
     "StateLost",
     "Do not stop this node, because its open files may be the only complete copy. Start any other members, and "
@@ -135,15 +135,15 @@ inline constexpr problem_kind shard_move_stalled{
 // -- Capacity and backups
 
 /// The node is close to its memory budget, so writes that add data can be rejected. See
-/// docs/guide/memory.md#free-space.
+/// docs/guide/recovery.md#free-space.
 inline constexpr problem_kind near_memory_budget{
     "NearMemoryBudget", "Delete objects or scale workloads down, or give the node more memory (see --memory-budget)."};
 /// The node is close to its storage quota, so writes that add data can be rejected. See
-/// docs/guide/memory.md#free-space.
+/// docs/guide/recovery.md#free-space.
 inline constexpr problem_kind near_storage_quota{
     "NearStorageQuota", "Delete objects, or give the node more disk space (see --storage-quota)."};
 /// The node runs no scheduler or controllers, because it is or was almost out of memory. See
-/// docs/guide/memory.md#if-the-controllers-are-paused.
+/// docs/guide/recovery.md#if-the-controllers-are-paused.
 inline constexpr problem_kind controllers_paused{
     "ControllersPaused",
     "Scale the largest workloads down and delete their pods or other objects directly with kubectl, or give the node "
@@ -248,7 +248,7 @@ inline constexpr problem_kind certificate_expiring{
     true};
 /// The renewal of a certificate fails. See docs/guide/security.md#certificates.
 inline constexpr problem_kind certificate_not_renewed{"CertificateNotRenewed", check_server_and_disk, seconds(30)};
-/// A key rotation has continued without a node. See docs/guide/key-rotation.md#workers-that-are-offline.
+/// A key rotation has continued without a node. See docs/reference/security.md#workers-that-are-offline.
 inline constexpr problem_kind node_keys_outdated{
     "NodeKeysOutdated",
     "Start the node, which then gets the new keys, or remove it with 'troupe node remove'.",
@@ -266,7 +266,7 @@ inline constexpr problem_kind key_catch_up_failed{
 
 // -- Hosts and settings
 
-/// The node has replaced a damaged file in its data directory. See docs/guide/self-repair.md.
+/// The node has replaced a damaged file in its data directory. See docs/guide/recovery.md.
 inline constexpr problem_kind file_repaired{
     "FileRepaired", "Check the disk for errors, and for other processes that change the data directory."};
 /// The node cannot rewrite a damaged file, and postpones its own restarts.
@@ -277,14 +277,14 @@ inline constexpr problem_kind file_not_repaired{
 /// The node cannot update its recovery copies.
 inline constexpr problem_kind recovery_copy_not_saved{
     "RecoveryCopyNotSaved", "Free space or inodes on the disk of the data directory, or repair it.", seconds(10)};
-/// The node ignores the host's clock. See docs/guide/clocks.md.
+/// The node ignores the host's clock. See docs/guide/recovery.md#wrong-clocks.
 inline constexpr problem_kind clock_implausible{
     "ClockImplausible",
     "Synchronize the clock, for example with 'timedatectl set-ntp true'. If it is right, stop the node, delete the "
     "file 'clock' in its data directory, and start it again."};
-/// The node cannot save the time. See docs/guide/clocks.md.
+/// The node cannot save the time. See docs/guide/recovery.md#wrong-clocks.
 inline constexpr problem_kind clock_not_saved{"ClockNotSaved", "Check the disk of the data directory.", seconds(60)};
-/// The host does not have the node's address. See docs/guide/node-addresses.md.
+/// The host does not have the node's address. See docs/guide/networking.md#node-addresses.
 inline constexpr problem_kind node_address_missing{
     "NodeAddressMissing", "Check the host's network, or restart the node with another --node-ip or --node-interface.",
     seconds(5)};
@@ -315,7 +315,7 @@ inline constexpr problem_kind settings_reverted{
 inline constexpr problem_kind settings_pending{
     "SettingsPending", "Run 'troupe config get', and start, upgrade or remove the hosts that it names.", seconds(5)};
 /// Components wait, because the host has no usable settings. See
-/// docs/guide/cluster-settings.md#if-a-host-lacks-its-settings.
+/// docs/reference/settings.md#if-a-host-lacks-its-settings.
 inline constexpr problem_kind settings_missing{
     "SettingsMissing", "Start a majority of the control plane. If a value is the cause, use 'troupe config set'."};
 /// A host has failed to request its settings for a minute.
@@ -539,7 +539,7 @@ inline constexpr problem_kind pod_volumes_not_released{pod_cleanup_failed.reason
 inline constexpr problem_kind orphan_cleanup_failed{
     "OrphanCleanupFailed", "Check the node's disk, and that the CSI drivers of deleted pods run on it.", seconds(300)};
 /// A running pod's certificate has expired, or its refresh is late or was rejected. See
-/// docs/guide/pod-certificates.md#troubleshoot.
+/// docs/reference/security.md#pod-certificates-and-trust-bundles.
 inline constexpr problem_kind pod_certificate_not_refreshed{
     "PodCertificateNotRefreshed", "Check the signer. If it has rejected the request, recreate the pod.", {}, true};
 /// The path of the static pods cannot be read.
@@ -556,9 +556,10 @@ inline constexpr problem_kind mirror_pod_not_written{
 inline constexpr problem_kind log_not_rotated{"LogNotRotated", check_disk_space};
 /// A pod's logs cannot be deleted.
 inline constexpr problem_kind log_not_removed{"LogNotRemoved", "Check the node's disk, and remove the path."};
-/// The node cannot write its `offline-state` file. See docs/guide/offline-workers.md.
+/// The node cannot write its `offline-state` file. See docs/guide/high-availability.md#workers-without-a-control-plane.
 inline constexpr problem_kind offline_state_not_saved{"OfflineStateNotSaved", check_disk_space};
-/// The node cannot delete its `offline-state` file. See docs/guide/offline-workers.md.
+/// The node cannot delete its `offline-state` file. See
+/// docs/guide/high-availability.md#workers-without-a-control-plane.
 inline constexpr problem_kind offline_state_not_removed{
     "OfflineStateNotRemoved", "Delete the file from the data directory. It can contain Secrets."};
 /// The node cannot use its `offline-state` file.
@@ -737,7 +738,7 @@ inline constexpr problem_kind invariant_violated{"InvariantViolated", report_cra
 /// An administrator has paused an actor, so its work waits.
 inline constexpr problem_kind actor_paused{
     "ActorPaused", "Run 'troupe inspect resume ACTOR', or wait until the pause ends.", {}, true};
-/// An actor does not return from a message. See docs/reference/diagnostics.md#stalled-actors.
+/// An actor does not return from a message. See docs/reference/inspect.md#actors.
 inline constexpr problem_kind handler_stuck{
     "ActorStalled", "Run 'troupe inspect actor ACTOR' to see its stack. Unless it waits for a faulty disk, restart the "
                     "node, and report this bug with the file from 'troupe doctor --bundle support.tar.gz'."};

@@ -1,5 +1,5 @@
 # A web shop that needs 3 seconds to start and 0.3 seconds for an order. It fails drain.yaml until you remove both of the
-# prefixes "#budget " and "#prestop ". docs/guide/chaos-apps.md explains why.
+# prefixes "#budget " and "#prestop ". docs/guide/chaos.md explains why.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: shop}
