@@ -51,7 +51,8 @@ TEST(channels, a_message_reaches_the_member_that_is_meant_as_long_as_the_link_la
     b.knows({a.record(), b.record()});
     ASSERT_TRUE(a.finds("store/0/member/2") && a.finds("store/0/member/9"));
     there = a.find("store/0/member/2");
-    ASSERT_TRUE(a.carries(a.find("store/0/member/9")));
+    // The gateway can publish a member before the channel is registered.
+    ASSERT_TRUE(eventually([&] { return a.carries(a.find("store/0/member/9")); }));
     ASSERT_TRUE(a.carries(there));
     ASSERT_TRUE(a.carries(there));
     EXPECT_TRUE(eventually([&] { return *b.seen == 2; }));
