@@ -77,8 +77,11 @@ candidate candidate_of(const json::value& object) {
                                   component));
   if (k3s::lacks_chart_version(seen)) remarks.emplace_back("it has no version, so Helm installs the latest one");
   if (const auto address = seen["status.loadBalancer.ingress"].item(0)["ip"];
-      address && what.type.kind == "Service" && !requests_address(seen))
+      address && what.type.kind == "Service" && !requests_address(seen)) {
     remarks.push_back(fmt::format("its address {} may change; to keep a pool address, set loadBalancerIP", address));
+    // k3s serves it there too, which lets any Service capture the traffic of the host's local servers.
+    remarks.emplace_back("it is not served on 127.0.0.1; programs on a node must use its address or node port");
+  }
   // A manifest that somebody wrote means its addresses and nodes; one that a cluster has printed does not.
   what.object = seen["metadata.uid"] || seen["metadata.resourceVersion"] ? portable(object) : object;
   candidate out{.what = std::move(what), .remarks = std::move(remarks), .source_uid = seen["metadata.uid"].text()};

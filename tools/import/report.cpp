@@ -32,7 +32,7 @@ item identity_of(view object, const std::string& file) {
 }
 
 void print_object_report(const arguments& flags, json::value report) {
-  constexpr int listed_max = 3;
+  static constexpr int listed_max = 3;
   std::map<std::string, int> counts;
   for (const auto row : view(report)["items"].items())
     if (!flags.given("output") && routine_skip::includes(row["reason"].text())) ++counts[row["reason"].text()];
