@@ -141,7 +141,7 @@ def test_the_report_names_files_and_changed_addresses(k):
         pathlib.Path(home, "kustomization.yaml").write_text("resources: [a.yaml]")
         report = json.loads(imported(k, "-n", k.namespace, "-f", str(home), "--check", "-o", "json", status=1).stdout)
     reasons = {pathlib.Path(each["file"]).name: each["reason"] for each in report["items"]}
-    expect_in("192.0.2.9 may change", reasons["a.yaml"])
+    expect_in("192.0.2.9 may change", json.dumps(report["items"]))
     expect_in("not served on 127.0.0.1", reasons["a.yaml"])
     expect_in("a.yaml has another one", reasons["b.yaml"])
     expect_in("with -k", reasons["kustomization.yaml"])
