@@ -1,6 +1,8 @@
 #include "policies/diagnostics/inspector/component_tree.hpp"
 #include "tools/inspect/subcommand.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/output.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <fmt/format.h>
@@ -9,7 +11,9 @@ namespace troupe::tools::inspect {
 
 namespace {
 
-constexpr double interval_min = 0.1, interval_max = 3600;
+constexpr auto sampling_intervals =
+    units::durations(units::millisecond, 100 * units::millisecond, units::hour).or_number(units::second);
+constexpr auto trace_durations = units::durations(units::millisecond, 0, units::hour).or_number(units::second);
 constexpr const char* actor_help = "Name, role or ID of the actor, as shown by 'troupe inspect tree'";
 
 using subcommand_declaration = subcommand (*)(CLI::App&, const settings_ptr&);
@@ -46,8 +50,7 @@ void add_node(CLI::App* c, const settings_ptr& s) {
 
 void add_sampling(CLI::App* c, const settings_ptr& s) {
   add_node(c, s);
-  add_with_default(*c, "--interval", s->interval_seconds, "Sampling interval for rates, in seconds",
-                   CLI::Range(interval_min, interval_max));
+  add_unit_flag(*c, "--interval", s->interval_seconds, sampling_intervals, "Sampling interval for rates");
   c->add_flag("--all", s->all, "Include the inspector's own actors");
 }
 
@@ -129,15 +132,14 @@ CLI::App* add_trace(CLI::App& to, const settings_ptr& s) {
   add_with_default(*c, "--limit", s->limit,
                    "Maximum messages per second per node. Further messages are dropped and counted",
                    CLI::Range(1, 3'000));
-  c->add_option("--for", s->for_seconds, "Duration in seconds, or 0 to run until interrupted")
-      ->check(CLI::Range(0.0, interval_max));
+  add_unit_flag(*c, "--for", s->for_seconds, trace_durations, "How long to trace, or 0 to run until interrupted");
   return c;
 }
 
 CLI::App* add_object(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
                      const std::string& examples) {
   auto* c = add(to, s, name, what, examples);
-  c->add_option("object", s->object, "Object as TYPE/NAME, such as pod/web-1")->required();
+  declare_object(*c, "object", s->object, "Object as TYPE/NAME or TYPE NAME, such as pod/web-1")->required();
   c->add_option("-n,--namespace", s->ns, "Namespace of the object (default: the context's namespace, or default)");
   return c;
 }
@@ -147,14 +149,14 @@ CLI::App* add_why(CLI::App& to, const settings_ptr& s) {
                        "  troupe inspect why deploy/web -n shop\n  troupe inspect why -n shop --exit-code\n"
                        "  troupe inspect why -A -o json\n  troupe inspect why --from deploy/web --to svc/db:5432");
   auto* object = c->get_option("object")->required(false);
-  object->description("Object as TYPE/NAME, such as pod/web-1 (default: all objects of the namespace)");
+  object->description("Object as TYPE/NAME or TYPE NAME (default: all objects of the namespace)");
   auto* all =
       c->add_flag("-A,--all-namespaces", s->all_namespaces, "Examine all objects of the cluster")->excludes(object);
   c->add_flag("--exit-code", s->exit_code, "Exit with status 3 if a problem is found");
-  auto* from =
-      c->add_option("--from", s->from, "Client of a connection: a pod or workload as TYPE/NAME")->excludes(object, all);
+  auto* from = declare_object(*c, "--from", s->from, "Client of a connection: a pod or workload as TYPE/NAME")
+                   ->excludes(object, all);
   from->needs(
-      c->add_option("--to", s->to, "Destination of the connection: a Service, pod or workload as TYPE/NAME[:PORT]")
+      declare_object(*c, "--to", s->to, "Destination of the connection: a Service, pod or workload as TYPE/NAME[:PORT]")
           ->needs(from));
   c->add_option("--to-namespace", s->to_namespace, "Namespace of the destination (default: that of the client)")
       ->needs(from);
@@ -188,8 +190,8 @@ command_runner declare(CLI::App& app) {
   auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");
   auto* restart = add_order(*inspect, s, "restart", "Restart a supervised actor");
   auto* pause = add_order(*inspect, s, "pause", "Pause an actor's message processing for a limited time");
-  add_with_default(*pause, "--seconds", s->pause_seconds, "Maximum duration of the pause, in seconds",
-                   CLI::Range(1, 600));
+  add_unit_flag(*pause, "--for,--seconds", s->pause_seconds, units::whole_seconds(units::second, 10 * units::minute),
+                "Maximum duration of the pause");
   auto* resume = add_order(*inspect, s, "resume", "Resume a paused actor");
   auto* drain = add_drain(*inspect, s);
   auto* trace = add_trace(*inspect, s);

@@ -1,7 +1,7 @@
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
-#include "policies/cluster/join/token.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
@@ -17,7 +17,8 @@ namespace json = api::json;
 namespace joining = policies::joining;
 
 struct token_settings : cluster_choice {
-  std::string roles = "worker", ttl = "24h", description;
+  std::string roles = "worker", description;
+  std::chrono::seconds ttl = std::chrono::hours(24);
   std::optional<std::string> components;
   std::int64_t uses = 0;
   std::vector<std::string> ids;
@@ -30,7 +31,7 @@ int create_token(const token_settings& s) {
   request.control_plane = roles.control_plane;
   request.worker = roles.worker;
   if (s.components) request.components = unwrap(policies::cluster::parse_components(*s.components));
-  request.ttl_seconds = unwrap(joining::parse_ttl(s.ttl));
+  request.ttl_seconds = s.ttl.count();
   request.uses = s.uses;
   request.description = s.description;
   const auto cluster = connect_cluster(s);
@@ -87,13 +88,12 @@ CLI::App* declare_discovery_secret(CLI::App& token, token_settings& s) {
   auto* command =
       token.add_subcommand("discovery-secret", "Create a secret that lets nodes discover the cluster on their LAN");
   command->add_option("--out", s.out, "File to create, readable only by its owner (default: standard output)");
-  command->footer(
-      "Give the same secret to a control-plane node and to each node that uses --discover. A host with\n"
-      "the secret can join as a worker, and can impersonate the cluster to nodes that search for it.\n\n"
-      "Examples:\n"
-      "  troupe token discovery-secret --out /etc/troupe/discovery.secret\n"
-      "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret\n"
-      "  troupe node --detach --discover --discovery-secret-file /etc/troupe/discovery.secret   on another host");
+  command->footer("Give the same secret to a control-plane node and to each node that uses --discover. A host with\n"
+                  "the secret can join as a worker, and can impersonate the cluster to nodes that search for it.\n\n"
+                  "Examples:\n"
+                  "  troupe token discovery-secret --out /etc/troupe/discovery.secret\n"
+                  "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret\n"
+                  "  troupe join --discover --discovery-secret-file /etc/troupe/discovery.secret   on another host");
   return command;
 }
 
@@ -116,8 +116,9 @@ command_runner declare_token(CLI::App& app) {
                    "Components or roles that the token allows, separated by commas. A node may run any subset of them")
       ->type_name("LIST")
       ->excludes("--roles");
-  add_with_default(*making, "--ttl", s->ttl,
-                   "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
+  add_unit_flag(*making, "--ttl", s->ttl,
+                units::durations(units::second, 0, joining::token_ttl_seconds_max * units::second),
+                "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
   add_with_default(*making, "--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit",
                    CLI::Range(0, 1'000'000));
   making->add_option("--description", s->description, "Description to show in the token list");
@@ -127,7 +128,7 @@ command_runner declare_token(CLI::App& app) {
                  "  troupe token create\n"
                  "  troupe token create --roles control-plane,worker --ttl 1h --uses 1\n"
                  "  troupe token create --components scheduler,dns\n"
-                 "  troupe token create | ssh host2 troupe node --detach --join -");
+                 "  troupe token create | ssh host2 troupe join -");
 
   auto* listing = command->add_subcommand("list", "List valid join tokens");
   declare_choice(*listing, s);

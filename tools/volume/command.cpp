@@ -2,8 +2,9 @@
 #include "policies/api/time.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/framework/queueing/backoff.hpp"
-#include "policies/text/duration.hpp"
 #include "policies/text/encoding.hpp"
+#include "tools/options/object_argument.hpp"
+#include "tools/options/unit_flags.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
@@ -107,7 +108,7 @@ command_runner declare(CLI::App& app) {
 namespace {
 
 void declare_claim_flags(CLI::App& command, backup_flags& flags) {
-  command.add_option("pvc", flags.name, "Name of the PersistentVolumeClaim");
+  declare_pvc(command, flags.name, "Name of the PersistentVolumeClaim");
   command.add_option("-n,--namespace", flags.ns, "Namespace (default: the context's, or every one with --all)");
 }
 
@@ -233,14 +234,12 @@ command_runner declare_backups(CLI::App& parent) {
 namespace {
 
 struct move_options : cluster_choice {
-  std::string claim{}, ns{}, from{}, to{}, timeout = "5m";
+  std::string claim{}, ns{}, from{}, to{};
+  std::chrono::seconds timeout = std::chrono::minutes(5);
   bool force = false, disable_eviction = false;
 };
 
 int run_move(const move_options& options) {
-  const auto timeout = text::parse_duration(options.timeout);
-  if (!timeout || timeout->count() <= 0) return complain("--timeout must be a positive duration, such as 90s or 10m");
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(*timeout);
   const auto result = run_operation(options, "move",
                                     {{"namespace", options.ns},
                                      {"claim", options.claim},
@@ -248,7 +247,7 @@ int run_move(const move_options& options) {
                                      {"to", options.to},
                                      {"force", options.force},
                                      {"disableEviction", options.disable_eviction},
-                                     {"timeoutSeconds", seconds.count()}});
+                                     {"timeoutSeconds", options.timeout.count()}});
   const auto items = objects_at(result, "items");
   if (options.json())
     print_document(result, options.format);
@@ -273,7 +272,7 @@ int run_move(const move_options& options) {
 command_runner declare_move(CLI::App& parent) {
   const auto options = std::make_shared<move_options>();
   auto* command = parent.add_subcommand("move", "Move local volumes and their pods to another node");
-  auto* claim = command->add_option("pvc", options->claim, "Name of the PersistentVolumeClaim");
+  auto* claim = declare_pvc(*command, options->claim, "Name of the PersistentVolumeClaim");
   auto* ns = command->add_option("-n,--namespace", options->ns, "Namespace of the PVC (default: the context's)");
   command->add_option("--from", options->from, "Move all volumes of this node")
       ->type_name("NODE")
@@ -283,9 +282,8 @@ command_runner declare_move(CLI::App& parent) {
   command->add_flag("--force", options->force, "Move the data even if its pods would not run on the new node");
   command->add_flag("--disable-eviction", options->disable_eviction,
                     "Delete the pods instead of evicting them, which ignores PodDisruptionBudgets");
-  command->add_option("--timeout", options->timeout, "How long to wait for each step other than the copy")
-      ->type_name("DURATION")
-      ->capture_default_str();
+  add_unit_flag(*command, "--timeout", options->timeout, units::whole_seconds(units::second),
+                "How long to wait for each step other than the copy");
   declare_choice(*command, options);
   command->footer("Copies the data while the pods run, then evicts them and copies the rest. The volumes of one pod\n"
                   "move together. The move continues if you interrupt this command.\n\n"

@@ -96,7 +96,7 @@ inline constexpr problem_kind raft_log_unreadable{
 inline constexpr problem_kind scrub_failing{"ScrubFailing", "Check this node's disk and its limit of open files.",
                                             seconds(60)};
 /// A part of the store's only copy was lost while the node ran. The node postpones its own restarts. See
-/// docs/guide/troubleshooting.md#a-node-has-lost-state.
+/// docs/guide/recovery.md#a-node-has-lost-state.
 inline constexpr problem_kind state_lost{
     "StateLost",
     "Do not stop this node, because its open files may be the only complete copy. Start any other members, and "
@@ -135,15 +135,15 @@ inline constexpr problem_kind shard_move_stalled{
 // -- Capacity and backups
 
 /// The node is close to its memory budget, so writes that add data can be rejected. See
-/// docs/guide/memory.md#free-space.
+/// docs/guide/recovery.md#free-space.
 inline constexpr problem_kind near_memory_budget{
     "NearMemoryBudget", "Delete objects or scale workloads down, or give the node more memory (see --memory-budget)."};
 /// The node is close to its storage quota, so writes that add data can be rejected. See
-/// docs/guide/memory.md#free-space.
+/// docs/guide/recovery.md#free-space.
 inline constexpr problem_kind near_storage_quota{
     "NearStorageQuota", "Delete objects, or give the node more disk space (see --storage-quota)."};
 /// The node runs no scheduler or controllers, because it is or was almost out of memory. See
-/// docs/guide/memory.md#if-the-controllers-are-paused.
+/// docs/guide/recovery.md#if-the-controllers-are-paused.
 inline constexpr problem_kind controllers_paused{
     "ControllersPaused",
     "Scale the largest workloads down and delete their pods or other objects directly with kubectl, or give the node "
@@ -248,7 +248,7 @@ inline constexpr problem_kind certificate_expiring{
     true};
 /// The renewal of a certificate fails. See docs/guide/security.md#certificates.
 inline constexpr problem_kind certificate_not_renewed{"CertificateNotRenewed", check_server_and_disk, seconds(30)};
-/// A key rotation has continued without a node. See docs/guide/key-rotation.md#workers-that-are-offline.
+/// A key rotation has continued without a node. See docs/reference/security.md#workers-that-are-offline.
 inline constexpr problem_kind node_keys_outdated{
     "NodeKeysOutdated",
     "Start the node, which then gets the new keys, or remove it with 'troupe node remove'.",
@@ -257,7 +257,7 @@ inline constexpr problem_kind node_keys_outdated{
 /// The CA was revoked while a node was offline.
 inline constexpr problem_kind node_must_rejoin{
     node_keys_outdated.reason,
-    "Run 'troupe token create' on a control-plane node, and then restart the worker with 'troupe node --join TOKEN'."};
+    "Run 'troupe token create' on a control-plane node, and then 'troupe join TOKEN' on the worker."};
 /// The node cannot get or load the cluster's current keys.
 inline constexpr problem_kind keys_not_updated{"KeysNotUpdated", check_server_and_disk, seconds(60)};
 /// The node cannot get the keys of a rotation that it missed.
@@ -266,7 +266,7 @@ inline constexpr problem_kind key_catch_up_failed{
 
 // -- Hosts and settings
 
-/// The node has replaced a damaged file in its data directory. See docs/guide/self-repair.md.
+/// The node has replaced a damaged file in its data directory. See docs/guide/recovery.md.
 inline constexpr problem_kind file_repaired{
     "FileRepaired", "Check the disk for errors, and for other processes that change the data directory."};
 /// The node cannot rewrite a damaged file, and postpones its own restarts.
@@ -277,14 +277,14 @@ inline constexpr problem_kind file_not_repaired{
 /// The node cannot update its recovery copies.
 inline constexpr problem_kind recovery_copy_not_saved{
     "RecoveryCopyNotSaved", "Free space or inodes on the disk of the data directory, or repair it.", seconds(10)};
-/// The node ignores the host's clock. See docs/guide/clocks.md.
+/// The node ignores the host's clock. See docs/guide/recovery.md#wrong-clocks.
 inline constexpr problem_kind clock_implausible{
     "ClockImplausible",
     "Synchronize the clock, for example with 'timedatectl set-ntp true'. If it is right, stop the node, delete the "
     "file 'clock' in its data directory, and start it again."};
-/// The node cannot save the time. See docs/guide/clocks.md.
+/// The node cannot save the time. See docs/guide/recovery.md#wrong-clocks.
 inline constexpr problem_kind clock_not_saved{"ClockNotSaved", "Check the disk of the data directory.", seconds(60)};
-/// The host does not have the node's address. See docs/guide/node-addresses.md.
+/// The host does not have the node's address. See docs/guide/networking.md#node-addresses.
 inline constexpr problem_kind node_address_missing{
     "NodeAddressMissing", "Check the host's network, or restart the node with another --node-ip or --node-interface.",
     seconds(5)};
@@ -315,7 +315,7 @@ inline constexpr problem_kind settings_reverted{
 inline constexpr problem_kind settings_pending{
     "SettingsPending", "Run 'troupe config get', and start, upgrade or remove the hosts that it names.", seconds(5)};
 /// Components wait, because the host has no usable settings. See
-/// docs/guide/cluster-settings.md#if-a-host-lacks-its-settings.
+/// docs/reference/settings.md#if-a-host-lacks-its-settings.
 inline constexpr problem_kind settings_missing{
     "SettingsMissing", "Start a majority of the control plane. If a value is the cause, use 'troupe config set'."};
 /// A host has failed to request its settings for a minute.
@@ -347,7 +347,7 @@ inline constexpr problem_kind manifest_object_not_deleted{
     true};
 /// The API has rejected an object that Troupe creates at startup.
 inline constexpr problem_kind default_object_rejected{"DefaultObjectRejected",
-                                                      "Remove the cause, and then restart this node."};
+                                                      "Remove the cause, and then run 'troupe restart' on the node."};
 /// The node cannot write an object that every cluster has.
 inline constexpr problem_kind default_object_not_written{
     "DefaultObjectNotWritten",
@@ -360,9 +360,9 @@ inline constexpr problem_kind watches_unavailable{
     "WatchesUnavailable", "Run 'troupe store members', and start or reconnect the members that are down."};
 /// A stored object cannot be decrypted or decoded. See docs/guide/troubleshooting.md#unreadable-objects.
 inline constexpr problem_kind object_unreadable{
-    "ObjectUnreadable",
-    "If an encryption key is missing, restore the current pki directory and restart the node. Otherwise, restore a "
-    "backup, or delete the object as described in docs/guide/troubleshooting.md."};
+    "ObjectUnreadable", "If an encryption key is missing, restore the current pki directory and run 'troupe restart' "
+                        "on the node. Otherwise, restore a "
+                        "backup, or delete the object as described in docs/guide/troubleshooting.md."};
 /// The node lacks a key for encryption at rest.
 inline constexpr problem_kind encryption_secret_missing{
     "EncryptionSecretMissing", "Restore the current pki directory of this node, and restart it."};
@@ -509,12 +509,14 @@ inline constexpr problem_kind node_update_failing{"NodeUpdateFailing", "Check th
 inline constexpr problem_kind node_metrics_missing{"NodeMetricsMissing", "Check the node's kubelet."};
 /// The node cannot open the kubelet's HTTPS port.
 inline constexpr problem_kind kubelet_port_closed{
-    "KubeletPortClosed", "Search this node's log for kubelet_port_closed, remove the cause, and restart the node."};
+    "KubeletPortClosed",
+    "Search this node's log for kubelet_port_closed, remove the cause, and run 'troupe restart' on the node."};
 /// A pod mounts `/var/lib/kubelet`, which this node does not use. See docs/reference/nodes.md#the-kubelet-directory.
 inline constexpr problem_kind kubelet_directory_unavailable{
-    "KubeletDirectoryUnavailable", "Remove the cause, and restart the node.", {}, true};
+    "KubeletDirectoryUnavailable", "Remove the cause, and run 'troupe restart' on the node.", {}, true};
 /// The node cannot create the socket of the Pods API. See docs/reference/nodes.md#pods-api.
-inline constexpr problem_kind pods_api_unavailable{"PodsAPIUnavailable", "Correct the cause and restart the node."};
+inline constexpr problem_kind pods_api_unavailable{"PodsAPIUnavailable",
+                                                   "Correct the cause and run 'troupe restart' on the node."};
 /// The node cannot enforce the memory limits of its pods.
 inline constexpr problem_kind memory_cgroup_missing{
     "MemoryCgroupMissing", "Add cgroup_enable=memory to the kernel command line and reboot. On Raspberry Pi OS, edit "
@@ -537,7 +539,7 @@ inline constexpr problem_kind pod_volumes_not_released{pod_cleanup_failed.reason
 inline constexpr problem_kind orphan_cleanup_failed{
     "OrphanCleanupFailed", "Check the node's disk, and that the CSI drivers of deleted pods run on it.", seconds(300)};
 /// A running pod's certificate has expired, or its refresh is late or was rejected. See
-/// docs/guide/pod-certificates.md#troubleshoot.
+/// docs/reference/security.md#pod-certificates-and-trust-bundles.
 inline constexpr problem_kind pod_certificate_not_refreshed{
     "PodCertificateNotRefreshed", "Check the signer. If it has rejected the request, recreate the pod.", {}, true};
 /// The path of the static pods cannot be read.
@@ -554,9 +556,10 @@ inline constexpr problem_kind mirror_pod_not_written{
 inline constexpr problem_kind log_not_rotated{"LogNotRotated", check_disk_space};
 /// A pod's logs cannot be deleted.
 inline constexpr problem_kind log_not_removed{"LogNotRemoved", "Check the node's disk, and remove the path."};
-/// The node cannot write its `offline-state` file. See docs/guide/offline-workers.md.
+/// The node cannot write its `offline-state` file. See docs/guide/high-availability.md#workers-without-a-control-plane.
 inline constexpr problem_kind offline_state_not_saved{"OfflineStateNotSaved", check_disk_space};
-/// The node cannot delete its `offline-state` file. See docs/guide/offline-workers.md.
+/// The node cannot delete its `offline-state` file. See
+/// docs/guide/high-availability.md#workers-without-a-control-plane.
 inline constexpr problem_kind offline_state_not_removed{
     "OfflineStateNotRemoved", "Delete the file from the data directory. It can contain Secrets."};
 /// The node cannot use its `offline-state` file.
@@ -569,8 +572,8 @@ inline constexpr problem_kind offline_state_ignored{
 inline constexpr problem_kind containers_not_listed{
     "ContainersNotListed", "Check the container runtime and the log of the node.", seconds(30)};
 /// The runtime cannot watch for container exits with inotify.
-inline constexpr problem_kind container_exits_not_watched{"ContainerExitsNotWatched",
-                                                          "Raise fs.inotify.max_user_instances and restart the node."};
+inline constexpr problem_kind container_exits_not_watched{
+    "ContainerExitsNotWatched", "Raise fs.inotify.max_user_instances and run 'troupe restart' on the node."};
 /// A background operation on a container or sandbox failed.
 inline constexpr problem_kind runtime_operation_failed{
     "RuntimeOperationFailed", "Check the container runtime, the network plugins and the node's disk."};
@@ -590,11 +593,11 @@ inline constexpr problem_kind image_access_not_saved{
 inline constexpr problem_kind registry_credentials_invalid{
     "RegistryCredentialsInvalid", "Correct the file. The next pull reads it again.", {}, true};
 /// The node could not record the path of a registry flag, so mirrors and `troupe image pull` may not use it.
-inline constexpr problem_kind registry_settings_not_saved{"RegistrySettingsNotSaved",
-                                                          "Check the node's disk, and restart the node."};
+inline constexpr problem_kind registry_settings_not_saved{
+    "RegistrySettingsNotSaved", "Check the node's disk, and run 'troupe restart' on the node."};
 /// The configuration of the credential providers cannot be loaded.
 inline constexpr problem_kind credential_providers_invalid{"CredentialProvidersInvalid",
-                                                           "Correct the file and restart the node."};
+                                                           "Correct the file and run 'troupe restart' on the node."};
 /// A credential provider's binary is missing.
 inline constexpr problem_kind credential_provider_missing{
     "CredentialProviderMissing", "Install the provider's binary. The next pull of a matching image checks it again."};
@@ -628,7 +631,7 @@ inline constexpr problem_kind csi_node_outdated{
     "CSINodeOutdated", "Remove the driver from the node's CSINode, or start the driver again."};
 /// The node cannot create the socket for device plugins.
 inline constexpr problem_kind device_plugins_unavailable{"DevicePluginsUnavailable",
-                                                         "Correct the cause and restart the node."};
+                                                         "Correct the cause and run 'troupe restart' on the node."};
 /// A device plugin cannot register, or does not list its devices.
 inline constexpr problem_kind device_plugin_not_ready{"DevicePluginNotReady", "Check the plugin's log.", seconds(20)};
 /// The node's record of allocated devices is damaged. See docs/reference/nodes.md#damaged-records.
@@ -641,7 +644,7 @@ inline constexpr problem_kind device_health_unavailable{"DeviceHealthUnavailable
                                                         seconds(60)};
 /// The node cannot create the socket of the PodResources API.
 inline constexpr problem_kind pod_resources_unavailable{"PodResourcesUnavailable",
-                                                        "Correct the cause and restart the node."};
+                                                        "Correct the cause and run 'troupe restart' on the node."};
 /// The record of a prepared ResourceClaim is unreadable.
 inline constexpr problem_kind claim_record_unreadable{
     "ClaimRecordUnreadable", "Release the devices with their DRA driver, and remove the file."};
@@ -677,7 +680,7 @@ inline constexpr problem_kind wireguard_failed{
     "WireGuardFailed", "Check that wg is installed, and that its UDP port is free.", seconds(30)};
 /// The node cannot remove the kernel objects of a stopped component.
 inline constexpr problem_kind cleanup_failed{
-    "CleanupFailed", "Kernel objects of a stopped component may remain. Restart this node to retry."};
+    "CleanupFailed", "Kernel objects of a stopped component may remain. To retry, run 'troupe restart' on the node."};
 /// The node cannot start or configure HAProxy.
 inline constexpr problem_kind ingress_proxy_failed{
     "IngressProxyFailed", "Check that HAProxy is installed, and that its ports are free.", seconds(30)};
@@ -726,7 +729,8 @@ inline constexpr problem_kind cni_configuration_not_published{
 inline constexpr problem_kind actor_keeps_failing{"ActorKeepsFailing",
                                                   "Resolve the error. Troupe keeps restarting it."};
 /// Troupe no longer restarts the failing part.
-inline constexpr problem_kind actor_abandoned{actor_keeps_failing.reason, "Resolve the error, and restart the node."};
+inline constexpr problem_kind actor_abandoned{actor_keeps_failing.reason,
+                                              "Resolve the error, and run 'troupe restart' on the node."};
 /// An actor has thrown an exception.
 inline constexpr problem_kind actor_crashed{"ActorCrashed", report_crash};
 /// An actor has detected a bug.
@@ -734,7 +738,7 @@ inline constexpr problem_kind invariant_violated{"InvariantViolated", report_cra
 /// An administrator has paused an actor, so its work waits.
 inline constexpr problem_kind actor_paused{
     "ActorPaused", "Run 'troupe inspect resume ACTOR', or wait until the pause ends.", {}, true};
-/// An actor does not return from a message. See docs/reference/diagnostics.md#stalled-actors.
+/// An actor does not return from a message. See docs/reference/inspect.md#actors.
 inline constexpr problem_kind handler_stuck{
     "ActorStalled", "Run 'troupe inspect actor ACTOR' to see its stack. Unless it waits for a faulty disk, restart the "
                     "node, and report this bug with the file from 'troupe doctor --bundle support.tar.gz'."};
