@@ -31,12 +31,14 @@ item identity_of(view object, const std::string& file) {
           object["metadata.name"].text(), file};
 }
 
+/// More objects than this with one routine reason are only counted.
+constexpr int listed_skips_max = 3;
+
 void print_object_report(const arguments& flags, json::value report) {
-  static constexpr int listed_max = 3;
   std::map<std::string, int> counts;
   for (const auto row : view(report)["items"].items())
     if (!flags.given("output") && routine_skip::includes(row["reason"].text())) ++counts[row["reason"].text()];
-  std::erase_if(counts, [](const auto& each) { return each.second <= listed_max; });
+  std::erase_if(counts, [](const auto& each) { return each.second <= listed_skips_max; });
   json::array rows;
   for (const auto& [reason, count] : counts) {
     const auto objects = fmt::format("({} {})", count, reason == routine_skip::cluster_state ? "kinds" : "objects");
