@@ -20,6 +20,7 @@ OTHER_TOOLS = {
     "--endpoints",
     "--now",
     "--check",
+    "--k3s-config",
     "--ignore-daemonsets",
     "--request-timeout",
     "--hostname-override",

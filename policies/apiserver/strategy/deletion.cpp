@@ -195,7 +195,9 @@ api::result<deletion_plan> plan_delete(const api::group_version_kind& kind, cons
 bool is_answered_with_itself(const api::group_resource& type) {
   constexpr std::string_view core[] = {"persistentvolumeclaims", "persistentvolumes", "pods",    "podtemplates",
                                        "resourcequotas",         "serviceaccounts",   "services"};
-  constexpr std::string_view storage[] = {"csidrivers", "csinodes", "storageclasses", "volumeattachments"};
+  constexpr std::string_view storage[] = {"csidrivers", "csinodes", "storageclasses", "volumeattachments",
+                                          "volumeattributesclasses"};
+  if (type.group == "resource.k8s.io") return true;
   if (type.group.empty()) return std::ranges::count(core, type.resource) > 0;
   return type.group == "storage.k8s.io" && std::ranges::count(storage, type.resource) > 0;
 }

@@ -138,4 +138,10 @@ TEST(deletion, preconditions_must_hold) {
   EXPECT_TRUE(plan_delete(deployment_kind, deployments, *object, {.uid = "u", .resource_version = "5"}, f.now));
 }
 
+TEST(Deletion, ReturnsTheObjectForTheSameTypesAsKubernetes) {
+  EXPECT_TRUE(is_answered_with_itself({"resource.k8s.io", "resourceclaims"}));
+  EXPECT_TRUE(is_answered_with_itself({"storage.k8s.io", "volumeattributesclasses"}));
+  EXPECT_FALSE(is_answered_with_itself({"storage.k8s.io", "csistoragecapacities"}));
+}
+
 } // namespace troupe::policies::strategy
