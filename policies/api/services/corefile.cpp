@@ -277,7 +277,8 @@ private:
     unused_.erase(std::string(key));
     const auto content = api::string_at(data_, {key});
     if (const auto spent = spend(content.size()); !spent) return troupe::failure(spent.error());
-    return content;
+    constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+    return content.substr(content.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
   }
 
   error_or<cel::pattern> compile(const std::string& source) {

@@ -51,6 +51,14 @@ dns_index index_with_corefile(const api::json::object& data) {
   return out;
 }
 
+TEST(corefile, skips_a_byte_order_mark) {
+  api::json::object data;
+  data["a.server"] = "\xef\xbb\xbfhome { forward . 10.0.0.53 }";
+  const auto parsed = parse_corefile(data);
+  EXPECT_THAT(parsed.warnings, testing::IsEmpty());
+  EXPECT_TRUE(parsed.blocks.contains("home"));
+}
+
 TEST(corefile, resolves_the_common_forms) {
   const auto index = index_with_corefile(home_lab_dns());
   EXPECT_THAT(index.coredns.warnings, testing::IsEmpty());
