@@ -138,7 +138,9 @@ reason_wording wording_of(const reason& found) {
   const auto own = own_message(found);
   reason_wording out{without_wrappers(own), found.text.substr(own.size())};
   bool is_quoted = false;
-  for (std::size_t i = 0; i + 2 < out.sentence.size(); ++i) {
+  // A quoted log line can contain quotes of its own, so counting them does not find its end.
+  const std::size_t first = out.sentence.find(" logging \"") == std::string::npos ? 0 : out.sentence.rfind('"') + 1;
+  for (auto i = first; i + 2 < out.sentence.size(); ++i) {
     if (out.sentence[i] == '"') is_quoted = !is_quoted;
     if (is_quoted || out.sentence.compare(i, 2, ". ") != 0) continue;
     const auto next = std::string_view(out.sentence).substr(i + 2);

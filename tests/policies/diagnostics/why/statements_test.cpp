@@ -28,6 +28,11 @@ TEST(statements, a_cause_is_one_sentence) {
   EXPECT_EQ(wording_of(found).context, "Memory is low; it has x");
 }
 
+TEST(statements, a_log_line_with_quotes_is_not_split) {
+  const reason found{"pod/p", "Error", R"(container c exited after logging "msg="A. B""; it lacks x)"};
+  EXPECT_EQ(wording_of(found).sentence, found.text);
+}
+
 TEST(statements, a_dead_node_is_one_problem_and_not_that_of_its_neighbor) {
   fake_api cluster;
   cluster.ready_node("n").ready_pod("p", "web", R"({"nodeName": "dead"})").add("Node", "dead", R"("status": {
