@@ -40,6 +40,14 @@ std::string place_of(std::string_view key) {
   return std::string(host) + (path == "/" ? "" : std::string(path));
 }
 
+/// Docker and the kubelet use Go's JSON decoder, which ignores the case of field names.
+std::string_view login_field(const api::json::value& entry, std::string_view name) {
+  if (!entry.is_object()) return {};
+  for (const auto& field : entry.get_object())
+    if (const std::string_view key = field.key(); text::iequals(key, name)) return api::string_at(entry, {key});
+  return {};
+}
+
 bool labels_match(std::string_view pattern, std::string_view host) {
   return std::ranges::equal(text::split(pattern, '.'), text::split(host, '.'), [](auto wanted, auto label) {
     return ::fnmatch(std::string(wanted).c_str(), std::string(label).c_str(), 0) == 0;
@@ -56,9 +64,9 @@ std::vector<registry_login> parse_logins(std::string_view json, login_file form)
   auto* entries = form == login_file::dockercfg ? document.if_object() : api::object_at(document, {"auths"});
   if (!entries) return out;
   for (auto& entry : *entries) {
-    registry_login login{place_of(entry.key()), std::string(api::string_at(entry.value(), {"username"})),
-                         std::string(api::string_at(entry.value(), {"password"}))};
-    if (auto encoded = api::string_at(entry.value(), {"auth"}); !encoded.empty()) {
+    registry_login login{place_of(entry.key()), std::string(login_field(entry.value(), "username")),
+                         std::string(login_field(entry.value(), "password"))};
+    if (auto encoded = login_field(entry.value(), "auth"); !encoded.empty()) {
       auto both = text::decode_base64(encoded).value_or("");
       auto colon = both.find(':');
       if (colon == std::string::npos) continue;
@@ -68,7 +76,7 @@ std::vector<registry_login> parse_logins(std::string_view json, login_file form)
       login.password.erase(std::min(login.password.find('\0'), login.password.size()));
     }
     // With an identity token, `docker login` stores a user name without a password, which is not a usable login.
-    const std::string token(api::string_at(entry.value(), {"identitytoken"}));
+    const std::string token(login_field(entry.value(), "identitytoken"));
     if (!login.password.empty() || (!login.user.empty() && token.empty())) out.push_back(login);
     if (!token.empty()) out.push_back({login.place, "", token});
   }
@@ -83,7 +91,7 @@ error_or<> check_login_file(std::string_view json, login_file form) {
   if (!entries || entries->is_null()) return {};
   if (!entries->is_object()) return failure("\"auths\" is not an object");
   for (const auto& entry : entries->get_object()) {
-    const auto encoded = api::string_at(entry.value(), {"auth"});
+    const auto encoded = login_field(entry.value(), "auth");
     if (!entry.value().is_object() ||
         (!encoded.empty() && text::decode_base64(encoded).value_or("").find(':') == std::string::npos))
       return failure(place_of(entry.key()).append(" needs an \"auth\" field with USER:PASSWORD in base64"));

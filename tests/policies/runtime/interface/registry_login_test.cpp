@@ -63,6 +63,13 @@ TEST(login_file_error_test, reports_only_malformed_files) {
     EXPECT_FALSE(check_login_file(invalid, login_file::config_json)) << invalid;
 }
 
+TEST(registry_login, field_names_are_case_insensitive) {
+  constexpr auto config = R"({"auths": {"a.test": {"Username": "a", "Password": "b"},
+      "b.test": {"Auth": "YTpi", "identityToken": "t"}}})";
+  EXPECT_EQ(users(config, "a.test/x"), "a:b ");
+  EXPECT_EQ(users(config, "b.test/x"), "a:b :t ");
+}
+
 TEST(registry_login, an_identity_token_is_a_password_without_a_user) {
   constexpr auto config = R"({"auths": {"a.test": {"auth": "MDA6", "identitytoken": "t"},
       "b.test": {"identitytoken": "t"}, "c.test": {"auth": "YTpi", "identitytoken": "t"}}})";
