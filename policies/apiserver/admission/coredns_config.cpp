@@ -26,6 +26,9 @@ outcome check_coredns_config(const request& req, const lookup& view) {
   if (!service || !corev1::service(*service).spec().selector().empty()) return {};
   const auto parsed = services::parse_corefile(api::object_or_empty(*req.object, {"data"}));
   req.notes->warnings.insert(req.notes->warnings.end(), parsed.warnings.begin(), parsed.warnings.end());
+  // kubectl puts a file there if it is not valid UTF-8.
+  if (!api::object_or_empty(*req.object, {"binaryData"}).empty())
+    req.notes->warnings.emplace_back("binaryData: the built-in DNS server reads only data; save the files as UTF-8");
   return {};
 }
 

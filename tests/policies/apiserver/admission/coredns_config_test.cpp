@@ -10,10 +10,11 @@ struct world_with_dns : world {
   api::object_ptr dns;
 };
 
-std::size_t coredns_warning_count(const api::object_ptr& service) {
+std::size_t coredns_warning_count(const api::object_ptr& service,
+                                  const char* body = R"({"data": {"a.override": "log"}})") {
   world_with_dns cluster;
   api::notes recorded;
-  auto config = parse(R"({"data": {"a.override": "log"}})");
+  auto config = parse(body);
   cluster.dns = service;
   const request sent{.resource = {"", "configmaps"},
                      .ns = "kube-system",
@@ -28,6 +29,11 @@ TEST(coredns_config, warns_only_if_the_built_in_server_has_the_service) {
   EXPECT_EQ(coredns_warning_count(make(R"({"metadata": {"name": "kube-dns"}})")), 1U);
   EXPECT_EQ(coredns_warning_count(make(R"({"metadata": {"name": "kube-dns"}, "spec": {"selector": {"a": "b"}}})")), 0U);
   EXPECT_EQ(coredns_warning_count(nullptr), 0U);
+}
+
+TEST(coredns_config, warns_about_binary_data) {
+  const auto service = make(R"({"metadata": {"name": "kube-dns"}})");
+  EXPECT_EQ(coredns_warning_count(service, R"({"binaryData": {"a.server": "6Q=="}})"), 1U);
 }
 
 } // namespace
