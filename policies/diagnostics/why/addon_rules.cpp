@@ -54,9 +54,12 @@ void check_runtime_socket(findings& out) {
     // Spegel also mounts containerd's content directory, and that volume can fail first.
     const bool fails = is_pending_with_event(out.subject, fmt::format("{} is not", path)) ||
                        is_pending_with_event(out.subject, "/io.containerd.");
+    // A notice gets no advice, but a container can fail for this reason without logging it.
+    const auto* hint =
+        fails ? "" : "; to get one, start the node with '--runtime unix:///run/containerd/containerd.sock'";
     out.add_detailed(codes::needs_containerd, fails ? "" : harmless,
-                     fmt::format("container {} mounts {} to reach the container runtime, but {}", container.name(),
-                                 path, no_runtime_socket));
+                     fmt::format("container {} mounts {} to reach the container runtime, but {}{}", container.name(),
+                                 path, no_runtime_socket, hint));
   }
   const bool is_gpu_operand =
       std::ranges::any_of(api::object_or_empty(out.subject.object, {"spec", "nodeSelector"}),
