@@ -17,8 +17,7 @@ namespace k3s = policies::k3s;
 
 namespace {
 
-/// The `volume_survey::version` of the source at the time of the copy.
-constexpr std::string_view source_version_annotation = "local.troupe.dev/imported-version";
+using policies::volumes::source_version_annotation;
 
 std::string copied_version(view volume) {
   return volume["metadata.annotations"].member(source_version_annotation).text();

@@ -12,6 +12,8 @@ namespace troupe::policies::volumes {
 
 /// Keeps a volume until its directory is deleted.
 inline constexpr std::string_view directory_finalizer = "external-provisioner.volume.kubernetes.io/finalizer";
+/// Marks a volume whose directory `troupe import` provides. The value identifies the state of the copied source.
+inline constexpr std::string_view source_version_annotation = "local.troupe.dev/imported-version";
 
 [[nodiscard]] std::string handle_in_class(storagev1::storage_class type, const std::string& name);
 [[nodiscard]] error_or<> check_class_parameters(storagev1::storage_class type);

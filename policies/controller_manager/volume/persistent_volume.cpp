@@ -217,7 +217,8 @@ plan plan_persistent_volume(const storage_view& view, const api::object_key& key
       unbind(out, *volume);
   } else if (volume->deleting()) {
     if (local && holds_directory(*volume)) remove_directory(out, view, volume);
-  } else if (fresh) {
+  } else if (fresh && !volume->annotations().contains(volumes::source_version_annotation)) {
+    // After an interrupted import, an empty directory would be mistaken for the finished copy.
     make_directory(out, view, volume, claim);
   } else if (claim) {
     if (!volumes::same_mode(*claim, *volume))

@@ -23,6 +23,15 @@ TEST(local_provisioner, makes_a_directory_on_the_chosen_node_and_removes_it) {
   EXPECT_EQ(w.phase(name), "none");
 }
 
+TEST(local_provisioner, creates_no_empty_directory_for_an_imported_volume) {
+  storage_world w;
+  w.put(volumes_type, document("{'metadata':{'name':'v','annotations':{'local.troupe.dev/imported-version':'1'}},"
+                               "'spec':{'csi':{'driver':'local.troupe.dev','volumeHandle':'v'}}}"));
+  w.settle();
+  EXPECT_TRUE(w.directories.empty());
+  EXPECT_EQ(w.phase("v"), "Available");
+}
+
 /// Whatever step fails, and however often everybody begins anew: one directory, and none afterwards.
 TEST(local_provisioner, goes_on_after_a_node_was_away) {
   storage_world w;
