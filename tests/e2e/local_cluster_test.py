@@ -224,6 +224,8 @@ def test_invalid_requests_create_nothing(c):
         m = Machine(c, hosts)
         for args, error in (
             (["create", "../x"], "invalid cluster name"),
+            (["create", "a" * 51], "use up to 50"),
+            (["create", "a" * 50, "--nodes", "10"], "a shorter cluster name or fewer nodes"),
             (["delete", "."], "invalid cluster name"),
             (["stop", "absent"], "there is no cluster absent"),
             (["create", "a", "-p", "8080"], "invalid port"),

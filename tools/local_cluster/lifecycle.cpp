@@ -6,6 +6,7 @@
 #include "net/process/user_namespace.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/cluster/join/admission.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/strings.hpp"
@@ -77,6 +78,11 @@ void check_programs() {
   for (const auto& [program, package] : {std::pair{"slirp4netns", "slirp4netns"}, std::pair{"ip", "iproute2"}})
     if (net::process::find_program(program).empty())
       throw command_error(fmt::format("{} is not installed; on Debian, run: apt install {}", program, package));
+}
+
+void check_last_node_name(const cluster_spec& spec) {
+  if (const auto name = spec.node_name(spec.nodes); !policies::joining::validate_node_name(name))
+    throw command_error(fmt::format("the node name {} is too long; use a shorter cluster name or fewer nodes", name));
 }
 
 /// The file to which kubectl writes.
@@ -215,6 +221,7 @@ std::string create_cluster(cluster_spec spec) {
   create_directory(spec);
   const auto lock = lock_cluster(spec.name);
   try {
+    check_last_node_name(spec);
     prepare_extra_mounts(spec);
     save_spec(spec);
     write_data_files(spec);
@@ -250,6 +257,7 @@ std::string add_node(cluster_spec spec) {
   const auto supervisor = find_supervisor(spec);
   if (!supervisor) throw command_error(fmt::format("the cluster is stopped; run 'troupe cluster start {}'", spec.name));
   if (++spec.nodes > nodes_max) throw command_error(fmt::format("a local cluster has at most {} nodes", nodes_max));
+  check_last_node_name(spec);
   unwrap(net::owned::make_directories(spec.data_dir(spec.nodes), 0700));
   for (const auto* name : {"/images", "/certs.d", "/config.json"})
     if (const auto path = spec.data_dir(1) + name; std::filesystem::exists(path))

@@ -22,7 +22,7 @@ namespace json = api::json;
 constexpr const char* spec_file = "/local-cluster.json";
 /// Older versions would ignore registries and node settings, so only a cluster without them has the basic format.
 constexpr int basic_format = 1, extended_format = 2;
-constexpr std::size_t name_max = 60; ///< With a node's number, it must fit into the label kubernetes.io/hostname.
+constexpr std::size_t name_max = 50; ///< With a one-digit number, it gives the longest valid node name.
 
 std::string directory_of(const std::string& name) {
   // As in kind, any name is valid that gives valid node names.
