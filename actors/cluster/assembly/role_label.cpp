@@ -17,33 +17,37 @@ constexpr caf::timespan label_polling_max = std::chrono::milliseconds(250);
 } // namespace
 
 void role_label_state::label() {
-  const api::json::object patch{
-    {"metadata", {{"labels", {{"node-role.kubernetes.io/control-plane", ""}}}}}};
   const apiserver::client client(self->core(), api, config.call_timeout, apiserver::admin());
   auto of = ++attempt;
-  client.nodes()
-      .merge_patch("", config.node, patch)
-      .then(
-          [this, of](const shared<apiserver::reply>& r) {
-            if (of != attempt) return;
-            done = r->ok();
-            if (done) return default_object_written(*self, "nodes/" + config.node);
-            if (r->code != 404)
-              default_object_failed(*self, "nodes/" + config.node, r->message());
-            else
-              default_object_written(*self, "nodes/" + config.node); // There is no Node to label yet.
-            // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
-            if (r->code != 404 && r->code != 503) {
-              spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());
-              delay = std::max(delay, label_polling_max);
-            }
-            retry();
-          },
-          [this, of](caf::error& error) {
-            if (of != attempt) return;
-            default_object_failed(*self, "nodes/" + config.node, text_of(error));
-            retry();
-          });
+  auto on_result = [this, of](const shared<apiserver::reply>& r) {
+    if (of != attempt) return;
+    done = r->ok();
+    if (done) return default_object_written(*self, "nodes/" + config.node);
+    if (r->code != 404)
+      default_object_failed(*self, "nodes/" + config.node, r->message());
+    else
+      default_object_written(*self, "nodes/" + config.node); // There is no Node to label yet.
+    // The kubelet registers it after it has seen this API server, too; a starting one answers 503.
+    if (r->code != 404 && r->code != 503) {
+      spdlog::warn("role_label: refused code={} message=\"{}\"", r->code, r->message());
+      delay = std::max(delay, label_polling_max);
+    }
+    retry();
+  };
+  auto on_error = [this, of](caf::error& error) {
+    if (of != attempt) return;
+    default_object_failed(*self, "nodes/" + config.node, text_of(error));
+    retry();
+  };
+  auto on_node = [this, client, on_result, on_error](const shared<apiserver::reply>& r) {
+    const char* const key = "node-role.kubernetes.io/control-plane";
+    // An existing value is kept, because workloads from k3s select "true".
+    if (!r->ok() || r->object->labels().contains(key)) return on_result(r);
+    api::json::object patch;
+    api::ensure_object(patch, {"metadata", "labels"})[key] = "";
+    client.nodes().merge_patch("", config.node, patch).then(on_result, on_error);
+  };
+  client.nodes().get("", config.node).then(on_node, on_error);
 }
 
 void role_label_state::retry() {

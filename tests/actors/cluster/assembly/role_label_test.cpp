@@ -43,5 +43,15 @@ TEST_F(role_label_test, the_label_follows_a_quick_registration_at_once) {
   EXPECT_TRUE(labels("n1").contains("node-role.kubernetes.io/control-plane"));
 }
 
+TEST_F(role_label_test, an_existing_value_is_kept) {
+  start_api();
+  register_node("n1");
+  const auto patch = api::parse_or_empty(R"({"metadata":{"labels":{"node-role.kubernetes.io/control-plane":"true"}}})");
+  ASSERT_TRUE(call(apiserver::merge_patch(apiserver::admin(), {"", "v1", "nodes"}, {"", "n1"}, patch)).ok());
+  own(caf::actor_cast<caf::actor>(sys.spawn(role_label, dir, role_label_config{.node = "n1"})));
+  pass(1s);
+  EXPECT_EQ(api::string_at(labels("n1"), {"node-role.kubernetes.io/control-plane"}), "true");
+}
+
 } // namespace
 } // namespace troupe::actors::cluster
