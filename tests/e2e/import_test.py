@@ -3,7 +3,7 @@
 import pathlib
 import subprocess
 
-from harness import Kubectl, config_map, expect, expect_equal, expect_in, expect_not_in, manifest, pod, run_command
+from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, manifest, pod, run_command
 from own_client import own_cluster
 
 RUNS = "clusters"
@@ -55,6 +55,8 @@ def test_from_a_cluster(k: Kubectl) -> None:
         for scope in ((), ("--from-namespace", "shop")):
             rows = imported(target, *line, *scope, "--check").stdout.splitlines()
             expect_equal([row.split()[1:3] for row in rows if row.startswith("extra")], [["shop", "configmap/notes"]])
+        imported(target, "--helm-crds")
+        expect_not_in("helm-controller", imported(target, *line, "--check").stdout)
         expect_in("the same cluster", imported(source, *line, status=1).stderr)
 
 
@@ -147,3 +149,25 @@ def test_a_repeated_object_is_compared_with_its_first_definition(k: Kubectl) -> 
     elsewhere["metadata"]["namespace"] = "kube-public"
     objects = manifest([first, config_map("repeated", value="2"), first, elsewhere])
     expect_equal(imported(k, "-f", "-", "--check", stdin=objects).stdout.count("has another one"), 1)
+
+
+def test_missing_nodes_runtimes_and_ip_families_are_reported(k: Kubectl) -> None:
+    gpu = deployment("gpu")
+    gpu["spec"]["template"]["spec"] |= {"runtimeClassName": "absent", "nodeSelector": {"gpu": "absent"}}
+    spec = {"ipFamilies": ["IPv6"], "ports": [{"port": 80}]}
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "six", "uid": "1"}, "spec": spec}
+    report = imported(k, "-n", k.namespace, "-f", "-", "--check", stdin=manifest([gpu, service])).stdout
+    for reason in ('no RuntimeClass "absent"', 'no node matches {"nodeSelector":{"gpu":"absent"}}', "gets an IPv4 address"):
+        expect_in(reason, report)
+
+
+def test_objects_that_need_no_class_are_not_reported(k: Kubectl) -> None:
+    backend = {"defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}
+    ingress = {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "web"}, "spec": backend}
+    spec = {"storageClassName": "manual", "volumeName": "nas", "accessModes": ["ReadWriteOnce"]}
+    spec["resources"] = {"requests": {"storage": "1"}}
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": spec}
+    objects = manifest([ingress, claim])
+    with own_cluster(k) as target:
+        expect_not_in("no StorageClass", imported(target, "-f", "-", stdin=objects).stdout)
+        expect_not_in("other values", imported(target, "-f", "-", stdin=objects).stdout)

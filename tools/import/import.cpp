@@ -4,6 +4,7 @@
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/cluster/k3s/chart_versions.hpp"
 #include "policies/cluster/k3s/local_path.hpp"
+#include "policies/cluster/k3s/placement.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/proxy/ingress/translation.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
@@ -281,6 +282,16 @@ void add_k3s_classes(session& s, candidates& all, bool source_has_helm) {
       "is added: the built-in local storage provides this class");
 }
 
+/// A Service loses its IP families with its addresses, so it would get the cluster's primary family.
+void keep_ipv6_family(session& s, view original, candidate& one) {
+  if (original["spec.ipFamilies"].item(0) != "IPv6" || one.what["spec.ipFamilies"]) return;
+  const auto range = s.server().find("/apis/networking.k8s.io/v1/servicecidrs/kubernetes");
+  if (has(view(range)["spec.cidrs"].text(), ":"))
+    array_place(one.what.object, "spec.ipFamilies").emplace_back("IPv6");
+  else
+    one.remarks.emplace_back("it gets an IPv4 address, because this cluster has no IPv6 Service CIDR");
+}
+
 /// Each object becomes a candidate, the volume of a candidate, or a row in `skipped`.
 candidates gather(session& s, json::array& skipped, json::array& leftovers) {
   std::vector<json::value> objects;
@@ -303,6 +314,7 @@ candidates gather(session& s, json::array& skipped, json::array& leftovers) {
     }
     auto& added = out.emplace_back(candidate_of(objects[i]));
     added.what.source = sources[i];
+    keep_ipv6_family(s, seen, added);
     added.needs_data = source.needs_data(seen);
     if (!added.needs_data) continue;
     added.remarks.clear();
@@ -441,6 +453,19 @@ void check_ingress(session& s, const candidate_index& all, candidate& one) {
   }
 }
 
+void check_placement(session& s, const candidate_index& all, candidate& one) {
+  const auto required = k3s::node_requirements(one.what.object);
+  if (required.is_null()) return;
+  try {
+    if (!k3s::has_matching_node(required, future_objects(s, all, builtin("v1", "Node", false), "")))
+      one.remarks.push_back(
+          fmt::format("no node matches {}; label or add a node, or edit the object", go_json(required)));
+  } catch (const failure& error) {
+    if (error.code != 403) throw;
+    one.remarks.emplace_back("its node selection is not checked, because you may not list nodes");
+  }
+}
+
 /// Reports what the object needs from a class or a controller that this cluster may lack.
 void check_providers(session& s, const candidate_index& all, candidate& one) {
   const auto& what = one.what;
@@ -448,12 +473,15 @@ void check_providers(session& s, const candidate_index& all, candidate& one) {
     return !is_coming(all, kind, "", name) &&
            s.server().find(item{builtin(api_version, kind, false), "", name}.path()).is_null();
   };
+  // A PVC that names its volume needs no provisioner.
   for (const auto& name : storage_classes_of(what.object))
-    if (!one.needs_data && missing("storage.k8s.io/v1", "StorageClass", name))
+    if (what["spec.volumeName"].text().empty() && missing("storage.k8s.io/v1", "StorageClass", name))
       one.remarks.push_back(fmt::format("there is no StorageClass {}, so the PVC will stay Pending", quote(name)));
-  if (const auto host = what["spec.template.spec.nodeSelector"].member("kubernetes.io/hostname").text();
-      !host.empty() && missing("v1", "Node", host))
-    one.remarks.push_back(fmt::format("its pods select the node {}, which is not in this cluster", quote(host)));
+  if (const auto name = k3s::workload_pod_spec(what.object)["runtimeClassName"].text();
+      !name.empty() && missing("node.k8s.io/v1", "RuntimeClass", name))
+    one.remarks.push_back(
+        fmt::format("there is no RuntimeClass {}, so its pods are rejected until you create it", quote(name)));
+  check_placement(s, all, one);
   if (what.type.kind == "Ingress" && what.type.group == "networking.k8s.io") check_ingress(s, all, one);
   if (const auto name = what["spec.gatewayClassName"].text();
       what.type.kind == "Gateway" && !name.empty() && missing(what.type.api_version(), "GatewayClass", name))
@@ -480,6 +508,9 @@ void check_data(session& s, const candidate_index& all, space_budget& space, can
 words changes_from(session& s, const item& what, view present) {
   auto trial = what.object;
   place(trial, "metadata.resourceVersion") = present["metadata.resourceVersion"].text();
+  // The default class is filled in only on creation.
+  if (what.type.kind == "Ingress" && ingress_class_of(trial).empty() && present["spec.ingressClassName"])
+    place(trial, "spec.ingressClassName") = present["spec.ingressClassName"].text();
   try {
     return changed_fields(s.server().send("PUT", what.path() + "?dryRun=All", trial), present, true);
   } catch (const failure& error) {

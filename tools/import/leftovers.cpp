@@ -1,6 +1,8 @@
 #include "tools/import/leftovers.hpp"
 #include "policies/api/cli/portable.hpp"
+#include "policies/framework/helm_types.hpp"
 #include "tools/import/report.hpp"
+#include <algorithm>
 #include <set>
 
 namespace troupe::tools::kubectl::importing {
@@ -12,7 +14,9 @@ bool is_added_for_k3s(const item& object) {
   const auto& kind = object.type.kind;
   return (kind == "StorageClass" && object.name == "local-path") ||
          (kind == "IngressClass" && object.name == "traefik") ||
-         (kind == "CustomResourceDefinition" && object.name.ends_with(".helm.cattle.io"));
+         std::ranges::any_of(policies::helm::definitions(), [&](const json::value& each) {
+           return view(each)["kind"] == kind && view(each)["metadata.name"] == object.name;
+         });
 }
 
 std::vector<item> imported_earlier(session& s, const resource_type& type, const std::string& ns) {

@@ -78,6 +78,19 @@ bool is_cluster_default(view object) {
          object["metadata.namespace"] == "default";
 }
 
+/// Returns an empty string unless the user has changed a default object in a way that affects pods.
+std::string edited_default_reason(view object) {
+  if (object["kind"] == "ServiceAccount" && object["automountServiceAccountToken"] == "false")
+    return "every namespace gets its own; set automountServiceAccountToken to false in it again";
+  if (object["kind"] != "Namespace") return {};
+  words labels;
+  for (const auto& [key, value] : object["metadata.labels"].members())
+    if (key != "kubernetes.io/metadata.name") labels.push_back(key + "=" + value.text());
+  if (labels.empty()) return {};
+  return fmt::format("its labels are not imported; to keep them, run 'kubectl label namespace {} {}'",
+                     object["metadata.name"], join(labels, " "));
+}
+
 bool is_part_of_distribution(view object) {
   const auto kind = object["kind"].text(), name = object["metadata.name"].text();
   if (kind == "HelmChart") return is_bundled_chart(object);
@@ -206,7 +219,7 @@ bool is_cluster_state(std::string_view resource) {
 std::string skip_reason(view object) {
   const auto kind = object["kind"].text();
   if (object["metadata.deletionTimestamp"]) return "it is being deleted";
-  if (is_cluster_default(object)) return routine_skip::cluster_default;
+  if (is_cluster_default(object)) return or_else(edited_default_reason(object), routine_skip::cluster_default);
   if (is_part_of_distribution(object)) return or_else(coredns_skip_reason(object), routine_skip::distribution);
   if (has_run_to_end(object)) return routine_skip::finished;
   if (k3s_owner(object, "gvk").starts_with("helm.cattle.io/")) return routine_skip::recreated;

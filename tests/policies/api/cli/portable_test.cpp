@@ -58,6 +58,9 @@ TEST(KubectlPortable, OnlyObjectsThatNeedNoActionAreRoutine) {
       {"{kind: DaemonSet, metadata: {labels: {svccontroller.k3s.cattle.io/svcname: web}}}", true},
       {"{kind: ServiceAccount, metadata: {name: job-controller}}", true},
       {"{kind: ServiceAccount, metadata: {name: my-controller, labels: {a: b}}}", false},
+      {"{kind: ServiceAccount, metadata: {name: default}, automountServiceAccountToken: false}", false},
+      {"{kind: Namespace, metadata: {name: default, labels: {kubernetes.io/metadata.name: default}}}", true},
+      {"{kind: Namespace, metadata: {name: default, labels: {istio-injection: enabled}}}", false},
       {"{kind: Secret, type: kubernetes.io/service-account-token}", false}};
   for (const auto& [object, routine] : cases)
     EXPECT_EQ(routine_skip::includes(system_skip_reason(read_document(object))), routine) << object;
