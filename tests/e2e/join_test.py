@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import socket
 
 from cluster import Cluster
 from harness import expect, expect_equal, expect_in, expect_not_in, run_command
@@ -41,6 +42,24 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
             expect_equal(cluster.process.poll(), None)
             expect_equal(pathlib.Path(cluster.log).read_text().count("restart_requested"), 1)
             expect_in("restarted.example", pathlib.Path(cluster.dir, "cluster.json").read_text())
+
+
+def test_restart_keeps_no_network_socket_of_the_previous_run(k):
+    with k.folder() as folder, socket.socket() as inherited:
+        data = pathlib.Path(folder, "node")
+        up = [k.cluster.troupe, "up", "--detach", "--runtime=hollow", "--port=0", "--link-port=0", f"--data-dir={data}"]
+
+        def is_open():
+            path = f"/proc/{(data / 'lock').read_text().strip()}/fd/{inherited.fileno()}"
+            return os.path.realpath(path).endswith(f"socket:[{os.fstat(inherited.fileno()).st_ino}]")
+
+        try:
+            expect_equal(run_command(up, pass_fds=[inherited.fileno()]).returncode, 0)
+            expect(is_open(), "the node did not inherit the socket")
+            troupe(k, data, "restart")
+            expect(not is_open(), "the socket is still open")
+        finally:
+            run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])
 
 
 def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):

@@ -1,14 +1,17 @@
 #include "actors/cluster/process/restart.hpp"
 #include "net/process/queued_log.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <iterator>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace troupe::actors::cluster {
@@ -20,6 +23,18 @@ int width_of(std::string_view option, const std::vector<std::string>& arguments,
   std::string_view word = arguments[at];
   if (word == option) return at + 1 < arguments.size() ? 2 : 1;
   return word.starts_with(option) && word[option.size()] == '=' ? 1 : 0;
+}
+
+/// Asio opens sockets without FD_CLOEXEC. The next run would keep them open, and their peers would wait for a timeout.
+void close_network_sockets_on_exec() {
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
+    const int descriptor = text::parse_integer<int>(entry.path().filename().string()).value_or(-1);
+    int family = AF_UNSPEC;
+    socklen_t size = sizeof family;
+    if (descriptor <= STDERR_FILENO || ::getsockopt(descriptor, SOL_SOCKET, SO_DOMAIN, &family, &size) != 0) continue;
+    if (family == AF_INET || family == AF_INET6) ::fcntl(descriptor, F_SETFD, FD_CLOEXEC);
+  }
 }
 
 } // namespace
@@ -42,6 +57,7 @@ int restarter::restart(int ready_fd, const char* binary) const {
   argv.push_back(nullptr);
   net::process::flush_process_log();
   std::fflush(nullptr);
+  close_network_sockets_on_exec();
   ::execv(binary, argv.data());
   fmt::print(stderr, "troupe: cannot restart the node: {}\n", std::strerror(errno));
   return 1;
