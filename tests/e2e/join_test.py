@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import socket
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
 from harness import expect, expect_equal, expect_in, expect_not_in, run_command
@@ -34,7 +35,7 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         config.write_text("")
         policy.write_text("rules: [")
         with foreground_cluster(k, folder, "--config", str(config)) as cluster:
-            for broken in ("max-pods: many", "cluster-domain: other.example", f"audit-policy-file: {policy}"):
+            for broken in ("max-pods: many", "cluster-domain: other.example", f"audit-policy-file: {policy}", f"kubeconfig: {policy}"):
                 config.write_text(broken)
                 expect_in("was not restarted", troupe(k, cluster.dir, "restart", status=1))
             config.write_text("tls-san: [restarted.example]")
@@ -82,5 +83,8 @@ def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):
             troupe(k, data, "down")
             troupe(k, data, "restart", env={**os.environ, "TROUPE_MAX_PODS": "many"})
             expect_in("--runtime=hollow", of_process("cmdline"))
+            troupe(k, data, "down")
+            with ThreadPoolExecutor() as pool:
+                list(pool.map(lambda _: troupe(k, data, "restart"), range(2)))
         finally:
             run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])

@@ -1,10 +1,12 @@
 #include "tools/troupe/restart_command.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "net/process/fd.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"
@@ -15,9 +17,11 @@
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <memory>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <thread>
 #include <unistd.h>
@@ -108,6 +112,9 @@ error_or<> check_next_start(const node_command& command, const std::string& data
     const auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
     if (!applied) return failure(applied.error());
   }
+  if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))
+    if (const auto usable = actors::cluster::prepare_kubeconfig(next->kubeconfig); !usable)
+      return failure("cannot update --kubeconfig", usable.error());
   return check_input_files(*next);
 }
 
@@ -135,9 +142,22 @@ int restart_running_node(const net::owned::process& node, const node_command& co
   return detach(data_dir, command.arguments);
 }
 
+/// Without this lock, a second command would take a restarting node for an unresponsive one, and stop it.
+net::process::fd await_other_restarts(const std::string& data_dir) {
+  net::process::fd directory(::open(data_dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const auto may_proceed = [&] { return ::flock(directory.number(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK; };
+  if (may_proceed()) return directory;
+  fmt::print(stderr, "Waiting for another restart to finish\n");
+  // Any user who can read the directory can lock it, so the lock only delays a restart.
+  if (!actors::cluster::await_lock_file(data_dir + "/lock", std::chrono::seconds(90), may_proceed))
+    complain("warning: the other restart has not finished; continuing");
+  return directory;
+}
+
 int run_restart(const restart_flags& flags) {
   const auto data_dir = resolved_directory(directory_to_restart(flags));
   require_own_node(data_dir);
+  const auto restart_lock = await_other_restarts(data_dir);
   const auto pid = running_in(data_dir);
   const auto node = node_process(pid.value_or(0), data_dir);
   if (pid && (!node || !shares_proc_entry(*pid, "ns/net")))

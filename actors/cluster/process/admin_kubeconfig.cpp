@@ -18,6 +18,7 @@
 #include <functional>
 #include <optional>
 #include <sys/stat.h>
+#include <unistd.h>
 
 namespace troupe::actors::cluster {
 
@@ -207,6 +208,15 @@ void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const
   erase_entry(kubeconfig, "contexts", name);
   erase_entry(kubeconfig, "users", name + "-admin");
   if (api::string_at(kubeconfig, {"current-context"}) == name) kubeconfig.erase("current-context");
+}
+
+error_or<> prepare_kubeconfig(const std::string& file) {
+  if (const auto content = read_kubeconfig_file(file); !content) return tl::make_unexpected(content.error());
+  std::error_code error;
+  const auto directory = fs::absolute(file, error).parent_path();
+  create_kubeconfig_directory(directory);
+  if (fs::exists(file, error) || ::access(directory.c_str(), W_OK) == 0) return {};
+  return failure(fmt::format("cannot create {}: {}", file, std::strerror(errno)));
 }
 
 error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,

@@ -30,6 +30,9 @@ void remove_admin(api::json::object& kubeconfig, const std::string& cluster_id, 
 [[nodiscard]] error_or<merged_context> write_kubeconfigs(const std::string& data_dir, const std::string& extra_file,
                                                          const admin_access& admin);
 
+/// Creates the directory of an `extra_file`. Fails if the file is invalid, or is missing and cannot be created.
+[[nodiscard]] error_or<> prepare_kubeconfig(const std::string& file);
+
 /// Removes the cluster from the last `extra_file`. Call it before deleting the data directory.
 [[nodiscard]] error_or<> remove_from_kubeconfig(const std::string& data_dir, const std::string& cluster_id);
 /// The same for a directory without the CA. It uses only the ID, the CA and the preferred name.
