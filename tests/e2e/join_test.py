@@ -63,6 +63,15 @@ def test_restart_keeps_no_network_socket_of_the_previous_run(k):
             run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])
 
 
+def test_kubectl_finds_the_local_node_despite_an_emptied_kubeconfig(k):
+    with k.folder() as home:
+        pathlib.Path(home, "kubeconfig").symlink_to(k.cluster.kubeconfig)
+        pathlib.Path(home, ".kube").mkdir()
+        pathlib.Path(home, ".kube/config").write_text("{apiVersion: v1, kind: Config, clusters: [], contexts: [], users: []}")
+        done = run_command([k.cluster.troupe, "kubectl", "get", "namespaces"], env={"HOME": str(home), "TROUPE_DATA_DIR": str(home)})
+        expect_in("kube-system", done.stdout + done.stderr)
+
+
 def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):
     with k.folder() as folder, foreground_cluster(k, folder) as cluster:
         data = pathlib.Path(folder, "worker")

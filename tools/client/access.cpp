@@ -132,12 +132,18 @@ void add_credentials(endpoint& to, const chosen_context& context) {
                          "Basic " + encode_base64(user["username"].text() + ":" + user["password"].text()));
 }
 
+/// Deleting the last local cluster leaves such a file.
+bool has_no_entries(view config) {
+  return config["clusters"].items().empty() && config["contexts"].items().empty() && config["users"].items().empty();
+}
+
 } // namespace
 
 std::vector<config_file> read_configs(const arguments& flags, const std::string& last_resort) {
   auto paths = split(environment("KUBECONFIG"), ':');
   if (const auto named = flags.text("kubeconfig"); !named.empty()) paths.assign(1, named);
-  if (paths.empty()) {
+  const bool is_default = paths.empty();
+  if (is_default) {
     const auto usual = environment("HOME") + "/.kube/config";
     paths.push_back(!path_exists(usual) && path_exists(last_resort) ? last_resort : usual);
   }
@@ -150,6 +156,8 @@ std::vector<config_file> read_configs(const arguments& flags, const std::string&
       fail("error loading config file {}: {}", quote(path), why.message);
     }
   }
+  if (is_default && has_no_entries(out.front().content) && ::access(last_resort.c_str(), R_OK) == 0)
+    out.front() = {last_resort, parse_kubeconfig(read_file(last_resort))};
   return out;
 }
 
