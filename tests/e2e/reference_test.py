@@ -79,6 +79,17 @@ def test_a_group_without_a_subcommand_lists_its_commands(k):
         expect_in(part, done.stderr)
 
 
+def test_a_wrong_guess_leads_to_the_right_command(k):
+    for line, advice in (
+        ("start", "'troupe up'"),
+        ("init --help", "'troupe up'"),
+        ("get pods", "'troupe kubectl get'"),
+        ("node add", "'troupe join'"),
+        ("--cluster dev node ls", "Put flags after the subcommand"),
+    ):
+        expect_in(advice, run_command([k.cluster.troupe, *line.split()]).stderr)
+
+
 def offered(k, line):
     """What bash offers at the end of the line."""
     script = 'source <("$0" completion bash); COMP_LINE="$0 $1"; COMP_POINT=${#COMP_LINE}; _troupe; echo "${COMPREPLY[@]}"'

@@ -128,6 +128,36 @@ std::vector<std::string> names_like(const CLI::App& at, const std::string& word)
   return out;
 }
 
+struct command_hint {
+  std::string_view parent, guesses, command;
+};
+
+/// Words that users know from other tools. They are not aliases, because their meanings differ in detail.
+constexpr command_hint command_hints[] = {
+    {"troupe", "start init server", "up"},
+    {"troupe", "stop", "down"},
+    {"troupe", "agent", "join"},
+    {"troupe", "reset", "node reset"},
+    {"troupe", "restore", "backup restore"},
+    {"troupe", "why", "inspect why"},
+    {"troupe", "get apply describe exec run expose", "kubectl"},
+    {"troupe node", "add join", "join"},
+    {"troupe node", "restart", "restart"},
+    {"troupe node", "get", "node list"},
+    {"troupe node", "drain cordon uncordon", "kubectl"},
+    {"troupe backup", "check", "backup verify"},
+    {"troupe config", "show view", "config get"},
+};
+
+/// Returns a line that suggests commands instead of `word`, or nothing.
+std::string command_advice(const CLI::App& parent, const std::string& path, const std::string& word) {
+  for (const auto& hint : command_hints)
+    if (hint.parent == path && std::ranges::count(text::split(hint.guesses, ' '), std::string_view(word)) > 0)
+      return fmt::format("Did you mean 'troupe {}{}'?\n", hint.command, hint.command == "kubectl" ? " " + word : "");
+  const auto near = names_like(parent, word);
+  return near.empty() ? "" : fmt::format("Did you mean {}?\n", fmt::join(near, " or "));
+}
+
 /// Returns a line that suggests the nearest flags, or nothing if none is near.
 std::string flag_advice(const CLI::App& command, const std::string& flag) {
   const auto word = text::lower(text::trim(flag, "-"));
@@ -231,10 +261,10 @@ std::string unknown_command(const CLI::App& program) {
   std::string path = "troupe"; // However it was called.
   for (const auto* at = &program; at != nullptr;) {
     auto unexpected = at->remaining();
-    if (!unexpected.empty() && !unexpected.front().starts_with('-') && !at->get_subcommands({}).empty()) {
+    if (!unexpected.empty() && unexpected.front().starts_with('-')) break; // The flag is the first mistake.
+    if (!unexpected.empty() && !at->get_subcommands({}).empty()) {
       auto& word = unexpected.front();
-      auto near = names_like(*at, word);
-      auto advice = near.empty() ? "" : fmt::format("Did you mean {}?\n", fmt::join(near, " or "));
+      const auto advice = command_advice(*at, path, word);
       return fmt::format("unknown command \"{0}\" for \"{1}\"\n{2}Run '{1} --help' to list the commands.", word, path,
                          advice);
     }

@@ -152,8 +152,12 @@ constexpr help_section help_sections[] = {
 
 /// Prints the help or the error that ended the parse, and returns the exit status.
 int report_parse_result(const CLI::App& app, const CLI::ParseError& result) {
-  if (result.get_exit_code() == 0) return app.exit(result);
   auto unknown = unknown_command(app);
+  if (result.get_exit_code() == 0) {
+    const int status = app.exit(result);
+    if (!unknown.empty()) fmt::print(stderr, "\n{}\n", unknown);
+    return status;
+  }
   if (unknown.empty()) unknown = unknown_flag(app);
   if (!unknown.empty())
     fmt::print(stderr, "{}\n", unknown);

@@ -2,6 +2,7 @@
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/encoding.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -134,6 +135,8 @@ void create_kubeconfig(const user_settings& s) {
   const auto expiration = unwrap(certificates::inspect(credential.certificate_pem)).not_after;
   fmt::print(stderr, "The kubeconfig for {} uses {} and expires at {}. Grant permissions with a role binding.\n",
              s.user, server, api::format_time(std::chrono::floor<std::chrono::seconds>(expiration)));
+  fmt::print(stderr, "For read-only access, run: kubectl create clusterrolebinding {} --clusterrole=view --user={}\n",
+             text::shell_word("view-" + s.user), text::shell_word(s.user));
 }
 
 } // namespace
