@@ -104,6 +104,8 @@ def test_completion_offers_live_names(k):
         ("inspect why -n kube-sy", "kube-system"),
         ("inspect why -n default svc/", "svc/kubernetes"),
         ("inspect why -n default svc ", "kubernetes"),
+        ("inspect why -n 'default' svc ", "kubernetes"),
+        ("config get backup-int", "backup-interval"),
         ("inspect actor watch_cache/po", "watch_cache/pods"),
         ("kubectl get namespace def", "default"),
     ):

@@ -1,4 +1,5 @@
 #include "tools/troupe/live_names.hpp"
+#include "actors/cluster/settings/catalog.hpp"
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/framework/command_error.hpp"
@@ -95,6 +96,22 @@ void offer_namespaces(const partial_line& line) {
     offer_name(line, cell(item.at("metadata").as_object(), "name"));
 }
 
+void offer_settings(const partial_line& line) {
+  for (const auto& entry : actors::cluster::settings_catalog().definitions)
+    offer_name(line, entry.first);
+}
+
+/// Bash and zsh pass a word as it was typed, with its quotes and its tilde.
+std::string expand_typed_word(const std::string& word) {
+  const auto equals = word.starts_with("--") ? word.find('=') : std::string::npos;
+  const auto flag = equals == std::string::npos ? std::string() : word.substr(0, equals + 1);
+  const auto value = word.substr(flag.size());
+  if (value.size() > 1 && (value.front() == '"' || value.front() == '\'') && value.back() == value.front())
+    return flag + value.substr(1, value.size() - 2);
+  const auto* home = std::getenv("HOME");
+  return home != nullptr && word.starts_with("~/") ? home + word.substr(1) : word;
+}
+
 struct name_source {
   std::string_view command; ///< The start of the command's path
   std::string_view option;  ///< A flag, or the name of the command's first positional argument
@@ -124,6 +141,8 @@ constexpr name_source name_sources[] = {
     {"", "--context", offer_like_kubectl},
     {"", "object", offer_like_kubectl},
     {"", "pvc", offer_claims},
+    {"config", "name", offer_settings},
+    {"config", "setting", offer_settings},
 };
 
 void offer_live_names(const described_command& command, const partial_line& line) {
@@ -139,10 +158,8 @@ void offer_live_names(const described_command& command, const partial_line& line
 } // namespace
 
 void print_candidates(const std::vector<described_command>& all, std::vector<std::string> typed) {
-  // The shell passes the words as they were typed.
-  if (const auto* home = std::getenv("HOME"))
-    for (auto& word : typed)
-      if (word.starts_with("~/")) word.replace(0, 1, home);
+  for (auto& word : typed)
+    word = expand_typed_word(word);
   if (typed.size() > 1 && typed.front() == "kubectl") {
     print_kubectl_candidates({typed.begin() + 1, typed.end()});
     return;
