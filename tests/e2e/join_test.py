@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import socket
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
@@ -48,14 +49,14 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
 def test_restart_keeps_no_network_socket_of_the_previous_run(k):
     with k.folder() as folder, socket.socket() as inherited:
         data = pathlib.Path(folder, "node")
-        up = [k.cluster.troupe, "up", "--detach", "--runtime=hollow", "--port=0", "--link-port=0", f"--data-dir={data}"]
+        up = [k.cluster.troupe, "up", "--detach", "--runtime=hollow", "--api-port=0", "--link-port=0", f"--data-dir={data}"]
 
         def is_open():
             path = f"/proc/{(data / 'lock').read_text().strip()}/fd/{inherited.fileno()}"
             return os.path.realpath(path).endswith(f"socket:[{os.fstat(inherited.fileno()).st_ino}]")
 
         try:
-            expect_equal(run_command(up, pass_fds=[inherited.fileno()]).returncode, 0)
+            subprocess.run(up, pass_fds=[inherited.fileno()], capture_output=True, check=True, timeout=60)
             expect(is_open(), "the node did not inherit the socket")
             troupe(k, data, "restart")
             expect(not is_open(), "the socket is still open")
