@@ -3,6 +3,9 @@
 import contextlib
 import os
 import pathlib
+import socket
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
 from harness import expect, expect_equal, expect_in, expect_not_in, run_command
@@ -33,7 +36,7 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         config.write_text("")
         policy.write_text("rules: [")
         with foreground_cluster(k, folder, "--config", str(config)) as cluster:
-            for broken in ("max-pods: many", "cluster-domain: other.example", f"audit-policy-file: {policy}"):
+            for broken in ("max-pods: many", "cluster-domain: other.example", f"audit-policy-file: {policy}", f"kubeconfig: {policy}"):
                 config.write_text(broken)
                 expect_in("was not restarted", troupe(k, cluster.dir, "restart", status=1))
             config.write_text("tls-san: [restarted.example]")
@@ -41,6 +44,33 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
             expect_equal(cluster.process.poll(), None)
             expect_equal(pathlib.Path(cluster.log).read_text().count("restart_requested"), 1)
             expect_in("restarted.example", pathlib.Path(cluster.dir, "cluster.json").read_text())
+
+
+def test_restart_keeps_no_network_socket_of_the_previous_run(k):
+    with k.folder() as folder, socket.socket() as inherited:
+        data = pathlib.Path(folder, "node")
+        up = [k.cluster.troupe, "up", "--detach", "--runtime=hollow", "--api-port=0", "--link-port=0", f"--data-dir={data}"]
+
+        def is_open():
+            path = f"/proc/{(data / 'lock').read_text().strip()}/fd/{inherited.fileno()}"
+            return os.path.realpath(path).endswith(f"socket:[{os.fstat(inherited.fileno()).st_ino}]")
+
+        try:
+            subprocess.run(up, pass_fds=[inherited.fileno()], capture_output=True, check=True, timeout=60)
+            expect(is_open(), "the node did not inherit the socket")
+            troupe(k, data, "restart")
+            expect(not is_open(), "the socket is still open")
+        finally:
+            run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])
+
+
+def test_kubectl_finds_the_local_node_despite_an_emptied_kubeconfig(k):
+    with k.folder() as home:
+        pathlib.Path(home, "kubeconfig").symlink_to(k.cluster.kubeconfig)
+        pathlib.Path(home, ".kube").mkdir()
+        pathlib.Path(home, ".kube/config").write_text("{apiVersion: v1, kind: Config, clusters: [], contexts: [], users: []}")
+        done = run_command([k.cluster.troupe, "kubectl", "get", "namespaces"], env={"HOME": str(home), "TROUPE_DATA_DIR": str(home)})
+        expect_in("kube-system", done.stdout + done.stderr)
 
 
 def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):
@@ -63,5 +93,8 @@ def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):
             troupe(k, data, "down")
             troupe(k, data, "restart", env={**os.environ, "TROUPE_MAX_PODS": "many"})
             expect_in("--runtime=hollow", of_process("cmdline"))
+            troupe(k, data, "down")
+            with ThreadPoolExecutor() as pool:
+                list(pool.map(lambda _: troupe(k, data, "restart"), range(2)))
         finally:
             run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])
