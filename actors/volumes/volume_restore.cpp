@@ -37,7 +37,8 @@ struct volume_restorer {
 
 void volume_restorer::require_backup() const {
   if (backup.id.empty())
-    throw command_error(fmt::format("{} has no backup of {} in this cluster's lineage; see 'troupe backup list'",
+    throw command_error(fmt::format("{} has no backup of {} in this cluster's lineage; see 'troupe backup list', "
+                                    "or delete and recreate the PVC to get an empty volume",
                                     source.store->location(), backup.claim.text()));
 }
 

@@ -38,6 +38,10 @@ error_or<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_nam
         fmt::format("failed to fetch PV \"{}\" from API server: persistentvolumes \"{}\" not found", name, name));
   if (!volumes::belongs_to(*volume, *claim))
     return failure(fmt::format("PV \"{}\" is not bound to PVC {}/{}", name, pod.ns(), claim_name));
+  // After a restore onto another node, this node can still have the old directory, which no backup reads.
+  if (const auto home = volumes::node_of(*volume);
+      volumes::is_local(*volume) && !home.empty() && !pod.spec().node_name().empty() && pod.spec().node_name() != home)
+    return failure(fmt::format("PV \"{}\" is on node {}; delete the pod, so that it can run there", name, home));
   return bound_pair{std::move(claim), std::move(volume)};
 }
 

@@ -45,6 +45,21 @@ TEST(claimed_volume, finds_the_volume_and_what_the_group_gets_of_it) {
   EXPECT_EQ(group_change_of(*claimant, found->front()), group_change::on_root_mismatch);
 }
 
+TEST(claimed_volume, a_local_volume_is_mounted_only_on_its_node) {
+  const auto source = source_with(bound, R"({"metadata":{"name":"v"},"spec":{
+    "claimRef":{"name":"c","namespace":"default","uid":"u"},
+    "csi":{"driver":"local.troupe.dev","volumeHandle":"v","volumeAttributes":{"local.troupe.dev/node":"new"}}}})");
+  const auto on_node = [&](std::string_view node) {
+    auto body = claimant->body();
+    body["spec"].as_object()["nodeName"] = node;
+    return claimed_volumes(*api::object::make(std::move(body)), source);
+  };
+  EXPECT_TRUE(on_node("new"));
+  const auto stale = on_node("old");
+  ASSERT_FALSE(stale);
+  EXPECT_NE(stale.error().message().find("is on node new"), std::string::npos);
+}
+
 TEST(claimed_volume, is_a_device_or_files_for_all_containers) {
   auto why = [](std::string_view list, std::string_view mode) {
     auto user = make_pod(fmt::format(R"({{"containers":[{{"name":"a","{}":[{{"name":"data"}}]}}],
