@@ -6,6 +6,7 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/references.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/proxy/interface/routes.hpp"
 #include "policies/proxy/interface/verdict.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -262,7 +263,8 @@ void check_service(findings& out) {
     return;
   }
   if (spec.selector().empty()) {
-    check_manual_endpoints(out);
+    // The Service of a Gateway needs no endpoints.
+    if (!service.labels().contains(services::node_proxy_label)) check_manual_endpoints(out);
   } else if (backends.empty()) {
     if (!out.subject.unreadable.contains("pods")) report_unmatched_selector(out);
   } else {

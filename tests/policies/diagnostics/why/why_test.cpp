@@ -318,6 +318,7 @@ TEST(why, a_service_says_why_it_has_no_endpoints) {
       {"pods that are not ready", web, {"NoEndpoints"}, "none of the 1 pods", "[]", R"([{"kind": "Pod"}])"},
       {"as wished", web, {}, "", "[]", ready},
       {"written by nobody", R"({"kind": "Service", "spec": {}})", {"NoEndpoints"}, "no selector"},
+      {"a Gateway", R"({"kind": "Service", "metadata": {"labels": {"troupe.dev/served-by-nodes": "true"}}})", {}},
       {"manual endpoints", R"({"kind": "Service", "spec": {}})", {}, "", "[]", R"([{"endpoints": [{}]}])"},
       {"another name", R"({"kind": "Service", "spec": {"type": "ExternalName"}})", {}},
       {"no load balancer",
