@@ -96,7 +96,8 @@ CLI::App* declare_serve(CLI::App& parent, const std::shared_ptr<serve_settings>&
                 "Maximum size of a request");
   add_with_default(*serve, "--max-txn-ops", s->operations_max, "Maximum number of operations in a transaction",
                    CLI::Range(1, 1 << 20));
-  add_unit_flag(*serve, "--quota-bytes", s->quota_bytes, units::sizes(1).or_number(),
+  // Earlier releases also accepted -1 for "no limit".
+  add_unit_flag(*serve, "--quota-bytes", s->quota_bytes, units::sizes(1, -1).or_number(),
                 "Store size above which writes are rejected, or 0 for no limit");
   add_unit_flag(*serve, "--history", s->history_seconds, units::whole_seconds(),
                 "Compact revisions older than this (default: 0, which never compacts)");

@@ -110,10 +110,13 @@ join_plan plan_join(CLI::App& parsed, join_arguments& given) try {
   forget_variable("TROUPE_JOIN");
   if (const auto unit = find_service_unit(given.no_service ? "" : default_unit_name))
     plan_service(plan, *unit, variables);
-  if (!plan.unit.empty() || plan.changes_settings()) return plan;
-  // A member that gets only a new token keeps its flags.
+  if (!plan.unit.empty()) return plan;
   const auto data_dir = std::filesystem::absolute(plan.settings.cluster.data_dir).string();
-  if (const auto saved = saved_command(data_dir)) {
+  const auto saved = saved_command(data_dir);
+  if (saved && plan.changes_settings() && !running_in(data_dir))
+    complain("warning: these flags replace those of the last start: " + text::join(saved->arguments, " "));
+  // A member that gets only a new token keeps its flags.
+  if (saved && !plan.changes_settings()) {
     auto previous = adopt_settings(*saved);
     if (previous && is_same_directory(previous->cluster.data_dir, data_dir)) {
       previous->join = plan.settings.join;
@@ -133,9 +136,8 @@ void require_same_cluster(const actors::cluster::cluster_config& known, const st
   if (net::certificates::public_key_hash(trusted.authority_pem) == ca_hash) return;
   throw command_error(fmt::format(
       "the node in {0} belongs to another cluster, or the cluster's CA was rotated; nothing was changed.\nTo delete "
-      "the "
-      "node's cluster state and keep its volumes, run 'troupe node reset --data-dir {0}'. To add a second node, pass "
-      "another --data-dir.",
+      "the node's cluster state and keep its volumes, run 'troupe node reset --data-dir {0}'. To add a second node, "
+      "pass another --data-dir.",
       text::shell_word(known.data_dir)));
 }
 
