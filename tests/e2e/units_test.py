@@ -1,10 +1,9 @@
 """Every flag that takes a duration or a size uses the parser in policies/framework/units.hpp."""
 
-import functools
 import re
 
 from harness import expect, expect_equal, expect_in, run_command
-from lifecycle_test import commands
+from reference_test import commands
 
 RUNS = "clusters"
 FORMS = {"DURATION": "as in 1.5s or 1h30m", "SIZE": "as in 512Mi or 1.5G"}
@@ -12,14 +11,10 @@ UNIT_NAMES = r"-(for|since|time|timeout|ttl|grace|period|interval|duration|delay
 UNIT_WORDS = r"(?i)\b(how long|duration|timeout for|(milli)?seconds$|(in|of) ((milli)?seconds|minutes|days|(mega)?bytes|Mi?B))\b"
 
 
-@functools.cache
-def valued_flags(troupe):
+def valued_flags(k):
     """Returns the command, the name, the type name and the first line of help of each flag that takes a value."""
     found = []
-    for path, _ in commands(troupe):
-        if path[:1] in (("kubectl",), ("import",)):  # These have the flags of kubectl.
-            continue
-        text = run_command([troupe, *path, "--help-all"]).stdout
+    for path, text in commands(k, "--help-all"):
         found += [(path, *each) for each in re.findall(r"^ {2,6}(?:-\w, ?)?(--[\w-]+)(?:, ?--[\w-]+)* (\S+)\s+(.*)", text, re.M)]
     expect(sum(kind in FORMS for _, _, kind, _ in found) > 50, "--help-all shows the flags with their type names")
     return found
@@ -31,14 +26,14 @@ def parse(troupe, path, flag, value):
 
 
 def test_times_and_sizes_have_their_type_names(k):
-    for path, flag, kind, description in valued_flags(k.cluster.troupe):
+    for path, flag, kind, description in valued_flags(k):
         if re.search(UNIT_NAMES, flag) or re.search(UNIT_WORDS, kind) or re.search(UNIT_WORDS, description):
             expect(kind in FORMS, f"{path} {flag} takes a {kind}; declare it with add_unit_flag or a unit field")
 
 
 def test_negative_and_huge_values_get_the_same_error(k):
     invalid = {"DURATION": ("-1s", "9999999999h"), "SIZE": ("-1Mi", "9Ei")}
-    for path, flag, kind, _ in valued_flags(k.cluster.troupe):
+    for path, flag, kind, _ in valued_flags(k):
         for value in invalid.get(kind, ()):
             error = parse(k.cluster.troupe, path, flag, value).stderr
             for part in (flag, f'"{value}" is not a {kind.lower()} from ', FORMS[kind]):
@@ -46,7 +41,7 @@ def test_negative_and_huge_values_get_the_same_error(k):
 
 
 def test_shared_flags_take_the_same_forms_in_every_command(k):
-    for path, flag, _, _ in valued_flags(k.cluster.troupe):
+    for path, flag, _, _ in valued_flags(k):
         if flag in ("--for", "--timeout", "--grace"):
             for value in ("5", "0d0h1.5s"):
                 expect_equal((path, flag, parse(k.cluster.troupe, path, flag, value).stderr), (path, flag, ""))

@@ -71,7 +71,7 @@ std::vector<std::string> unit_arguments(std::string_view property, const variabl
   for (const auto part : text::split(property.substr(0, property.find(" ; ")), ' ')) {
     std::string word(part);
     for (const auto& [name, value] : variables)
-      word = text::replace_all(word, "${" + name + "}", value);
+      word = text::replace_all(word, fmt::format("${{{}}}", name), value);
     if (!word.starts_with('$'))
       out.push_back(word);
     else if (const auto found = variables.find(word.substr(1)); found != variables.end())
