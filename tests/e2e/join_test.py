@@ -36,7 +36,12 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         config.write_text("")
         policy.write_text("rules: [")
         with foreground_cluster(k, folder, "--config", str(config)) as cluster:
-            for broken in ("max-pods: many", "cluster-domain: other.example", f"audit-policy-file: {policy}", f"kubeconfig: {policy}"):
+            for broken in (
+                "max-pods: many",
+                "cluster-domain: other.example",
+                f"audit-policy-file: {policy}",
+                f"kubeconfig: {policy}",
+            ):
                 config.write_text(broken)
                 expect_in("was not restarted", troupe(k, cluster.dir, "restart", status=1))
             config.write_text("tls-san: [restarted.example]")
@@ -69,7 +74,9 @@ def test_kubectl_finds_the_local_node_despite_an_emptied_kubeconfig(k):
         pathlib.Path(home, "kubeconfig").symlink_to(k.cluster.kubeconfig)
         pathlib.Path(home, ".kube").mkdir()
         pathlib.Path(home, ".kube/config").write_text("{apiVersion: v1, kind: Config, clusters: [], contexts: [], users: []}")
-        done = run_command([k.cluster.troupe, "kubectl", "get", "namespaces"], env={"HOME": str(home), "TROUPE_DATA_DIR": str(home)})
+        done = run_command(
+            [k.cluster.troupe, "kubectl", "get", "namespaces"], env={"HOME": str(home), "TROUPE_DATA_DIR": str(home)}
+        )
         expect_in("kube-system", done.stdout + done.stderr)
 
 

@@ -20,6 +20,7 @@ OTHER_TOOLS = {
     "--endpoints",
     "--now",
     "--check",
+    "--clusterrole",
     "--k3s-config",
     "--ignore-daemonsets",
     "--request-timeout",
