@@ -1,6 +1,7 @@
 """What the tests of custom resources, webhooks and API services build theirs from."""
 
 import base64
+import copy
 import http.server
 import json
 import pathlib
@@ -49,7 +50,7 @@ class Request(http.server.BaseHTTPRequestHandler):
 
     def answer(self) -> None:
         self.body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
-        self.server.seen.append(self)
+        self.server.seen.append(copy.copy(self))  # One instance handles all requests of a connection.
         if self.headers["Upgrade"] == "echo":
             self.echo()
             return
