@@ -65,7 +65,7 @@ const stock_nodes_state::tls_contexts* stock_nodes_state::credentials() {
 }
 
 void stock_nodes_state::reconcile(const std::string& node) {
-  if (!members) return;
+  if (!members || node == config.own_node) return;
   const auto object = nodes.find({"", node});
   auto wanted = object ? policies::routing::kubelet_endpoint_of(*object) : std::nullopt;
   if (wanted && policies::cluster::is_troupe_node(node, object.get(), *members)) wanted.reset();

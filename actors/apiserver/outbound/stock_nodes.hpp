@@ -16,6 +16,8 @@ struct stock_nodes_config {
   reloadable<std::string> authority_pem; ///< The cluster's CA
   /// Returns a client certificate for a signing request. Both are PEM.
   std::function<error_or<std::string>(const std::string& request, api::duration lifetime)> sign;
+  /// This host's Node can appear before its member record. An adapter would then displace its kubelet for good.
+  std::string own_node{};
 };
 
 using stock_nodes_actor = caf::typed_actor<

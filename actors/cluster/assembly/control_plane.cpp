@@ -28,7 +28,7 @@ apiserver::server_parts server_parts_of(const cluster_config& config, const host
     return maker.sign(request, {"digitalSignature", "clientAuth"}, lifetime);
   };
   if (server.certificates.sign && !config.minimal_controllers)
-    out.stock_nodes = outbound::stock_nodes_config{parts.authority_pem, sign};
+    out.stock_nodes = outbound::stock_nodes_config{parts.authority_pem, sign, config.node_name};
   return out;
 }
 

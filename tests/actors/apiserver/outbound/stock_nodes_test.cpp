@@ -11,7 +11,8 @@ struct stock_nodes_test : actor_fixture {
   int issued = 0;
   caf::actor subject;
 
-  void SetUp() override {
+  void SetUp() override { start_on("host"); }
+  void start_on(const std::string& host) {
     namespace certificates = net::certificates;
     const certificates::validity when{std::chrono::system_clock::now()};
     const auto ca = certificates::make_authority("ca", when, certificates::system_random()).value();
@@ -20,7 +21,7 @@ struct stock_nodes_test : actor_fixture {
       return certificates::sign_request(ca, request, {"digitalSignature", "clientAuth"}, when,
                                         certificates::system_random());
     };
-    subject = own(any_actor(sys.spawn(stock_nodes, dir, stock_nodes_config{ca.certificate_pem, sign})).handle());
+    subject = own(any_actor(sys.spawn(stock_nodes, dir, stock_nodes_config{ca.certificate_pem, sign, host})).handle());
   }
   void TearDown() override { subject = nullptr; }
 
@@ -69,6 +70,15 @@ TEST_F(stock_nodes_test, a_troupe_node_never_gets_an_adapter) {
   report_member("n");
   EXPECT_EQ(adapter(), 0U);
   EXPECT_EQ(issued, 0);
+}
+
+TEST_F(stock_nodes_test, the_local_kubelet_keeps_its_role_if_its_node_appears_before_its_member) {
+  start_on("n");
+  self->send(dir, offer_atom::value, std::string("kubelet/n"), caf::actor_cast<caf::strong_actor_ptr>(self));
+  self->send(subject, nodes_atom::value, share(node_list{}));
+  report_node("192.0.2.1");
+  report_member("n");
+  EXPECT_EQ(adapter(), self->id());
 }
 
 TEST_F(stock_nodes_test, adapters_restart_with_a_renewed_certificate) {
