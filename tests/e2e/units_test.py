@@ -45,3 +45,8 @@ def test_shared_flags_take_the_same_forms_in_every_command(k):
         if flag in ("--for", "--timeout", "--grace"):
             for value in ("5", "0d0h1.5s"):
                 expect_equal((path, flag, parse(k.cluster.troupe, path, flag, value).stderr), (path, flag, ""))
+
+
+def test_the_store_accepts_minus_one_for_unlimited(k):
+    for flag in ("--history", "--cache"):
+        expect_equal(parse(k.cluster.troupe, ["store", "serve-etcd"], flag, "-1").stderr, "")

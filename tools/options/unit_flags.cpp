@@ -1,4 +1,5 @@
 #include "tools/options/unit_flags.hpp"
+#include "policies/text/strings.hpp"
 #include <CLI/CLI.hpp>
 #include <cmath>
 #include <fmt/format.h>
@@ -11,6 +12,15 @@ std::int64_t parse_unit_flag(const std::string& flag, const std::string& input, 
   const auto value = units::parse(input, valid);
   if (!value) throw CLI::ValidationError(flag, value.error().message());
   return *value;
+}
+
+/// These flags were plain numbers in release 0.2, so scripts pass "" for 0, and a huge number for "forever".
+std::string with_numeric_idioms(const std::string& input, const units::rule& valid) {
+  if (valid.number_unit == 0) return input;
+  if (input.empty()) return "0";
+  const auto number = text::parse_integer<std::int64_t>(input);
+  const bool is_forever = valid.most == units::duration_max && number && *number > valid.most / valid.number_unit;
+  return is_forever ? units::canonical_text(valid.most, valid.kind) : input;
 }
 
 } // namespace
@@ -28,7 +38,7 @@ CLI::Option* add_unit_function(CLI::App& command, const std::string& flag, std::
                                std::function<void(std::int64_t)> store, const units::rule& valid,
                                const std::string& help) {
   const auto set = [flag, valid, assign = std::move(store)](const std::string& input) {
-    assign(parse_unit_flag(flag, input, valid));
+    assign(parse_unit_flag(flag, with_numeric_idioms(input, valid), valid));
   };
   auto* option = command.add_option_function<std::string>(flag, set, help);
   if (initial != 0) option->default_str(units::canonical_text(initial, valid.kind));

@@ -99,10 +99,13 @@ CLI::App* declare_serve(CLI::App& parent, const std::shared_ptr<serve_settings>&
   // Earlier releases also accepted -1 for "no limit".
   add_unit_flag(*serve, "--quota-bytes", s->quota_bytes, units::sizes(1, -1).or_number(),
                 "Store size above which writes are rejected, or 0 for no limit");
+  // Release 0.2 accepted -1 for "unlimited".
   add_unit_flag(*serve, "--history", s->history_seconds, units::whole_seconds(),
-                "Compact revisions older than this (default: 0, which never compacts)");
+                "Compact revisions older than this (default: 0, which never compacts)")
+      ->transform([](const std::string& input) { return input == "-1" ? "0" : input; });
   add_unit_flag(*serve, "--cache", s->cache_mb, units::sizes(units::mebibyte, 0, units::mebibyte << 40).or_number(),
-                "Cache size, in Mi if it has no unit");
+                "Cache size, in Mi if it has no unit")
+      ->transform([](const std::string& input) { return input == "-1" ? "1Ei" : input; });
   declare_log_level(*serve, s->log_level);
   serve->footer("Examples:\n  troupe store serve-etcd --data-dir /tmp/kv --listen 127.0.0.1:2379\n"
                 "  ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:2379 put greeting hello");

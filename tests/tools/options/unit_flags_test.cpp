@@ -23,5 +23,11 @@ TEST(unit_flags, store_the_value_in_the_unit_of_the_variable) {
   EXPECT_THROW((void)unit_flag_value(0.0, "-1s", precise), CLI::ValidationError);
 }
 
+TEST(unit_flags, a_numeric_flag_accepts_an_empty_or_huge_number) {
+  EXPECT_EQ(unit_flag_value(5.0, "", units::whole_seconds()), 0);
+  EXPECT_EQ(unit_flag_value(5.0, "9999999999", units::whole_seconds()), 50'000.0 * 86'400);
+  EXPECT_THROW((void)unit_flag_value(5, "9999999999", units::whole_seconds(0, units::hour)), CLI::ValidationError);
+}
+
 } // namespace
 } // namespace troupe::tools
