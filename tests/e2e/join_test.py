@@ -38,6 +38,7 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         with foreground_cluster(k, folder, "--config", str(config)) as cluster:
             for broken in (
                 "max-pods: many",
+                "node-ip: 192.0.2.77",
                 "cluster-domain: other.example",
                 f"audit-policy-file: {policy}",
                 f"kubeconfig: {policy}",

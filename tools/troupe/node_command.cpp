@@ -47,9 +47,10 @@ error_or<node_command> command_of_process(const std::string& process) {
   const auto line = read_bytes(proc + "/cmdline"), entries = read_bytes(proc + "/environ");
   if (!line) return failure(line.error());
   if (!entries) return failure(entries.error());
-  std::error_code ignored;
+  std::error_code failed;
   node_command out{.arguments = actors::cluster::arguments_to_start_again(*line),
-                   .directory = std::filesystem::read_symlink(proc + "/cwd", ignored).string()};
+                   .directory = std::filesystem::read_symlink(proc + "/cwd", failed).string()};
+  if (failed) return failure("cannot read " + proc + "/cwd: " + failed.message());
   for (auto entry : text::split(*entries, '\0'))
     if (const std::string name(text::take_until(entry, '=')); configures_node(name)) out.variables[name] = entry;
   return out;

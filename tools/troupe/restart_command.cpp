@@ -1,11 +1,13 @@
 #include "tools/troupe/restart_command.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/runtime/component.hpp"
 #include "net/process/fd.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -99,6 +101,14 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
+/// A node that starts without its address or its runtime waits for it. A restart must not cause that outage.
+error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags) {
+  const auto warnings = actors::cluster::address_warnings(config, flags, actors::cluster::local_host());
+  if (!warnings.empty()) return failure(warnings.front());
+  if (config.container_runtime().endpoint.empty()) return {};
+  return actors::runtime::check_runtime(config);
+}
+
 error_or<> check_next_start(const node_command& command, const std::string& data_dir, bool force) {
   auto next = adopt_settings(command);
   if (!next) return failure(next.error());
@@ -111,6 +121,8 @@ error_or<> check_next_start(const node_command& command, const std::string& data
     // This saves nothing while the node holds its lock.
     const auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
     if (!applied) return failure(applied.error());
+    if (const auto usable = check_host(*applied, next->cluster); !usable)
+      return failure(usable.error().message() + "; to restart anyway, pass --force");
   }
   if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))
     if (const auto usable = actors::cluster::prepare_kubeconfig(next->kubeconfig); !usable)
@@ -119,10 +131,11 @@ error_or<> check_next_start(const node_command& command, const std::string& data
 }
 
 int restart_running_node(const net::owned::process& node, const node_command& command, const std::string& data_dir) {
-  std::error_code ignored;
+  std::error_code failed;
   const auto log = data_dir + "/troupe.log";
   const bool is_detached =
-      std::filesystem::read_symlink(fmt::format("/proc/{}/fd/1", node.pid()), ignored).string().starts_with(log);
+      std::filesystem::read_symlink(fmt::format("/proc/{}/fd/1", node.pid()), failed).string().starts_with(log);
+  if (failed) complain(fmt::format("warning: cannot find the log of process {}: {}", node.pid(), failed.message()));
   const auto status = inspect::local_process_status(data_dir).value_or(api::json::object());
   if (api::bool_at(status, {"restarting"})) return complain("the node is being upgraded; try again afterwards");
   if (api::bool_at(status, {"restartsOnSignal"}) && node.signal(actors::cluster::restart_signal)) {

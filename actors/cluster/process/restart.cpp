@@ -27,14 +27,15 @@ int width_of(std::string_view option, const std::vector<std::string>& arguments,
 
 /// Asio opens sockets without FD_CLOEXEC. The next run would keep them open, and their peers would wait for a timeout.
 void close_network_sockets_on_exec() {
-  std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
+  std::error_code failed;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", failed)) {
     const int descriptor = text::parse_integer<int>(entry.path().filename().string()).value_or(-1);
     int family = AF_UNSPEC;
     socklen_t size = sizeof family;
     if (descriptor <= STDERR_FILENO || ::getsockopt(descriptor, SOL_SOCKET, SO_DOMAIN, &family, &size) != 0) continue;
     if (family == AF_INET || family == AF_INET6) ::fcntl(descriptor, F_SETFD, FD_CLOEXEC);
   }
+  if (failed) fmt::print(stderr, "troupe: warning: cannot list the sockets to close: {}\n", failed.message());
 }
 
 } // namespace
