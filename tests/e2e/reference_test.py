@@ -72,6 +72,14 @@ def test_flags_are_the_same_everywhere(k):
         expect("context" not in flags or {"kubeconfig", "cluster"} <= set(flags), f"{path} lacks --kubeconfig or --cluster")
 
 
+def test_node_flags_take_the_name_with_its_type(k):
+    """Values are validated before --help takes effect, so no command runs."""
+    for path, text in commands(k, "--help-all"):
+        for flag in re.findall(r"^  (--node(?= (?!int))|--(?:from|to)(?= NODE| HOST))", text, re.M):
+            done = run_command([k.cluster.troupe, *path, f"{flag}=pod/a", "--help"])
+            expect("is not NAME or node/NAME" in done.stderr, f"{path} {flag} does not use bare_node_name")
+
+
 def test_a_group_without_a_subcommand_lists_its_commands(k):
     for words, part in (((), "\nStart and stop:\n  up "), (("token",), "\n  list, ls "), (("store", "snapshot"), "\n  restore ")):
         done = run_command([k.cluster.troupe, *words])
@@ -105,12 +113,14 @@ def test_completion_offers_live_names(k):
         ("inspect why -n default svc/", "svc/kubernetes"),
         ("inspect why -n default svc ", "kubernetes"),
         ("inspect why -n 'default' svc ", "kubernetes"),
+        ("inspect why -n default --to svc/", "svc/kubernetes"),
         ("config get backup-int", "backup-interval"),
         ("inspect actor watch_cache/po", "watch_cache/pods"),
         ("kubectl get namespace def", "default"),
     ):
         expect_in(name, offered(k, line))
     expect(set(offered(k, "logs --node ")) & {node["metadata"]["name"] for node in k.json("get", "nodes")["items"]}, "no node")
+    expect_equal(offered(k, "node rm node/"), [f"node/{name}" for name in offered(k, "logs --node ")])
     for name in ("team:a", "team:$(id)"):
         k.run("create", "role", name, "--verb=get", "--resource=pods")
     expect_equal(offered(k, f"kubectl -n {k.namespace} get role team:"), ["a"])

@@ -19,6 +19,7 @@
 #include "tools/chaos/report/page.hpp"
 #include "tools/chaos/scenario_run.hpp"
 #include "tools/chaos/simulated_run.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
@@ -338,7 +339,7 @@ std::shared_ptr<cluster_choice> choose_cluster(CLI::App& command, const std::sha
   auto where = std::make_shared<cluster_choice>();
   where->format = "text";
   declare_choice(command, where);
-  command.add_option("--node", *node, "Limit the command to this node");
+  command.add_option("--node", *node, "Limit the command to this node")->transform(bare_node_name);
   return where;
 }
 
@@ -350,7 +351,9 @@ part declare_inject(CLI::App& chaos) {
                 "Fault to inject: crash, pause, cut, oneWay, isolate, loss, skew, slowDisk, failingSync, slowActor or "
                 "containerKill")
       ->required();
-  c->add_option("--node", what->node, "Name of the target node, as shown by 'troupe node list'")->required();
+  c->add_option("--node", what->node, "Name of the target node, as shown by 'troupe node list'")
+      ->required()
+      ->transform(bare_node_name);
   add_unit_flag(*c, "--for", what->time,
                 units::durations(units::millisecond, 0, 10 * units::minute).or_number(units::second),
                 "Duration of the fault");

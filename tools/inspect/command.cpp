@@ -45,7 +45,7 @@ void add_direct(CLI::App* c, const settings_ptr& s) {
 
 void add_node(CLI::App* c, const settings_ptr& s) {
   add_direct(c, s);
-  c->add_option("--node", s->node, "Limit the command to this node");
+  c->add_option("--node", s->node, "Limit the command to this node")->transform(bare_node_name);
 }
 
 void add_sampling(CLI::App* c, const settings_ptr& s) {
@@ -103,7 +103,8 @@ CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name
                             name, example_flags));
   c->add_option("actor", s->actor, actor_help)->required();
   add_direct(c, s);
-  c->add_option("--node", s->node, "Node that runs the actor. Required if several nodes can have that name or ID");
+  c->add_option("--node", s->node, "Node that runs the actor. Required if several nodes can have that name or ID")
+      ->transform(bare_node_name);
   return c;
 }
 

@@ -93,6 +93,13 @@ const CLI::App* resolve_verb(const CLI::App& parent, std::string_view word) {
   return nullptr;
 }
 
+/// Whether the flag stands for the command's first argument, as in `cluster stop --cluster dev`.
+bool names_argument(const CLI::App& command, const std::string& flag) {
+  const auto* group = command.get_parent();
+  return group != nullptr && (flag == "--cluster" || flag == "--node") && flag == "--" + group->get_name() &&
+         command.get_option_no_throw("name") != nullptr;
+}
+
 /// Replaces aliases only where the word cannot be a value. CLI11's own aliases would take the second name of
 /// `node --tls-san a rm` for a command.
 void replace_aliases(const CLI::App& program, std::vector<std::string>& arguments) {
@@ -102,6 +109,13 @@ void replace_aliases(const CLI::App& program, std::vector<std::string>& argument
     if (word.starts_with('-')) {
       const auto equals = word.find('=');
       const auto* option = command->get_option_no_throw(word.substr(0, equals));
+      if (option == nullptr && names_argument(*command, word.substr(0, equals))) {
+        if (equals == std::string::npos)
+          arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(i));
+        else
+          word.erase(0, equals + 1);
+        return;
+      }
       if (option == nullptr || option->get_items_expected_max() > 1 || option->get_allow_extra_args()) return;
       if (option->get_items_expected_max() == 1 && (equals == std::string::npos || equals + 1 == word.size())) ++i;
       continue;

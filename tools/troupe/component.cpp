@@ -2,6 +2,7 @@
 #include "policies/cluster/join/placement_change.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/placement_client.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -192,21 +193,31 @@ command_runner declare_component(CLI::App& app) {
   listing->footer("Examples:\n  troupe component list\n  troupe component list -o yaml");
 
   auto* adding = declare_component_change(*command, s, "add", "Start components on a host");
-  adding->add_option("--to", s->to, "Host that gets the components")->type_name("HOST")->required();
+  adding->add_option("--to", s->to, "Host that gets the components")
+      ->type_name("HOST")
+      ->required()
+      ->transform(bare_node_name);
   adding->footer("A host that gets apiserver also receives the cluster's keys.\n\n"
                  "Examples:\n  troupe component add dns --to host3\n  troupe component add store apiserver --to host2");
 
   auto* removing = declare_component_change(*command, s, "remove", "Stop components on a host");
-  removing->add_option("--from", s->from, "Host that loses the components")->type_name("HOST")->required();
+  removing->add_option("--from", s->from, "Host that loses the components")
+      ->type_name("HOST")
+      ->required()
+      ->transform(bare_node_name);
   removing->footer("The command fails if the cluster needs a component and no other host has it. Drain a node before\n"
                    "you remove its kubelet.\n\nExamples:\n  troupe component remove ingress --from host2");
   for (auto* each : {adding, removing})
     each->add_flag("--wait,!--no-wait", s->wait, "Wait until the host has applied the change");
 
   auto* moving = declare_component_change(*command, s, "move", "Move components to another host");
-  moving->add_option("--to", s->to, "Host that gets the components")->type_name("HOST")->required();
+  moving->add_option("--to", s->to, "Host that gets the components")
+      ->type_name("HOST")
+      ->required()
+      ->transform(bare_node_name);
   moving->add_option("--from", s->from, "Host that loses the components (default: their leader or their only host)")
-      ->type_name("HOST");
+      ->type_name("HOST")
+      ->transform(bare_node_name);
   moving->add_flag("-y,--yes", s->yes, "Do not ask before reducing the number of replicas");
   moving->footer("The components start on the new host before they stop on the old one, so the number of replicas\n"
                  "stays the same. If the new host already has a component, the command asks first.\n\n"

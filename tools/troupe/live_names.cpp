@@ -46,8 +46,9 @@ void offer_clusters(const partial_line& line) {
 /// Unlike the Node objects, the members include hosts without a kubelet.
 void offer_nodes(const partial_line& line) {
   const auto members = unwrap(connect_cluster(typed_cluster(line))->get("/troupe/v1/nodes"));
+  const auto type = line.value.substr(0, line.value.find('/') + 1); // Empty without a slash
   for (const auto& member : objects_at(members, "items"))
-    offer_name(line, cell(member, "name"));
+    offer_name(line, type + cell(member, "name"));
 }
 
 void offer_actors(const partial_line& line) {
@@ -82,6 +83,14 @@ void offer_like_kubectl(const partial_line& line) {
   if (!line.flag.empty() && line.prefix.empty()) typed.push_back(line.flag);
   typed.push_back(line.prefix + line.value);
   print_kubectl_candidates(std::move(typed));
+}
+
+/// Completes a flag whose value is an object.
+void offer_endpoint(const partial_line& line) {
+  if (!line.prefix.empty()) return;
+  auto as_argument = line;
+  as_argument.flag.clear();
+  offer_like_kubectl(as_argument);
 }
 
 void offer_claims(const partial_line& line) {
@@ -140,6 +149,8 @@ constexpr name_source name_sources[] = {
     {"", "--to-namespace", offer_namespaces},
     {"", "--context", offer_like_kubectl},
     {"", "object", offer_like_kubectl},
+    {"inspect why", "--from", offer_endpoint},
+    {"inspect why", "--to", offer_endpoint},
     {"", "pvc", offer_claims},
     {"config", "name", offer_settings},
     {"config", "setting", offer_settings},

@@ -155,7 +155,7 @@ command_runner declare_node_members(CLI::App& node) {
   auto* removing = node.add_subcommand("remove", "Remove nodes from the cluster permanently");
   removing->add_option("name", s->names, "Names of the nodes, as shown by 'troupe node list'")
       ->required()
-      ->transform([](const std::string& name) { return bare_node_name(name); });
+      ->transform(bare_node_name);
   declare_choice(*removing, s);
   removing->footer(
       "The node loses its vote in the store, its certificate and its API objects, and its pods are recreated on other\n"

@@ -145,7 +145,7 @@ command_runner declare_store_members(CLI::App& store) {
                   "  troupe store members -o json");
   auto* handing = store.add_subcommand("transfer-leader", "Transfer the store's leadership to another voter");
   handing->add_option("name", s->name, "Node that becomes the leader (default: the most up-to-date voter)")
-      ->transform([](const std::string& name) { return bare_node_name(name); });
+      ->transform(bare_node_name);
   declare_choice(*handing, s);
   handing->footer("Examples:\n  troupe store transfer-leader\n  troupe store transfer-leader host2");
   auto* wanting =

@@ -5,6 +5,7 @@
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/master.hpp"
@@ -329,7 +330,10 @@ command_runner declare(CLI::App& app) {
   auto* file = command->add_option("FILE", s->file, "New troupe binary or tarball");
   command->add_option("--sha256", s->sha256, "Checksum that the file must have")->type_name("HEX")->needs(file);
   command->add_flag("--rollback", s->rollback, "Return to the version that each node ran before")->excludes(file);
-  command->add_option("--node", s->nodes, "Change only this node")->type_name("NAME")->allow_extra_args(false);
+  command->add_option("--node", s->nodes, "Change only this node")
+      ->type_name("NAME")
+      ->allow_extra_args(false)
+      ->transform(bare_node_name);
   command->add_flag("--dry-run", s->dry_run, "Check the cluster and print the plan, without copying the file");
   add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(units::second),
                 "How long a node may take to become ready");

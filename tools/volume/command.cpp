@@ -196,7 +196,8 @@ void declare_restore_flags(CLI::App& command, backup_flags& flags) {
   command.add_option("--backup", flags.backup, "ID or time of the backup (default: the newest)")
       ->check([](const std::string& id) { return std::string(id.empty() ? "the value is empty" : ""); });
   command.add_option("--to", flags.to, "Name of another PVC to restore into. It is created if necessary");
-  command.add_option("--node", flags.node, "Node for a new volume, or for one whose node was removed");
+  command.add_option("--node", flags.node, "Node for a new volume, or for one whose node was removed")
+      ->transform(bare_node_name);
   command.add_flag("--overwrite", flags.overwrite, "Replace the data in the volume. No pod may be using it");
   command.add_flag("--all", flags.all, "Restore every volume whose data is missing")
       ->excludes("pvc", "--backup", "--to", "--overwrite");
@@ -277,8 +278,12 @@ command_runner declare_move(CLI::App& parent) {
   command->add_option("--from", options->from, "Move all volumes of this node")
       ->type_name("NODE")
       ->excludes(claim)
-      ->excludes(ns);
-  command->add_option("--to", options->to, "Node that receives the volumes")->type_name("NODE")->required();
+      ->excludes(ns)
+      ->transform(bare_node_name);
+  command->add_option("--to", options->to, "Node that receives the volumes")
+      ->type_name("NODE")
+      ->required()
+      ->transform(bare_node_name);
   command->add_flag("--force", options->force, "Move the data even if its pods would not run on the new node");
   command->add_flag("--disable-eviction", options->disable_eviction,
                     "Delete the pods instead of evicting them, which ignores PodDisruptionBudgets");

@@ -34,6 +34,15 @@ struct command_line_test : testing::Test {
   }
 };
 
+TEST_F(command_line_test, the_cluster_flag_can_replace_the_name_of_a_cluster) {
+  app.add_subcommand("cluster")->add_subcommand("delete")->add_option("name", token)->required();
+  parse({"cluster", "rm", "--cluster", "one"});
+  EXPECT_EQ(token, "one");
+  parse({"cluster", "delete", "--cluster=two"});
+  EXPECT_EQ(token, "two");
+  EXPECT_THROW(parse({"cluster", "delete", "--cluster", "one", "two"}), CLI::ParseError);
+}
+
 TEST_F(command_line_test, an_alias_selects_a_command_but_never_replaces_a_value) {
   std::vector<std::string> names;
   auto* start = app.get_subcommand("start");
