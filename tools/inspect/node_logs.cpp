@@ -4,6 +4,7 @@
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/inspect/subcommand.hpp"
+#include "tools/options/object_argument.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/flag_group.hpp"
@@ -110,7 +111,7 @@ command_runner declare_logs(CLI::App& app) {
             "Lines from before a restart are only on that host: see 'journalctl -u troupe' or <data-dir>/troupe.log.\n"
             "For the log of a pod, use 'troupe kubectl logs'.\n\n" +
             c->get_footer());
-  c->add_option("node,--node", s->node, "Name of the node (default: all nodes)");
+  c->add_option("node,--node", s->node, "Name of the node (default: all nodes)")->transform(bare_node_name);
   add_direct(c, s);
   c->add_option("--component", s->component,
                 fmt::format("Show only this component ({}), or messages with this prefix, such as link",
