@@ -61,6 +61,14 @@ def files_with(host, text):
     return sorted(pathlib.Path(path).name for path in found)
 
 
+def test_a_change_right_after_the_first_start_waits_for_its_rollout(c):
+    with Hosts(1) as hosts:
+        script = f'"$0" up --detach --runtime hollow && "$0" config set {DENY}; "$0" down --purge'
+        shell = hosts[0].start("sh", "-c", script, c.troupe, env={"TROUPE_DATA_DIR": hosts[0].data})
+        shell.wait(90)
+        expect_in("Settings applied.", shell.text())
+
+
 def test_settings_and_credentials_move_with_their_components(c):
     with Hosts(2) as hosts:
         fleet, (one, two) = Fleet(c, hosts), hosts

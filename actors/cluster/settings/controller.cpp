@@ -131,6 +131,7 @@ struct settings_controller_state {
   task<join::answer> discard();
   task<join::answer> sync(const join::question& request);
   task<settings_records> read(int attempt) const;
+  void require_own_report(const stored_settings::rollout& current) const;
 
   void wake();
   task<> run();
@@ -159,6 +160,12 @@ task<settings_records> settings_controller_state::read(int attempt) const {
   co_return records;
 }
 
+/// Until its first report, this host looks like an older release, which a rollout does not wait for. Clients retry.
+void settings_controller_state::require_own_report(const stored_settings::rollout& current) const {
+  if (const auto* own = current.find(context.config.node_id); own && !own->report)
+    join::reject(api::service_unavailable("this API server has not stored its flags yet"));
+}
+
 task<join::answer> settings_controller_state::show() const {
   const auto records = co_await read(0);
   co_return join::json_response(stored_settings::describe(records.current));
@@ -175,8 +182,7 @@ task<join::answer> settings_controller_state::sync(const join::question& request
     auto next = records.current;
     const auto* host = next.find(node.id);
     if (!host || host->name != node.name) join::reject(api::unauthorized("this node is not a member of the cluster"));
-    if (const auto* own = next.find(context.config.node_id); wanted.is_starting && own && !own->report)
-      join::reject(api::service_unavailable("this API server has not stored its flags yet"));
+    if (wanted.is_starting) require_own_report(next);
     const auto response = next.sync(node.id, wanted);
     const bool saved = co_await save_settings_records(context, records, next);
     if (!saved) continue;
@@ -193,6 +199,7 @@ task<join::answer> settings_controller_state::change(const join::question& reque
     const auto records = co_await read(attempt);
     const auto objects = co_await read_settings_objects(context);
     auto next = records.current;
+    require_own_report(next);
     // An undo must not discard a later change.
     if (is_undo && (next.state.failure.empty() || api::int_at(body, {"undo"}) != next.state.revision))
       co_return join::json_response(stored_settings::describe(next));
