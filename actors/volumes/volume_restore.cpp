@@ -4,6 +4,7 @@
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/volumes/move_group.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -19,6 +20,8 @@ struct volume_restorer {
   task<> look_for_data(std::string handle, std::string expected_node);
   task<std::string> look_for_former_volume(const api::json::object& saved);
   task<> into_bound_claim(api::object_ptr claim, api::object_ptr volume);
+  task<> require_still_lost(api::object_ptr volume) const;
+  task<> delete_stranded_pods(api::object_ptr volume) const;
   task<> into_new_volume(api::object_ptr claim);
   task<api::object_ptr> find_node() const;
   task<api::object_ptr> find_class(std::string name) const;
@@ -126,6 +129,38 @@ task<api::object_ptr> volume_restorer::find_node() const {
   co_return found;
 }
 
+/// A removed node can join again during a long restore. Its data is then newer, and its pods are writing to it.
+task<> volume_restorer::require_still_lost(api::object_ptr volume) const {
+  const std::string former(policies::volumes::node_of(*volume)), handle(policies::volumes::handle_of(*volume));
+  const auto rejoined = co_await operation.find(nodes_path, "", former);
+  if (!rejoined) co_return;
+  api::json::object request, sizes;
+  api::ensure_array(request, "handles").emplace_back(handle);
+  co_await measure_on_node(operation, former, request, sizes);
+  if (sizes.at(handle) != -1)
+    throw command_error(fmt::format("node {} joined again during the restore and may have newer data, so the volume "
+                                    "stays there; delete the unused copy {} in the volume directory of node {}",
+                                    former, volume->name(), node));
+}
+
+/// Deletes the volume's pods on its former node. If that node returns, they would not be replaced.
+task<> volume_restorer::delete_stranded_pods(api::object_ptr volume) const {
+  policies::cluster::move_group group;
+  group.volumes.push_back(volume);
+  const auto pods = co_await list_table(operation.api_client(), pods_path, backup.claim.ns);
+  for (const auto& pod : pods) {
+    if (corev1::pod(*pod).spec().node_name() != policies::volumes::node_of(*volume) || !group.is_used_by(*pod))
+      continue;
+    api::json::object options;
+    api::ensure_object(options, {"preconditions"})["uid"] = pod->uid();
+    const auto call = apiserver::remove(apiserver::admin(), pods_path, pod->key(), std::move(options));
+    const auto reply = co_await operation.api_client().execute(call);
+    if (!reply->ok() && reply->code != 404 && reply->code != 409)
+      report.errors.emplace_back(
+          fmt::format("delete pod {} on the volume's former node: {}", pod->key().text(), reply->message()));
+  }
+}
+
 task<> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr volume) {
   if (!policies::volumes::is_local(*volume) || !policies::volumes::belongs_to(*volume, *claim))
     throw command_error("the PVC has no local volume; delete it, or use --to NAME to restore into a new PVC");
@@ -143,11 +178,18 @@ task<> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr 
                                     "it, or 'troupe node remove {0}' if that node is lost",
                                     former));
   co_await extract(volume);
+  if (!reuses_data) co_await require_still_lost(volume);
   auto body = volume->body();
   policies::volumes::set_node(body, *destination);
   const auto reply = co_await operation.api_client().resource(volumes_path).update(std::move(body));
   if (!reply->ok())
     throw command_error(fmt::format("update the volume: {}; repeat the command with --overwrite", reply->message()));
+  co_await delete_stranded_pods(volume);
+  if (!former_node)
+    report.warnings.emplace_back(
+        fmt::format("if the disk of {} still works, its directory {} may have newer data of {}; "
+                    "nothing uses or deletes that directory",
+                    former, volume->name(), backup.claim.text()));
 }
 
 task<> volume_restorer::wait_until_bound(std::string volume) const {

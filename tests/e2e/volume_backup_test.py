@@ -5,6 +5,7 @@ import hashlib
 import os
 import pathlib
 import shutil
+import subprocess
 import time
 
 from harness import expect, expect_equal, expect_in, wait_for
@@ -136,6 +137,41 @@ def test_lost_data_holds_the_pod_until_it_is_restored(c):
         lab.k.run("delete", "pvc", "a")
         lab.volume("restore", "a", "--node", hosts[0].name)
         expect_equal((lab.path("a") / "note").read_text(), "second")
+
+
+def test_a_removed_node_that_returns_never_writes_to_an_unused_copy(c):
+    with Hosts(2) as hosts:
+        lab, (server, worker) = Lab(c, hosts), hosts
+        fleet, gate = lab.fleet, pathlib.Path(hosts.home, "gate")
+        gate.mkdir()
+        restic = shutil.which("restic")
+        shutil.copy(restic, gate / "real")
+        waits = f'until [ -e "{gate}/open" ]; do : >"{gate}/reached"; /bin/sleep 0.1; done'
+        (gate / "restic").write_text(f'#!/bin/sh\n{waits}\nexec "{gate}/real" "$@"\n')
+        (gate / "restic").chmod(0o755)
+        subprocess.check_call(server.inside("mount", "--bind", gate / "restic", restic))
+        original = lab.start(claims="a").path("a")
+        lab.volume("backup", "a")
+
+        def lose_worker():
+            fleet.processes[worker].kill()
+            fleet.of(server, "node", "remove", worker.name)
+            wait_for("the removal", lambda: worker.name not in lab.k.names("nodes"))
+            fleet.of(worker, "node", "reset", "--yes")
+
+        lose_worker()
+        restore = lab.begin("restore", "--all", "--node", server.name)
+        wait_for("the restore to start", (gate / "reached").exists)
+        fleet.join(worker, roles="worker")
+        (gate / "open").touch()
+        expect_equal((restore.wait(180), lab.path("a")), (1, original))
+        expect_in(f"delete the unused copy {original.name}", restore.text())
+        shutil.rmtree(pathlib.Path(server.data, "volumes", original.name))
+
+        lose_worker()
+        lab.volume("restore", "--all", "--node", server.name)
+        fleet.join(worker, roles="worker")
+        wait_for("the deletion of the pod on the former node", lambda: "writer" not in lab.k.names("pods"))
 
 
 def test_the_schedule_starts_on_demand_and_reports_failures(c):

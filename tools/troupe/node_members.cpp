@@ -104,7 +104,7 @@ std::string volume_warning(api_client& cluster, const std::string& node) {
   if (names.empty()) return {};
   return fmt::format("warning: the data of these volumes stays on {0}, so their pods cannot run:\n{1}"
                      "To get it, join the host again and run 'troupe volume move --from {0} --to NODE'.\n"
-                     "If the host is lost, use 'troupe volume restore'.\n",
+                     "If the host is lost, turn it off, and run 'troupe backup restore --all --node NODE'.\n",
                      node, names);
 }
 
