@@ -1,6 +1,7 @@
 """`troupe inspect why` on a node with real containers."""
 
 import json
+import pathlib
 import re
 
 from breakages import BREAKAGES, HEALTHY, SERVES, SERVICE, SHARED, app, autoscaler, cron_job, ingress, named, policy
@@ -86,6 +87,15 @@ def check_api(k, why):
     expect_equal([row for row in served(init, "--as=tenant")["reasons"] if "log" in row], [])
 
 
+def check_unreadable_log(k, why, data_dir):
+    (log,) = pathlib.Path(data_dir).glob("logs/pods/default_client-*/*/0.log")
+    log.unlink()
+    log.mkdir()
+    expect_in("logs that could not be read", why("deploy/client").stdout)
+    served = k.run("get", "--raw", "/troupe/v1/inspect/why?object=deploy/client&namespace=default")
+    expect_in("logs that could not be read", served)
+
+
 def check_connections(k, why):
     def explain():
         return why("--from", "deploy/client", "--to", "svc/app:80", "--exit-code")
@@ -135,3 +145,4 @@ def test_names_the_cause_of_each_breakage(c):
         expect_equal([(row["reason"], row["rootCause"]) for row in served["reasons"]], [("BackupFailed", True)])
         fleet.of(host, "inspect", "follow", "backup/app", "-n", "operator-fails")
         check_connections(k, why)
+        check_unreadable_log(k, why, host.data)

@@ -93,6 +93,9 @@ api_result<json::object> query_nodes(api_client& cluster, const inspection::node
   const auto response = cluster.send("GET", path + "&timestamps=true", {});
   if (!response) return tl::make_unexpected(response.error());
   if (response->status != 200) return tl::make_unexpected(api_error{response->status, response->body});
+  // As in Kubernetes, an error that follows the response header is in the body. It has no timestamp.
+  if (!response->body.empty() && !api::parse_time(response->body.substr(0, response->body.find(' '))))
+    return tl::make_unexpected(api_error{500, response->body});
   return json::object{{"text", response->body}};
 }
 

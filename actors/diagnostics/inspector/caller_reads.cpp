@@ -114,7 +114,8 @@ log_tail_actor::behavior_type log_tail(stateful<log_tail_state, log_tail_actor::
             self->after("timeout", timeout, [self] { self->state.finish(caf::make_error(caf::sec::request_timeout)); });
             return promise;
           },
-          [self](data_atom, streams::channel, const std::string& bytes) {
+          [self](data_atom, streams::channel from, const std::string& bytes) {
+            if (from == streams::channel::status) return self->state.finish(make_error(errc::runtime_failed, bytes));
             self->state.received.append(bytes, 0, inspection::log_bytes_max - self->state.received.size());
           },
           [self](close_atom, streams::channel which) {
