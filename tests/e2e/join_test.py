@@ -39,6 +39,8 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
             for broken in (
                 "max-pods: many",
                 "node-ip: 192.0.2.77",
+                "api-address: 192.0.2.77",
+                "etcd-listen: 192.0.2.77:2379",
                 "cluster-domain: other.example",
                 f"audit-policy-file: {policy}",
                 f"kubeconfig: {policy}",

@@ -8,6 +8,8 @@
 #include "actors/cluster/process/restart.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "actors/runtime/component.hpp"
+#include "actors/store/component.hpp"
+#include "actors/store/etcd/listener.hpp"
 #include "net/process/fd.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -101,10 +103,18 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
-/// A node that starts without its address or its runtime waits for it. A restart must not cause that outage.
+/// A node that starts without its address or its runtime exits or waits. A restart must not cause that outage.
 error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags) {
   const auto warnings = actors::cluster::address_warnings(config, flags, actors::cluster::local_host());
   if (!warnings.empty()) return failure(warnings.front());
+  std::vector<std::string> listeners{config.link_address};
+  if (config.components().has(policies::cluster::component::apiserver))
+    listeners.push_back(config.api_listener().address);
+  if (const auto etcd = actors::etcd::parse_endpoint(config.options.get<actors::store::etcd_options>().listen))
+    listeners.push_back(etcd->host);
+  for (const auto& address : listeners)
+    if (!actors::cluster::local_host().port_is_free(address, 0))
+      return failure(fmt::format("cannot listen on {}, which is not an address of this host", address));
   if (config.container_runtime().endpoint.empty()) return {};
   return actors::runtime::check_runtime(config);
 }
