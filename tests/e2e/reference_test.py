@@ -75,7 +75,7 @@ def test_flags_are_the_same_everywhere(k):
 def test_node_flags_take_the_name_with_its_type(k):
     """Values are validated before --help takes effect, so no command runs."""
     for path, text in commands(k, "--help-all"):
-        for flag in re.findall(r"^  (--node(?= (?!int))|--(?:from|to)(?= NODE| HOST))", text, re.M):
+        for flag in re.findall(r"^  (--node(?= (?!int))|--(?:from|to)(?= NODE| HOST)|--other|--hosts(?= (?!int)))", text, re.M):
             done = run_command([k.cluster.troupe, *path, f"{flag}=pod/a", "--help"])
             expect("is not NAME or node/NAME" in done.stderr, f"{path} {flag} does not use bare_node_name")
 

@@ -358,7 +358,13 @@ part declare_inject(CLI::App& chaos) {
                 units::durations(units::millisecond, 0, 10 * units::minute).or_number(units::second),
                 "Duration of the fault");
   c->add_option("--other", what->other,
-                "For cut, oneWay and loss: comma-separated nodes on the other side (default: all)");
+                "For cut, oneWay and loss: comma-separated nodes on the other side (default: all)")
+      ->transform([](const std::string& list) {
+        std::vector<std::string> names;
+        for (const auto each : text::split(list, ','))
+          names.push_back(bare_node_name(std::string(each)));
+        return text::join(names, ",");
+      });
   c->add_option("--by", what->by,
                 "Size of the fault: the delay for slowDisk and slowActor, the clock offset for skew (may be negative), "
                 "or the packet loss for loss, such as 20%");

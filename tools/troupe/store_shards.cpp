@@ -1,3 +1,4 @@
+#include "tools/options/object_argument.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -124,6 +125,7 @@ CLI::App* declare_place(CLI::App& shards, const std::shared_ptr<shard_settings>&
       ->add_option("--hosts", s->hosts,
                    "Comma-separated names of the nodes that keep the shard. An empty value selects all nodes that "
                    "run the store")
+      ->transform(bare_node_name)
       ->delimiter(',')
       ->allow_extra_args(false)
       ->required();
@@ -158,6 +160,7 @@ command_runner declare_store_shards(CLI::App& store) {
   adding
       ->add_option("--hosts", s->hosts,
                    "Comma-separated names of the nodes that keep the shard (default: all nodes that run the store)")
+      ->transform(bare_node_name)
       ->delimiter(',');
   declare_choice(*adding, s);
   adding->footer("Examples:\n"
