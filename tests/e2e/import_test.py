@@ -171,3 +171,12 @@ def test_objects_that_need_no_class_are_not_reported(k: Kubectl) -> None:
     with own_cluster(k) as target:
         expect_not_in("no StorageClass", imported(target, "-f", "-", stdin=objects).stdout)
         expect_not_in("other values", imported(target, "-f", "-", stdin=objects).stdout)
+
+
+def test_a_pvc_does_not_wait_for_a_skipped_volume(k):
+    spec = {"volumeName": "restored-1", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data", "uid": "1"}, "spec": spec}
+    metadata = {"name": "restored-1", "uid": "2", "annotations": {"pv.kubernetes.io/provisioned-by": "local.troupe.dev"}}
+    volume = {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": metadata}
+    expect_in("is not copied", imported(k, "-n", k.namespace, "-f", "-", stdin=manifest([claim, volume])).stdout)
+    expect_not_in("volumeName", k.json("get", "pvc", "data")["spec"])

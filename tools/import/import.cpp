@@ -316,6 +316,9 @@ candidates gather(session& s, json::array& skipped, json::array& leftovers) {
     added.what.source = sources[i];
     keep_ipv6_family(s, seen, added);
     added.needs_data = source.needs_data(seen);
+    // A PVC that named a skipped volume would never bind.
+    if (const auto volume = source.volume_of(seen); volume && !source.reason_to_skip(volume).empty())
+      erase(added.what.object, "spec.volumeName");
     if (!added.needs_data) continue;
     added.remarks.clear();
     added.original_volume = source.volume_of(seen).value();
