@@ -76,12 +76,18 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
         expect(all(row["startNs"] >= 0 and row["durationNs"] >= 0 for row in trace["rows"]), shown)
         milestones = {row["name"] for row in trace["rows"] if row["milestone"]}
         expect({"response sent", "pod created", "pod scheduled", "pod ready", "minReadySeconds ended"} <= milestones, shown)
-        critical = [row for row in trace["rows"] if row["critical"]]
-        expect({host.name for host in hosts} <= {row["node"] for row in critical}, shown)
-        expect(any("scheduler" in row["actor"] for row in critical), shown)
         expect(all(trace["categories"][name] > 0 for name in ("queue", "handler", "network", "outside")), shown)
         expect(len(shown.splitlines()) <= 80, shown)
         expect_in(trace["traceId"], request().stdout)
+
+        # Above, the pass that starts the timer waits for both the pod and the controller's own write, in either order.
+        # Without minReadySeconds, the critical path always ends at the pod.
+        plain = json.loads(web_manifest(worker.name).replace("web", "plain"))["items"][1]
+        del plain["spec"]["minReadySeconds"]
+        applied = request("-o", "json", "--all", "--", c.kubectl, "apply", "-f", "-", stdin=json.dumps(plain))
+        critical = [row for row in json.loads(applied.stdout)["rows"] if row["critical"]]
+        expect({host.name for host in hosts} <= {row["node"] for row in critical}, str(critical))
+        expect(any("scheduler" in row["actor"] for row in critical), str(critical))
 
         patch = '[{"op": "add", "path": "/metadata/labels", "value": {"tier": "front"}}]'
         patched = request("--timeout=0", "--", c.troupe, "kubectl", "patch", "svc/web", "--type=json", "-p", patch)
