@@ -94,7 +94,10 @@ profile troupe-cluster "{}" flags=(unconfined) {{
 
 void restart_in_user_namespace(bool starts_cluster) {
   if (starts_cluster && ::access("/dev/net/tun", R_OK | W_OK) != 0)
-    throw command_error(fmt::format("a cluster without root needs access to /dev/net/tun: {}", std::strerror(errno)));
+    throw command_error(
+        fmt::format("a cluster without root needs access to /dev/net/tun: {}; as root, run 'modprobe tun' and "
+                    "'chmod 666 /dev/net/tun', which is the usual mode",
+                    std::strerror(errno)));
   const auto own = read_or_empty("/proc/self/cmdline"); // Each argument ends with a NUL byte.
   const auto arguments = text::split(std::string_view(own).substr(0, own.size() - 1), '\0');
   const auto command = in_new_user_namespace({arguments.begin() + 1, arguments.end()});
