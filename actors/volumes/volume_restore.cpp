@@ -14,13 +14,16 @@ namespace {
 
 /// Restores one backup. The data is in place before a PersistentVolume points to it, so no pod sees an empty directory.
 struct volume_restorer {
-  task<> run();
+  /// Restores the data. A volume that changes its node keeps the former one until `finish`.
+  task<> stage();
+  task<> finish(bool has_returned) const;
   task<> extract(api::object_ptr volume) const;
   task<> run_job(node_session& session, api::object_ptr volume) const;
   task<> look_for_data(std::string handle, std::string expected_node);
   task<std::string> look_for_former_volume(const api::json::object& saved);
   task<> into_bound_claim(api::object_ptr claim, api::object_ptr volume);
-  task<> require_still_lost(api::object_ptr volume) const;
+  task<bool> has_node_returned(api::object_ptr volume) const;
+  task<> change_node(bool has_returned) const;
   task<> delete_stranded_pods(api::object_ptr volume) const;
   task<> into_new_volume(api::object_ptr claim);
   task<api::object_ptr> find_node() const;
@@ -35,7 +38,10 @@ struct volume_restorer {
   backup_entry backup{}; ///< Has only the PVC if there is no backup
   std::string target{}, node{};
   bool overwrite{}, is_chosen{};
-  bool reuses_data{}; ///< `node` still has the volume's directory.
+  bool replaces_node{}; ///< `node` replaces a removed node for all of its volumes.
+  bool reuses_data{};   ///< `node` still has the volume's directory.
+  bool is_staged{};
+  api::object_ptr relocated{}; ///< The volume, if it changes its node
 };
 
 void volume_restorer::require_backup() const {
@@ -97,6 +103,17 @@ task<> volume_restorer::look_for_data(std::string handle, std::string expected_n
           fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, error->c_str()));
   if (overwrite) std::erase(holders, node);
   reuses_data = !unwrap(choose_existing_data(backup, holders, node)).empty();
+  if (!reuses_data || backup.id.empty() || api::string_at(source.saved_claim(backup), {"node"}) == node) co_return;
+  // A node that was once replaced, or an unfinished restore, leaves a stale directory.
+  const auto doubt = fmt::format("the directory of {} on node {} may be older than the backup of {}",
+                                 backup.claim.text(), node, api::format_time(backup.taken));
+  const auto command = fmt::format("troupe backup restore {} -n {} --node {}", target, backup.claim.ns, node);
+  if (replaces_node)
+    throw command_error(fmt::format("{}; to replace it with the backup, run '{} --overwrite'; to use the directory, "
+                                    "omit --overwrite",
+                                    doubt, command));
+  report.warnings.emplace_back(fmt::format("{}; to use the backup, stop its pods, and run '{} --backup {} --overwrite'",
+                                           doubt, command, backup.id));
 }
 
 /// Returns the name of the volume that the PVC had.
@@ -130,17 +147,15 @@ task<api::object_ptr> volume_restorer::find_node() const {
 }
 
 /// A removed node can join again during a long restore. Its data is then newer, and its pods are writing to it.
-task<> volume_restorer::require_still_lost(api::object_ptr volume) const {
+task<bool> volume_restorer::has_node_returned(api::object_ptr volume) const {
+  if (!volume || reuses_data) co_return false;
   const std::string former(policies::volumes::node_of(*volume)), handle(policies::volumes::handle_of(*volume));
   const auto rejoined = co_await operation.find(nodes_path, "", former);
-  if (!rejoined) co_return;
+  if (!rejoined) co_return false;
   api::json::object request, sizes;
   api::ensure_array(request, "handles").emplace_back(handle);
   co_await measure_on_node(operation, former, request, sizes);
-  if (sizes.at(handle) != -1)
-    throw command_error(fmt::format("node {} joined again during the restore and may have newer data, so the volume "
-                                    "stays there; delete the unused copy {} in the volume directory of node {}",
-                                    former, volume->name(), node));
+  co_return sizes.at(handle) != -1;
 }
 
 /// Deletes the volume's pods on its former node. If that node returns, they would not be replaced.
@@ -170,26 +185,38 @@ task<> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr 
   // In a restored cluster, a decided move can be waiting for the data.
   if (const auto move = policies::volumes::move_of(*volume); move && (!move->decided() || node != former))
     throw command_error("the volume is moving; wait, or use --to NAME");
-  const auto destination = co_await find_node();
+  co_await find_node();
   if (node == former) co_return co_await extract(volume);
   const auto former_node = co_await operation.find(nodes_path, "", former);
-  if (former_node && !reuses_data)
+  bool is_in_use = former_node && !reuses_data;
+  if (replaces_node) is_in_use = co_await has_node_returned(volume);
+  if (is_in_use)
     throw command_error(fmt::format("the volume is on node {0}; use --to NAME for a copy, 'troupe volume move' to move "
                                     "it, or 'troupe node remove {0}' if that node is lost",
                                     former));
   co_await extract(volume);
-  if (!reuses_data) co_await require_still_lost(volume);
-  auto body = volume->body();
+  relocated = volume;
+}
+
+task<> volume_restorer::change_node(bool has_returned) const {
+  const std::string former(policies::volumes::node_of(*relocated));
+  if (has_returned)
+    throw command_error(fmt::format("node {} joined again during the restore and may have newer data, so the volume "
+                                    "stays there; delete the unused copy {} in the volume directory of node {}",
+                                    former, relocated->name(), node));
+  const auto destination = co_await find_node();
+  auto body = relocated->body();
   policies::volumes::set_node(body, *destination);
   const auto reply = co_await operation.api_client().resource(volumes_path).update(std::move(body));
   if (!reply->ok())
     throw command_error(fmt::format("update the volume: {}; repeat the command with --overwrite", reply->message()));
-  co_await delete_stranded_pods(volume);
+  co_await delete_stranded_pods(relocated);
+  const auto former_node = co_await operation.find(nodes_path, "", former);
   if (!former_node)
     report.warnings.emplace_back(
         fmt::format("if the disk of {} still works, its directory {} may have newer data of {}; "
                     "nothing uses or deletes that directory",
-                    former, volume->name(), backup.claim.text()));
+                    former, relocated->name(), backup.claim.text()));
 }
 
 task<> volume_restorer::wait_until_bound(std::string volume) const {
@@ -240,7 +267,7 @@ task<> volume_restorer::into_new_volume(api::object_ptr claim) {
   co_await wait_until_bound(std::string(volume->name()));
 }
 
-task<> volume_restorer::run() {
+task<> volume_restorer::stage() {
   const auto claim = co_await operation.find(claims_path, backup.claim.ns, target);
   if (claim && claim->deleting()) throw command_error("the PVC is being deleted; wait, or use --to NAME");
   const std::string name(claim ? corev1::persistent_volume_claim(*claim).spec().volume_name() : "");
@@ -250,6 +277,11 @@ task<> volume_restorer::run() {
     co_await into_bound_claim(claim, volume);
   else
     co_await into_new_volume(claim);
+  is_staged = true;
+}
+
+task<> volume_restorer::finish(bool has_returned) const {
+  if (relocated) co_await change_node(has_returned);
   spdlog::info("volume_backup: restored pvc={}/{} id={} node={}", backup.claim.ns, target,
                reuses_data ? "none" : backup.id, node);
   api::json::object item{{"namespace", backup.claim.ns}, {"reused", true}};
@@ -257,6 +289,17 @@ task<> volume_restorer::run() {
   item["name"] = target;
   item["node"] = node;
   report.items.push_back(std::move(item));
+}
+
+/// The volumes of one pod must stay on one node, even if their former node returns between two of them.
+task<> restore_together(std::vector<volume_restorer> group) {
+  for (auto& each : group)
+    co_await each.report.attempt(each.backup.claim.text(), each.stage());
+  bool has_returned = false;
+  for (const auto& each : group)
+    if (!has_returned) has_returned = co_await each.has_node_returned(each.relocated);
+  for (const auto& each : group)
+    if (each.is_staged) co_await each.report.attempt(each.backup.claim.text(), each.finish(has_returned));
 }
 
 /// `common` has the node that replaces removed ones.
@@ -268,6 +311,8 @@ task<> restore_missing_volumes(const volume_restorer& common, const backup_list&
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   const auto sizes = co_await measure_volumes(operation, found.claims, 0);
   std::set<api::object_key> named;
+  // The backups of one pod have the same namespace and time.
+  std::map<std::pair<std::string, api::time_point>, std::vector<volume_restorer>> groups;
   for (const auto& each : found.claims) {
     const auto claim = *named.insert(each.claim->key()).first;
     const auto& size = sizes.at(policies::volumes::handle_of(*each.volume));
@@ -285,8 +330,11 @@ task<> restore_missing_volumes(const volume_restorer& common, const backup_list&
     if (has_node && size != -1) continue;
     restorer.target = claim.name;
     if (has_node) restorer.node.clear();
-    co_await common.report.attempt(claim.text(), restorer.run());
+    restorer.replaces_node = !has_node;
+    groups[{claim.ns, restorer.backup.taken}].push_back(restorer);
   }
+  for (const auto& group : groups)
+    co_await common.report.attempt("", restore_together(group.second));
   for (const auto& each : index)
     if (std::ranges::count(common.source.lineage.ancestors, each.lineage) > 0 && named.insert(each.claim).second)
       common.report.warnings.emplace_back(each.claim.text() + " has a backup but no volume; if it was created after "
@@ -338,7 +386,9 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
     restorer.target = to.empty() ? claim.name : to;
     restorer.overwrite = api::bool_at(request, {"overwrite"});
     restorer.is_chosen = !wanted.empty();
-    co_await restorer.run();
+    co_await restorer.stage();
+    const bool has_returned = co_await restorer.has_node_returned(restorer.relocated);
+    co_await restorer.finish(has_returned);
   }
   std::vector<api::object_key> claims;
   for (const auto& each : restored)

@@ -74,7 +74,7 @@ error_or<std::string> choose_existing_data(const backup_entry& backup, const std
                              "-n {} --node {}'",
                              text::join(holders, " and "), backup.claim.name, backup.claim.ns, holders.front());
   if (!backup.id.empty())
-    message += fmt::format("; to use the backup of {}, which may be older, use --backup {} instead",
+    message += fmt::format("; to use the backup of {}, which may be older or newer, use --backup {} instead",
                            api::format_time(backup.taken), backup.id);
   return tl::unexpected(std::move(message));
 }

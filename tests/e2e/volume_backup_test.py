@@ -146,11 +146,13 @@ def test_a_removed_node_that_returns_never_writes_to_an_unused_copy(c):
         gate.mkdir()
         restic = shutil.which("restic")
         shutil.copy(restic, gate / "real")
-        waits = f'until [ -e "{gate}/open" ]; do : >"{gate}/reached"; /bin/sleep 0.1; done'
+        # The restore stops between the two volumes of the pod.
+        is_closed = f'[ ! -e "{gate}/open" ] && /bin/ls "{server.data}"/volumes/pvc-* >/dev/null 2>&1'
+        waits = f'while {is_closed}; do : >"{gate}/reached"; /bin/sleep 0.1; done'
         (gate / "restic").write_text(f'#!/bin/sh\n{waits}\nexec "{gate}/real" "$@"\n')
         (gate / "restic").chmod(0o755)
         subprocess.check_call(server.inside("mount", "--bind", gate / "restic", restic))
-        original = lab.start(claims="a").path("a")
+        original = lab.start().path("a")
         lab.volume("backup", "a")
 
         def lose_worker():
@@ -161,15 +163,18 @@ def test_a_removed_node_that_returns_never_writes_to_an_unused_copy(c):
 
         lose_worker()
         restore = lab.begin("restore", "--all", "--node", server.name)
-        wait_for("the restore to start", (gate / "reached").exists)
+        wait_for("the second volume", (gate / "reached").exists)
         fleet.join(worker, roles="worker")
         (gate / "open").touch()
         expect_equal((restore.wait(180), lab.path("a")), (1, original))
         expect_in(f"delete the unused copy {original.name}", restore.text())
-        shutil.rmtree(pathlib.Path(server.data, "volumes", original.name))
 
+        (original / "newer").touch()
+        lab.volume("backup", "a")
         lose_worker()
-        lab.volume("restore", "--all", "--node", server.name)
+        lab.fails("may be older than the backup", "restore", "--all", "--node", server.name)
+        lab.volume("restore", "a", "--node", server.name, "--overwrite")
+        expect((pathlib.Path(server.data, "volumes", original.name) / "newer").exists(), "the stale copy is in use")
         fleet.join(worker, roles="worker")
         wait_for("the deletion of the pod on the former node", lambda: "writer" not in lab.k.names("pods"))
 
