@@ -7,7 +7,7 @@ import re
 from breakages import BREAKAGES, HEALTHY, SERVES, SERVICE, SHARED, app, autoscaler, cron_job, ingress, named, policy
 from extensions import define, definition, version
 from fleet import Fleet
-from harness import deployment, expect, expect_equal, expect_in, wait_for
+from harness import deployment, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -88,6 +88,10 @@ def check_api(k, why):
 
 
 def check_unreadable_log(k, why, data_dir):
+    k.apply(pod("long-line", "printf %070000d 1; exit 1", spec={"restartPolicy": "Never"}))
+    wait_for("the note on the truncated log", lambda: "the log continues" in why("pod/long-line").stdout)
+    expect(len(why("pod/long-line").stdout) < 3000, "the line is not shortened")
+
     (log,) = pathlib.Path(data_dir).glob("logs/pods/default_client-*/*/0.log")
     log.unlink()
     log.mkdir()

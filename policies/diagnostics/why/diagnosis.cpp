@@ -11,6 +11,7 @@
 #include "policies/diagnostics/why/log_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/diagnostics/why/statements.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ namespace {
 
 namespace json = api::json;
 
-constexpr std::size_t scan_logs_max = 20, shown_lines_max = 10;
+constexpr std::size_t scan_logs_max = 20, shown_lines_max = 10, shown_line_bytes_max = 1000;
 
 health_report read_health(notebook& notes) {
   const auto* response = notes.query({node_query::topic::health});
@@ -52,9 +53,12 @@ std::vector<std::string> read_log(const reason& cause, notebook& notes) {
   const auto* response =
       notes.query({node_query::topic::log, node, cause.ns, name, cause.log->container, cause.log->previous});
   if (!response || !*response) return lines;
-  const auto all = parse_logged_lines(api::string_at(**response, {"text"}));
+  const auto log = api::string_at(**response, {"text"});
+  const auto all = parse_logged_lines(log);
   for (const auto& line : std::span(all).last(std::min(all.size(), shown_lines_max)))
-    lines.push_back(kubectl::printable(line.content));
+    lines.push_back(kubectl::printable(text::valid_utf8(line.content.substr(0, shown_line_bytes_max))) +
+                    (line.content.size() > shown_line_bytes_max ? "..." : ""));
+  if (log.size() >= log_bytes_max) lines.emplace_back("(the log continues; see 'kubectl logs')");
   return lines;
 }
 
