@@ -12,6 +12,7 @@
 #include "policies/text/address_span.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/formats.hpp"
+#include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -34,6 +35,11 @@ error_or<> normalize_unicast_address(std::string& value) {
   auto valid = settings::validate_unicast_address(value);
   if (valid) value = policies::validation::canonical_ip(value);
   return valid;
+}
+
+error_or<> validate_listen_address(const std::string& value) {
+  if (value.empty() || text::parse_strict_ip(value)) return {};
+  return failure(value + " is not an IP address such as 0.0.0.0, 127.0.0.1 or ::");
 }
 
 /// k3s passes the flag of kube-apiserver as --kube-apiserver-arg=enable-admission-plugins=NAMES.
@@ -199,7 +205,8 @@ void declare_settings(settings::table& table) {
   table.section(settings::help_group::ports, settings::scope::host);
   table.add("api-port", "PORT", &table.config().api_port, "Port of the Kubernetes API; 0 picks a free port")
       .note_given(listener.port_given);
-  table.add("api-address", "IP", &listener.address, "Address that the Kubernetes API listens on");
+  table.add("api-address", "IP", &listener.address, "Address that the Kubernetes API listens on")
+      .normalize(validate_listen_address);
   table.section(settings::help_group::ports, settings::scope::cluster, {policies::cluster::component::apiserver});
   table.add("api-vip", "IP", &listener.vip, "Unused IP address on the LAN that one healthy API server announces")
       .normalize(normalize_unicast_address);

@@ -35,12 +35,15 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         config, policy = pathlib.Path(folder, "config.yaml"), pathlib.Path(folder, "policy.yaml")
         config.write_text("")
         policy.write_text("rules: [")
-        with foreground_cluster(k, folder, "--config", str(config)) as cluster:
+        with foreground_cluster(k, folder, "--config", str(config)) as cluster, socket.create_server(("127.0.0.1", 0)) as taken:
             for broken in (
                 "max-pods: many",
                 "node-ip: 192.0.2.77",
                 "api-address: 192.0.2.77",
+                "api-address: localhost",
                 "etcd-listen: 192.0.2.77:2379",
+                "etcd-listen: 2379",
+                f"etcd-listen: 127.0.0.1:{taken.getsockname()[1]}",
                 "cluster-domain: other.example",
                 f"audit-policy-file: {policy}",
                 f"kubeconfig: {policy}",

@@ -5,6 +5,7 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "actors/runtime/component.hpp"
@@ -103,18 +104,34 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
+error_or<> check_listeners(const actors::cluster::cluster_config& config) {
+  std::vector<actors::etcd::endpoint> listeners{{config.link_address, 0}};
+  if (config.components().has(policies::cluster::component::apiserver)) {
+    if (config.api_listener().address.empty()) return failure("--api-address is empty");
+    listeners.push_back({config.api_listener().address, config.api_port});
+  }
+  if (const auto& listen = config.options.get<actors::store::etcd_options>().listen; !listen.empty()) {
+    const auto etcd = actors::etcd::parse_endpoint(listen);
+    if (!etcd) return failure("--etcd-listen", etcd.error());
+    if (etcd->port != 0 && (etcd->port == config.api_port || etcd->port == config.link_port))
+      return failure(fmt::format("--etcd-listen: the node already uses port {}", etcd->port));
+    listeners.push_back(*etcd);
+  }
+  const auto node = running_in(config.data_dir).value_or(0);
+  for (const auto& [address, port] : listeners) {
+    if (!actors::cluster::port_is_free(address, 0))
+      return failure(fmt::format("cannot listen on {}, which is not an address of this host", address));
+    if (!actors::cluster::port_is_free(address, port) && !actors::cluster::may_own_port(node, port))
+      return failure(fmt::format("another process uses port {}", port));
+  }
+  return {};
+}
+
 /// A node that starts without its address or its runtime exits or waits. A restart must not cause that outage.
 error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags) {
   const auto warnings = actors::cluster::address_warnings(config, flags, actors::cluster::local_host());
   if (!warnings.empty()) return failure(warnings.front());
-  std::vector<std::string> listeners{config.link_address};
-  if (config.components().has(policies::cluster::component::apiserver))
-    listeners.push_back(config.api_listener().address);
-  if (const auto etcd = actors::etcd::parse_endpoint(config.options.get<actors::store::etcd_options>().listen))
-    listeners.push_back(etcd->host);
-  for (const auto& address : listeners)
-    if (!actors::cluster::local_host().port_is_free(address, 0))
-      return failure(fmt::format("cannot listen on {}, which is not an address of this host", address));
+  if (auto usable = check_listeners(config); !usable) return usable;
   if (config.container_runtime().endpoint.empty()) return {};
   return actors::runtime::check_runtime(config);
 }
