@@ -103,9 +103,9 @@ task<> volume_restorer::look_for_data(std::string handle, std::string expected_n
           fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, error->c_str()));
   if (overwrite) std::erase(holders, node);
   reuses_data = !unwrap(choose_existing_data(backup, holders, node)).empty();
-  if (!reuses_data || backup.id.empty() || api::string_at(source.saved_claim(backup), {"node"}) == node) co_return;
+  if (!reuses_data || backup.id.empty()) co_return;
   // A node that was once replaced, or an unfinished restore, leaves a stale directory.
-  const auto doubt = fmt::format("the directory of {} on node {} may be older than the backup of {}",
+  const auto doubt = fmt::format("the directory of {} on node {} may be older or newer than the backup of {}",
                                  backup.claim.text(), node, api::format_time(backup.taken));
   const auto command = fmt::format("troupe backup restore {} -n {} --node {}", target, backup.claim.ns, node);
   if (replaces_node)
@@ -389,6 +389,10 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
     co_await restorer.stage();
     const bool has_returned = co_await restorer.has_node_returned(restorer.relocated);
     co_await restorer.finish(has_returned);
+    if (restorer.relocated)
+      report.warnings.emplace_back(fmt::format(
+          "a pod needs all its local volumes on one node; restore any others to {} before the former node joins again",
+          restorer.node));
   }
   std::vector<api::object_key> claims;
   for (const auto& each : restored)

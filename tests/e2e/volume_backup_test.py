@@ -172,7 +172,7 @@ def test_a_removed_node_that_returns_never_writes_to_an_unused_copy(c):
         (original / "newer").touch()
         lab.volume("backup", "a")
         lose_worker()
-        lab.fails("may be older than the backup", "restore", "--all", "--node", server.name)
+        lab.fails("older or newer than the backup", "restore", "--all", "--node", server.name)
         lab.volume("restore", "a", "--node", server.name, "--overwrite")
         expect((pathlib.Path(server.data, "volumes", original.name) / "newer").exists(), "the stale copy is in use")
         fleet.join(worker, roles="worker")

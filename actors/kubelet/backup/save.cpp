@@ -197,7 +197,8 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
   const auto memory_bytes = copy_memory_bytes(*job.config.node->env) / std::max<std::size_t>(volumes.size(), 1);
   for (const auto& volume : volumes) {
     const auto path = job.path_of(volume);
-    if (!std::filesystem::exists(path)) throw command_error(path + " does not exist; run 'troupe volume restore'");
+    if (!std::filesystem::exists(path))
+      throw command_error(path + " does not exist; run 'troupe backup restore --all'");
     const auto scratch = job.create_scratch_directory(path);
     restic_runner restic(job, staged.size(), volume, scratch);
     if (api::bool_at(volume, {"create"})) restic.run({"init"});
