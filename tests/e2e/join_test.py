@@ -91,17 +91,22 @@ def test_join_can_be_repeated_and_a_stopped_node_keeps_its_flags(k):
         data = pathlib.Path(folder, "worker")
         token = troupe(k, cluster.dir, "token", "create").strip()
         join = ["join", "--no-service", "--runtime", "hollow", "--link-port", "0", "--node-name", "worker"]
+        config = pathlib.Path(folder, "config.yaml")
+        config.write_text("")
 
         def of_process(name):
             return pathlib.Path("/proc", (data / "lock").read_text().strip(), name).read_text()
 
         try:
             expect_in("troupe token create", troupe(k, data, *join, status=1))
-            expect_in("Node worker ready", troupe(k, data, *join, "--node-label", "a=b", token))
+            expect_in("Node worker ready", troupe(k, data, *join, "--node-label", "a=b", "--config", str(config), token))
             expect_not_in(token, of_process("cmdline") + of_process("environ") + (data / "cluster.json.command").read_text())
             expect_in("already running", troupe(k, data, *join, "-", stdin=token))
             with foreground_cluster(k, folder) as other:
                 expect_in("belongs to another cluster", troupe(k, other.dir, *join, token, status=1))
+            config.write_text("etcd-listen: 127.0.0.1:0")
+            expect_in("was not restarted", troupe(k, data, "restart", status=1))
+            config.write_text("")
             expect_in("Node worker is ready", troupe(k, data, "restart"))
             troupe(k, data, "down")
             troupe(k, data, "restart", env={**os.environ, "TROUPE_MAX_PODS": "many"})

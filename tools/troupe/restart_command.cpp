@@ -7,6 +7,7 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/restart.hpp"
+#include "actors/cluster/process/servers.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/component.hpp"
@@ -113,6 +114,8 @@ error_or<> check_listeners(const actors::cluster::cluster_config& config) {
   if (const auto& listen = config.options.get<actors::store::etcd_options>().listen; !listen.empty()) {
     const auto etcd = actors::etcd::parse_endpoint(listen);
     if (!etcd) return failure("--etcd-listen", etcd.error());
+    // A node whose components have moved ignores the flag.
+    if (auto valid = actors::cluster::check_etcd_flag(config); !valid && config.generation <= 1) return valid;
     if (etcd->port != 0 && (etcd->port == config.api_port || etcd->port == config.link_port))
       return failure(fmt::format("--etcd-listen: the node already uses port {}", etcd->port));
     listeners.push_back(*etcd);
