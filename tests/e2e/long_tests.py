@@ -3,7 +3,7 @@
 import functools
 import os
 
-from harness import Skipped
+from harness import Skipped, run_command
 
 NIGHTLY = os.environ.get("TROUPE_NIGHTLY") == "1"
 
@@ -29,6 +29,11 @@ def long_only(*covered_by):
 
 def needs_previous_release(*covered_by):
     return marker(covered_by, lambda bench: bench.previous, "needs --previous with the binary of an earlier release")
+
+
+def previous_is_first_release(bench):
+    """Release 0.1.0 lacks features that later ones have."""
+    return "troupe 0.1.0 " in run_command([bench.previous, "--version"]).stdout
 
 
 def is_marked(function):

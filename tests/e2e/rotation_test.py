@@ -9,7 +9,7 @@ import time
 from fleet import API_PORT, Fleet
 from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
-from long_tests import long_only, needs_previous_release
+from long_tests import long_only, needs_previous_release, previous_is_first_release
 from register_load import Writers
 
 RUNS = "hosts"
@@ -247,7 +247,8 @@ def test_an_earlier_release_drives_and_follows_rotations(c):
         second = trusted(current)
         expect(second != first, "the CA was not replaced")
         rotated(fleet, server, "ca", "--keep-old")
-        expect_in("upgrade it first", rotate(fleet, server, "cancel").stderr)
+        if previous_is_first_release(c):
+            expect_in("upgrade it first", rotate(fleet, server, "cancel").stderr)
         rotated(fleet, current, "cancel")
         expect_equal({trusted(host) for host in hosts}, {second})
         expect_no_restart(fleet, current)

@@ -3,9 +3,9 @@ import time
 
 from cluster_settings_test import DENY, accepts_external_ips, config, host_states, restart, status
 from fleet import Fleet
-from harness import deployment, expect, expect_equal, expect_in, run_command, service, wait_for
+from harness import Skipped, deployment, expect, expect_equal, expect_in, run_command, service, wait_for
 from hosts import Hosts
-from long_tests import needs_previous_release
+from long_tests import needs_previous_release, previous_is_first_release
 from multi_host_network_test import PAGE, fetch
 from register_load import Writers
 from watch_load import Watcher
@@ -165,6 +165,8 @@ def test_each_release_adopts_and_stops_the_pods_of_the_other(c):
 
 @needs_previous_release("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_hosts_of_the_previous_release_keep_their_differing_flags(c):
+    if not previous_is_first_release(c):
+        raise Skipped("releases after 0.1.0 share their settings")
     with Hosts(3) as hosts:
         fleet = Fleet(c, hosts)
         fleet.programs = dict.fromkeys(hosts, c.previous)

@@ -2,9 +2,9 @@
 
 from controllers_test import named
 from fleet import Fleet
-from harness import Skipped, expect_equal, expect_in, expect_not_in, run_command, wait_for
+from harness import Skipped, expect_equal, expect_in, expect_not_in, wait_for
 from hosts import Hosts
-from long_tests import needs_previous_release
+from long_tests import needs_previous_release, previous_is_first_release
 from statefulsets_test import stateful_set
 
 RUNS = "hosts"
@@ -12,7 +12,7 @@ RUNS = "hosts"
 
 def start_first_release(c, hosts):
     """The first host runs the API server, and the second runs the scheduler and the controllers."""
-    if "troupe 0.1.0 " not in run_command([c.previous, "--version"]).stdout:
+    if not previous_is_first_release(c):
         raise Skipped("pass --previous with the binary of release 0.1.0")
     fleet = Fleet(c, hosts)
     fleet.programs = dict.fromkeys(hosts, c.previous)

@@ -7,7 +7,7 @@ from typing import Any
 
 from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
-from long_tests import long_only, needs_previous_release
+from long_tests import long_only, needs_previous_release, previous_is_first_release
 from moving_database import Database, second_disks
 
 RUNS = "hosts"
@@ -76,7 +76,8 @@ def test_a_pod_of_the_previous_release_moves_after_the_upgrade(c: Any) -> None:
         target, source = hosts
         db = Database(c, hosts, slow_shutdown=True, old=hosts)
         for host in hosts:
-            fails(db.move("data-db-0", "--to", target.name), "upgrade it first")
+            if previous_is_first_release(c):
+                fails(db.move("data-db-0", "--to", target.name), "upgrade it first")
             db.commits_on(source)
             db.fleet.processes[host].kill()
             del db.fleet.programs[host]
