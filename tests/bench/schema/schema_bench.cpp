@@ -85,8 +85,10 @@ void find_resource(benchmark::State& state) {
 BENCHMARK(find_resource);
 
 void load_types(benchmark::State& state) {
-  for (auto _ : state)
-    benchmark::DoNotOptimize(type_tables_loaded());
+  for (auto _ : state) {
+    const type_tables_loaded tables;
+    benchmark::DoNotOptimize(&tables);
+  }
 }
 BENCHMARK(load_types)->Unit(benchmark::kMillisecond);
 
