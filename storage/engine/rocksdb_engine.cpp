@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <numeric>
 #include <rocksdb/cache.h>
+#include <rocksdb/convenience.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/filter_policy.h>
@@ -328,9 +329,13 @@ rocksdb_engine::~rocksdb_engine() {
   reclaimer_.reset();
   spare_.keep(nullptr);
   for (auto* h : handles_) db_->DestroyColumnFamilyHandle(h).PermitUncheckedError();
-  // As long as it is open, nobody else can begin in its place.
-  std::error_code ignored;
-  if (!forgotten_at_end_.empty()) std::filesystem::remove_all(forgotten_at_end_, ignored);
+  if (!forgotten_at_end_.empty()) {
+    // A running flush or compaction would create files during the deletion.
+    rocksdb::CancelAllBackgroundWork(db_.get(), /*wait=*/true);
+    // Delete before closing, while the lock still keeps a successor from opening the directory.
+    std::error_code ignored; // The next open clears the directory.
+    std::filesystem::remove_all(forgotten_at_end_, ignored);
+  }
   db_->Close().PermitUncheckedError();
 }
 

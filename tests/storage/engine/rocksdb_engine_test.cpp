@@ -130,6 +130,15 @@ TEST_F(rocksdb_engine_test, a_forgetful_one_leaves_nothing_and_finds_nothing) {
   EXPECT_EQ(count(**e), 0);
 }
 
+TEST_F(rocksdb_engine_test, a_volatile_engine_deletes_its_directory_while_flushes_and_compactions_run) {
+  wanted.forgetful = true;
+  wanted.write_buffer_bytes = 64 << 10;
+  for (int round = 0; round < 20; ++round) {
+    fill(*open().value(), 0, 2 + round % 10, wanted.write_buffer_bytes); // Each write starts a flush.
+    ASSERT_FALSE(fs::exists(wanted.path)) << "round " << round;
+  }
+}
+
 TEST_F(rocksdb_engine_test, without_a_log_only_flushed_writes_come_back_all_families_alike) {
   wanted.write_ahead_log = false;
   auto copy = dir.file("copy");
