@@ -4,12 +4,12 @@
 #include "net/websocket/session.hpp"
 #include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
+#include "policies/text/tcp_socket.hpp"
 #include "tools/client/relay.hpp"
 #include "tools/dashboard/site.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fstream>
-#include <sstream>
 #include <unistd.h>
 #include <utility>
 
@@ -37,13 +37,12 @@ std::string cookie_of(const net::http::request& r, std::string_view key) {
 
 /// Whether this process's user owns the client's end of a loopback connection.
 bool is_same_user(const net::http::peer& client) {
-  const auto wanted = fmt::format("0100007F:{:04X}", client.port);
+  const auto loopback = text::parse_strict_ip("127.0.0.1");
   std::ifstream table("/proc/net/tcp");
   for (std::string line; std::getline(table, line);) {
-    std::string number, local, remote, state, queues, timer, retries, uid;
-    std::istringstream(line) >> number >> local >> remote >> state >> queues >> timer >> retries >> uid;
-    constexpr std::string_view established = "01";
-    if (local == wanted && state == established) return uid == std::to_string(::getuid());
+    const auto socket = text::parse_tcp_socket(line);
+    if (!socket || socket->state != text::tcp_state::established) continue;
+    if (socket->address == loopback && socket->port == client.port) return socket->uid == ::getuid();
   }
   return false;
 }
