@@ -1,6 +1,7 @@
 """`troupe join` and `troupe restart` without systemd. tests/vm/checks.py has the cases with it."""
 
 import contextlib
+import json
 import os
 import pathlib
 import socket
@@ -35,15 +36,10 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         config, policy = pathlib.Path(folder, "config.yaml"), pathlib.Path(folder, "policy.yaml")
         config.write_text("")
         policy.write_text("rules: [")
-        with foreground_cluster(k, folder, "--config", str(config)) as cluster, socket.create_server(("127.0.0.1", 0)) as taken:
+        with foreground_cluster(k, folder, "--config", str(config)) as cluster:
             for broken in (
                 "max-pods: many",
                 "node-ip: 192.0.2.77",
-                "api-address: 192.0.2.77",
-                "api-address: localhost",
-                "etcd-listen: 192.0.2.77:2379",
-                "etcd-listen: 2379",
-                f"etcd-listen: 127.0.0.1:{taken.getsockname()[1]}",
                 "cluster-domain: other.example",
                 f"audit-policy-file: {policy}",
                 f"kubeconfig: {policy}",
@@ -55,6 +51,46 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
             expect_equal(cluster.process.poll(), None)
             expect_equal(pathlib.Path(cluster.log).read_text().count("restart_requested"), 1)
             expect_in("restarted.example", pathlib.Path(cluster.dir, "cluster.json").read_text())
+
+
+def test_restart_checks_that_every_listener_can_open(k):
+    with k.folder() as folder, socket.socket() as taken:
+        data, config = pathlib.Path(folder, "node"), pathlib.Path(folder, "config.yaml")
+
+        def configure(settings):
+            config.write_text(json.dumps({"api-address": "127.0.0.1", "api-port": 0, "link-port": 0, **settings}))
+
+        try:
+            configure({})
+            troupe(k, data, "up", "--detach", "--runtime=hollow", "--config", str(config))
+            saved = json.loads((data / "cluster.json").read_text())
+            port = saved["apiPort"]
+            taken.bind(("127.0.0.2", port))
+            taken.listen()
+            for settings, reason in (
+                ({"api-address": "192.0.2.77"}, "not an address of this host"),
+                ({"api-address": "localhost"}, "not an IP address"),
+                ({"api-address": "0.0.0.0", "api-port": port}, "another process"),
+                ({"api-address": "127.255.255.255"}, "not an address of this host"),
+                ({"api-port": saved["linkPort"], "link-port": saved["linkPort"]}, "(--link-port) uses that port"),
+                ({"link-port": port}, "another process"),
+                ({"etcd-listen": "192.0.2.77:2379"}, "not an address of this host"),
+                ({"etcd-listen": "2379"}, "HOST:PORT"),
+                ({"etcd-listen": "etcd.example:0"}, "must be an IP address"),
+                ({"etcd-listen": f"127.0.0.2:{port}"}, "another process"),
+                ({"etcd-listen": f"localhost:{port}"}, "--api-port) uses that port"),
+            ):
+                configure(settings)
+                output = troupe(k, data, "restart", status=1)
+                expect_in("was not restarted", output)
+                expect_in(reason, output)
+            configure({"api-port": port, "etcd-listen": f"127.0.0.3:{port}"})
+            expect_in("is ready", troupe(k, data, "restart"))
+            taken.close()
+            configure({"api-address": "0.0.0.0", "api-port": port})
+            expect_in("is ready", troupe(k, data, "restart"))
+        finally:
+            run_command([k.cluster.troupe, "down", "--purge", "--data-dir", str(data)])
 
 
 def test_restart_keeps_no_network_socket_of_the_previous_run(k):

@@ -5,7 +5,6 @@
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
-#include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/cluster/process/servers.hpp"
 #include "actors/framework/settings/stored.hpp"
@@ -20,6 +19,7 @@
 #include "tools/local_cluster/current.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/flag_group.hpp"
+#include "tools/troupe/listener_check.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -105,36 +105,33 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
-error_or<> check_listeners(const actors::cluster::cluster_config& config) {
-  std::vector<actors::etcd::endpoint> listeners{{config.link_address, 0}};
+error_or<> check_listeners(const actors::cluster::cluster_config& config, std::uint16_t saved_api_port) {
+  const auto node = running_in(config.data_dir).value_or(0);
+  std::vector<planned_listener> listeners{{"the link server (--link-port)", config.link_address, config.link_port}};
   if (config.components().has(policies::cluster::component::apiserver)) {
-    if (config.api_listener().address.empty()) return failure("--api-address is empty");
-    listeners.push_back({config.api_listener().address, config.api_port});
+    planned_listener server{"the API server (--api-address, --api-port)", config.api_listener().address,
+                            saved_api_port};
+    // Port 0 keeps the saved port while it is free.
+    if (config.api_port != 0 || !check_planned_listeners({server}, node)) server.port = config.api_port;
+    listeners.push_back(server);
   }
   if (const auto& listen = config.options.get<actors::store::etcd_options>().listen; !listen.empty()) {
     const auto etcd = actors::etcd::parse_endpoint(listen);
     if (!etcd) return failure("--etcd-listen", etcd.error());
     // A node whose components have moved ignores the flag.
     if (auto valid = actors::cluster::check_etcd_flag(config); !valid && config.generation <= 1) return valid;
-    if (etcd->port != 0 && (etcd->port == config.api_port || etcd->port == config.link_port))
-      return failure(fmt::format("--etcd-listen: the node already uses port {}", etcd->port));
-    listeners.push_back(*etcd);
+    const auto address = etcd->host == "localhost" ? "127.0.0.1" : etcd->host;
+    listeners.push_back({"the etcd API (--etcd-listen)", address, etcd->port});
   }
-  const auto node = running_in(config.data_dir).value_or(0);
-  for (const auto& [address, port] : listeners) {
-    if (!actors::cluster::port_is_free(address, 0))
-      return failure(fmt::format("cannot listen on {}, which is not an address of this host", address));
-    if (!actors::cluster::port_is_free(address, port) && !actors::cluster::may_own_port(node, port))
-      return failure(fmt::format("another process uses port {}", port));
-  }
-  return {};
+  return check_planned_listeners(listeners, node);
 }
 
 /// A node that starts without its address or its runtime exits or waits. A restart must not cause that outage.
-error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags) {
+error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags,
+                      std::uint16_t saved_api_port) {
   const auto warnings = actors::cluster::address_warnings(config, flags, actors::cluster::local_host());
   if (!warnings.empty()) return failure(warnings.front());
-  if (auto usable = check_listeners(config); !usable) return usable;
+  if (auto usable = check_listeners(config, saved_api_port); !usable) return usable;
   if (config.container_runtime().endpoint.empty()) return {};
   return actors::runtime::check_runtime(config);
 }
@@ -149,9 +146,10 @@ error_or<> check_next_start(const node_command& command, const std::string& data
   if (auto valid = settle_components(*next, false); !valid) return valid;
   if (const auto known = load_instance(data_dir)) {
     // This saves nothing while the node holds its lock.
-    const auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
+    auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
     if (!applied) return failure(applied.error());
-    if (const auto usable = check_host(*applied, next->cluster); !usable)
+    applied->link_port = next->cluster.link_listener().port.value_or(known->link_port);
+    if (const auto usable = check_host(*applied, next->cluster, known->api_port); !usable)
       return failure(usable.error().message() + "; to restart anyway, pass --force");
   }
   if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))

@@ -6,12 +6,9 @@
 #include "policies/proxy/interface/overlay.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <map>
 #include <netinet/in.h>
-#include <set>
 #include <string_view>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -35,23 +32,6 @@ bool port_is_free(const std::string& address, std::uint16_t port) {
   bool free = bind(fd, at.get(), at.size()) == 0;
   close(fd);
   return free;
-}
-
-bool may_own_port(int pid, std::uint16_t port) {
-  std::set<std::string> sockets;
-  for (const auto* name : {"tcp", "tcp6"}) {
-    std::ifstream table(fmt::format("/proc/{}/net/{}", pid, name));
-    for (std::string line; std::getline(table, line);) {
-      auto row = text::split(line, ' '); // Column 1 is the local address, and column 9 the inode.
-      std::erase(row, std::string_view());
-      if (row.size() > 9 && row[1].ends_with(fmt::format(":{:04X}", port)))
-        sockets.insert(fmt::format("socket:[{}]", row[9]));
-    }
-  }
-  std::error_code unlisted, closed;
-  for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", pid), unlisted))
-    if (sockets.contains(std::filesystem::read_symlink(entry, closed).string())) return true;
-  return static_cast<bool>(unlisted);
 }
 
 void raise_open_file_limit() noexcept {

@@ -17,8 +17,6 @@ namespace troupe::actors::cluster {
 
 /// Whether a program could listen on this TCP port now.
 [[nodiscard]] bool port_is_free(const std::string& address, std::uint16_t port);
-/// Whether the process has a TCP socket with this local port, or its sockets cannot be listed.
-[[nodiscard]] bool may_own_port(int pid, std::uint16_t port);
 /// Raises the soft limit of open files to the hard limit, but not above the limit of the systemd unit.
 void raise_open_file_limit() noexcept;
 
