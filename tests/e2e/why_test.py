@@ -91,6 +91,8 @@ def check_unreadable_log(k, why, data_dir):
     k.apply(pod("long-line", "printf %070000d 1; exit 1", spec={"restartPolicy": "Never"}))
     wait_for("the note on the truncated log", lambda: "the log continues" in why("pod/long-line").stdout)
     expect(len(why("pod/long-line").stdout) < 3000, "the line is not shortened")
+    (cause,) = [row for row in json.loads(why("pod/long-line", "-o", "json").stdout) if "log" in row]
+    expect_equal((cause["log"], cause.get("logTruncated")), (["0" * 1000 + "..."], True))
 
     (log,) = pathlib.Path(data_dir).glob("logs/pods/default_client-*/*/0.log")
     log.unlink()

@@ -43,23 +43,22 @@ std::set<std::string> lacking_sources(std::set<std::string>& unreadable, std::se
 }
 
 /// There are no lines if the log cannot be read. It illustrates a cause, and no check depends on it.
-std::vector<std::string> read_log(const reason& cause, notebook& notes) {
-  std::vector<std::string> lines;
-  if (!cause.log) return lines;
+log_sample read_log(const reason& cause, notebook& notes) {
+  if (!cause.log) return {};
   const auto name = cause.object.substr(cause.object.find('/') + 1);
   const auto* pod = notes.find({find_type("pods"), cause.ns, name, {}, {}});
-  if (!pod || !*pod || (*pod)->empty()) return lines;
+  if (!pod || !*pod || (*pod)->empty()) return {};
   const std::string node(corev1::pod((*pod)->front()).spec().node_name());
   const auto* response =
       notes.query({node_query::topic::log, node, cause.ns, name, cause.log->container, cause.log->previous});
-  if (!response || !*response) return lines;
+  if (!response || !*response) return {};
   const auto log = api::string_at(**response, {"text"});
   const auto all = parse_logged_lines(log);
+  std::vector<std::string> lines;
   for (const auto& line : std::span(all).last(std::min(all.size(), shown_lines_max)))
     lines.push_back(kubectl::printable(text::valid_utf8(line.content.substr(0, shown_line_bytes_max))) +
                     (line.content.size() > shown_line_bytes_max ? "..." : ""));
-  if (log.size() >= log_bytes_max) lines.emplace_back("(the log continues; see 'kubectl logs')");
-  return lines;
+  return {std::move(lines), log.size() >= log_bytes_max};
 }
 
 /// Returns whether there is a root cause. If it has no log, another reason of its pod may have one.
@@ -73,9 +72,10 @@ bool attach_log(diagnosis& result, notebook& notes) {
   return true;
 }
 
-json::object cause_document(const reason& cause, const std::vector<std::string>& log) {
+json::object cause_document(const reason& cause, const log_sample& log) {
   auto out = document(cause);
-  if (!log.empty()) out["log"] = json::array(log.begin(), log.end());
+  if (!log.lines.empty()) out["log"] = json::array(log.lines.begin(), log.lines.end());
+  if (log.is_truncated) out["logTruncated"] = true;
   return out;
 }
 
@@ -91,14 +91,16 @@ std::string objects_text(const reason_group& group) {
                               : fmt::format("{} and {} more", group.first->object, group.others.size());
 }
 
-std::string reason_text(std::string_view label, const reason_group& group, std::vector<std::string> log) {
+std::string reason_text(std::string_view label, const reason_group& group, const log_sample& sample) {
   const auto& found = *group.first;
   const auto words = wording_of(found);
   auto out = fmt::format("{:7}{}: {}: {}\n", label, found.object, found.code, words.sentence);
   if (!words.context.empty()) out += fmt::format("Info:  {}\n", words.context);
   if (!group.others.empty()) out += fmt::format("Also:  {}\n", text::join(group.others, ", "));
+  auto log = sample.lines;
   log.erase(std::unique(log.begin(), log.end()), log.end());
   if (log.size() == 1 && found.text.find(fmt::format("\"{}\"", log.front())) != std::string::npos) log.clear();
+  if (sample.is_truncated) log.emplace_back("(the log continues; see 'kubectl logs')");
   for (const auto& line : log)
     out += fmt::format("{:7}{}\n", &line == &log.front() ? "Log:" : "", line);
   if (const auto fix = advice_for(found).fix; !fix.empty()) out += fmt::format("Fix:   {}\n", fix);

@@ -14,9 +14,9 @@ struct diagnosis {
   std::vector<reason> reasons = {};
   std::set<std::string> unreadable = {};
   check_scope scope = {};
-  std::vector<std::string> log = {}; ///< The last lines of the container log that belongs to the root cause
-  std::string summary = {};          ///< The result if there is no root cause
-  bool healthy = false;              ///< No problem was found, and nothing was unreadable.
+  log_sample log = {};      ///< The last lines of the container log that belongs to the root cause
+  std::string summary = {}; ///< The result if there is no root cause
+  bool healthy = false;     ///< No problem was found, and nothing was unreadable.
 };
 
 /// Of a namespace, or of the cluster if `ns` is empty.

@@ -4,11 +4,17 @@
 
 namespace troupe::policies::inspection {
 
+/// Lines of a container log that illustrate a cause.
+struct log_sample {
+  std::vector<std::string> lines;
+  bool is_truncated = false; ///< The read limit was reached, so these may not be the last lines.
+};
+
 /// A root cause, and the objects that it breaks.
 struct problem {
   reason cause;
   std::vector<std::string> affected; ///< With the namespace in front, if that is not the namespace of the cause
-  std::vector<std::string> log = {};
+  log_sample log = {};
 };
 
 struct scan_result {

@@ -39,6 +39,7 @@ function Explanation({ of, withFix }: { of: Reason; withFix: boolean }) {
           {of.log.join("\n")}
         </pre>
       )}
+      {of.logTruncated && <p>{t("logContinues")}</p>}
       {withFix && of.fix && (
         <p>
           <b>{t("suggestedFix")}</b> {of.fix}

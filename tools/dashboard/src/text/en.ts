@@ -165,6 +165,7 @@ export const en = {
   rolledBack: "Rolling back to revision {0}",
   fromTo: "Roll back from revision {0} to {1}",
   noDifference: "There is no difference",
+  logContinues: "The log continues. Open the pod's logs to see the rest.",
   suggestedFix: "Suggested fix:",
   whyNot: "Why this is not running correctly",
   whyRefused: "To see what blocks an object, you need permission to get /troupe/v1/inspect/why.",

@@ -165,6 +165,7 @@ export const zh: Record<Key, string> = {
   rolledBack: "正在回滚到版本 {0}",
   fromTo: "从版本 {0} 回滚到版本 {1}",
   noDifference: "没有差异",
+  logContinues: "日志未完整显示。请打开 Pod 的日志查看其余内容。",
   suggestedFix: "修复建议：",
   whyNot: "为什么它没有正常运行",
   whyRefused: "查看受阻原因需要对 /troupe/v1/inspect/why 的 get 权限。",
