@@ -102,18 +102,11 @@ task<> volume_restorer::look_for_data(std::string handle, std::string expected_n
       report.warnings.emplace_back(
           fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, error->c_str()));
   if (overwrite) std::erase(holders, node);
-  reuses_data = !unwrap(choose_existing_data(backup, holders, node)).empty();
-  if (!reuses_data || backup.id.empty()) co_return;
-  // A node that was once replaced, or an unfinished restore, leaves a stale directory.
-  const auto doubt = fmt::format("the directory of {} on node {} may be older or newer than the backup of {}",
-                                 backup.claim.text(), node, api::format_time(backup.taken));
-  const auto command = fmt::format("troupe backup restore {} -n {} --node {}", target, backup.claim.ns, node);
-  if (replaces_node)
-    throw command_error(fmt::format("{}; to replace it with the backup, run '{} --overwrite'; to use the directory, "
-                                    "omit --overwrite",
-                                    doubt, command));
-  report.warnings.emplace_back(fmt::format("{}; to use the backup, stop its pods, and run '{} --backup {} --overwrite'",
-                                           doubt, command, backup.id));
+  using policies::cluster::node_choice;
+  const auto choice = replaces_node ? node_choice::for_all_claims : node_choice::for_one_claim;
+  const auto existing = unwrap(choose_existing_data(backup, holders, node, choice));
+  reuses_data = existing.is_reused;
+  if (!existing.warning.empty()) report.warnings.emplace_back(existing.warning);
 }
 
 /// Returns the name of the volume that the PVC had.

@@ -66,10 +66,23 @@ api::json::object restored_claim(const api::json::object& saved, const restore_t
   return body;
 }
 
-error_or<std::string> choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders,
-                                           std::string_view chosen_node) {
-  if (holders.empty()) return std::string();
-  if (std::ranges::count(holders, chosen_node) > 0) return std::string(chosen_node);
+error_or<existing_data> choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders,
+                                             std::string_view chosen_node, node_choice choice) {
+  if (holders.empty()) return existing_data{};
+  if (std::ranges::count(holders, chosen_node) > 0) {
+    if (backup.id.empty()) return existing_data{true};
+    // A node that was once replaced, or an unfinished restore, leaves a stale directory.
+    const auto doubt = fmt::format("the directory of {} on node {} may be older or newer than the backup of {}",
+                                   backup.claim.text(), chosen_node, api::format_time(backup.taken));
+    const auto command =
+        fmt::format("troupe backup restore {} -n {} --node {}", backup.claim.name, backup.claim.ns, chosen_node);
+    if (choice == node_choice::for_all_claims)
+      return failure(fmt::format("{}; to replace it with the backup, run '{} --overwrite'; to use the directory, "
+                                 "omit --overwrite",
+                                 doubt, command));
+    return existing_data{true, fmt::format("{}; to use the backup, stop its pods, and run '{} --backup {} --overwrite'",
+                                           doubt, command, backup.id)};
+  }
   auto message = fmt::format("its directory still exists on node {}; to use that data, run 'troupe backup restore {} "
                              "-n {} --node {}'",
                              text::join(holders, " and "), backup.claim.name, backup.claim.ns, holders.front());

@@ -19,11 +19,17 @@ struct restore_target {
 /// gets no labels or annotations that tie it to a workload.
 [[nodiscard]] api::json::object restored_claim(const api::json::object& saved, const restore_target& target);
 
-/// `holders` are the nodes that still have the directory of a volume that seems lost. Returns the one whose directory
-/// to use, or an empty string to use the backup. A directory can be newer or older than the backup, so it is an error
-/// unless the user has chosen its node.
-[[nodiscard]] error_or<std::string>
-choose_existing_data(const backup_entry& backup, const std::vector<std::string>& holders, std::string_view chosen_node);
+/// Whether the user named a node for one PVC, or as the replacement of a removed node for all its volumes.
+enum class node_choice : std::uint8_t { for_one_claim, for_all_claims };
+struct existing_data {
+  bool is_reused = false; ///< Use the directory on the chosen node instead of the backup.
+  std::string warning = {};
+};
+/// `holders` are the nodes that still have the directory of a volume that seems lost. A directory can be newer or older
+/// than the backup, so it is an error unless the user has chosen its node for this PVC.
+[[nodiscard]] error_or<existing_data> choose_existing_data(const backup_entry& backup,
+                                                           const std::vector<std::string>& holders,
+                                                           std::string_view chosen_node, node_choice choice);
 
 /// Returns the warnings that follow from `saved`, the backup's file in the index.
 [[nodiscard]] std::vector<std::string> backup_caveats(const backup_entry& backup, const api::json::object& saved,

@@ -113,8 +113,14 @@ private:
       const auto backup = default_backup(listed_for(claim.uid), c.lineage);
       const std::string other = claim.node == "n1" ? "n2" : "n1";
       if (c.directories.contains({other, claim.uid})) {
-        EXPECT_FALSE(choose_existing_data(backup.value_or(backup_entry()), {other}, "")) << "newer data is ignored";
-        claim.node = choose_existing_data(backup_entry(), {other}, other).value();
+        using enum policies::cluster::node_choice;
+        const auto entry = backup.value_or(backup_entry());
+        EXPECT_FALSE(choose_existing_data(entry, {other}, "", for_one_claim)) << "newer data is ignored";
+        EXPECT_NE(choose_existing_data(entry, {other}, other, for_all_claims).has_value(), backup.has_value());
+        const auto chosen = choose_existing_data(entry, {other}, other, for_one_claim).value();
+        EXPECT_TRUE(chosen.is_reused);
+        EXPECT_NE(chosen.warning.empty(), backup.has_value()) << "a newer backup is ignored silently";
+        claim.node = other;
       } else if (const auto content = backup ? extract(c, *backup) : std::nullopt) {
         c.directories[{claim.node, claim.uid}] = *content;
       }
