@@ -106,6 +106,8 @@ def test_the_owner_shrinks_to_one_the_leader_last(k):
     with three(k) as nodes:
         store = json.loads(nodes.run("store", "transfer-leader", "c", "-o", "json", "--data-dir", nodes.dir("a")))
         expect_equal([member["name"] for member in store["members"] if member["leader"]], ["c"])
+        table = nodes.run("store", "members", "--data-dir", nodes.dir("a")).splitlines()
+        expect_equal([row.split()[4] for row in table[:4]], ["MATCH", "-", "-", "-"])
         expect_equal(nodes.run("node", "remove", "b", "--data-dir", nodes.dir("a")), "node b removed\n")
         expect_equal(len(nodes.voters("a")), 1)  # At once, so that the loss of the other one does no harm.
         nodes.run("node", "remove", "c", "--data-dir", nodes.dir("a"))

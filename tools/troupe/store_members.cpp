@@ -25,8 +25,12 @@ int show_members(const store_settings& s, const json::object& found) {
     print_document(found, s.format);
     return 0;
   }
-  print_objects(objects_at(found, "members"), {{"ID", "id"}, {"NAME", "name"}, {"VOTER", "voter"}, {"LEADER", "leader"},
-                                               {"MATCH", "match"}, {"AWAY-SINCE", "awaySince", "-"}});
+  auto members = objects_at(found, "members");
+  // Only the leader tracks replication. The zeros of a follower would suggest empty replicas.
+  if (!api::bool_at(found, {"leading"}))
+    for (auto& member : members) member.erase("match");
+  print_objects(members, {{"ID", "id"}, {"NAME", "name"}, {"VOTER", "voter"}, {"LEADER", "leader"},
+                          {"MATCH", "match", "-"}, {"AWAY-SINCE", "awaySince", "-"}});
   if (auto advice = api::string_at(found, {"quorum", "advice"}); !advice.empty()) fmt::print("\n{}\n", advice);
   for (const auto& replica : objects_at(found, "degraded"))
     fmt::print(stderr, "Warning: shard {} has no working replica on {}; see 'troupe inspect problems'\n",
