@@ -47,7 +47,7 @@ TEST(diagnosis, the_log_belongs_to_the_root_cause) {
   fake_api api;
   api.ready_node("n").add("Pod", "p", R"("spec": {"nodeName": "n"},
     "status": {"containerStatuses": [{"name": "app", "state": {"terminated": {"exitCode": 1}}}]})");
-  EXPECT_THAT(api.diagnose("pod/p").log, testing::ElementsAre("log of app"));
+  EXPECT_THAT(api.diagnose("pod/p").log.lines, testing::ElementsAre("log of app"));
 }
 
 TEST(diagnosis, a_state_that_may_be_intended_is_a_notice) {

@@ -6,7 +6,7 @@ namespace {
 TEST_F(logging_pod, unexplained_errors_prevent_an_all_clear) {
   EXPECT_EQ(cause("502 Bad Gateway"), "none");
   EXPECT_FALSE(diagnose("502 Bad Gateway").healthy);
-  EXPECT_EQ(diagnose("/d/x: disk full").log.at(0), "/d/x: disk full");
+  EXPECT_EQ(diagnose("/d/x: disk full").log.lines.at(0), "/d/x: disk full");
   EXPECT_EQ(cause("sync failed"), "none");
   EXPECT_FALSE(diagnose("sync failed").healthy);
   EXPECT_TRUE(diagnose("5 passed, 0 failed").healthy);
