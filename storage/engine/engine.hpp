@@ -124,6 +124,7 @@ public:
   [[nodiscard]] virtual std::shared_ptr<const view> snapshot() const = 0;
   [[nodiscard]] virtual result<void> write(const batch& changes, durability wanted) = 0;
   /// Starts to make everything written so far durable. With `wait`, returns when it is.
+  /// Like `write`, it blocks while all write buffers are full.
   [[nodiscard]] virtual result<void> flush(bool wait) = 0;
   /// Nothing is asked for at the moment: lets go of what is only kept to answer sooner.
   virtual void rest() {}

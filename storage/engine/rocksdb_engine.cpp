@@ -445,6 +445,14 @@ result<void> rocksdb_engine::flush_buffers(bool wait) {
   f.wait = wait;
   f.allow_write_stall = true;
   auto s = db_->Flush(f, handles_);
+  // RocksDB rejects a flush while all write buffers are full. An empty write waits for a free one, as any write would.
+  while (s.IsTryAgain()) {
+    rocksdb::WriteOptions unlogged;
+    unlogged.disableWAL = true;
+    rocksdb::WriteBatch empty;
+    if (s = db_->Write(unlogged, &empty); !s.ok()) break;
+    s = db_->Flush(f, handles_);
+  }
   if (s.ok() && reclaimer_) s = reclaimer_->poll();
   if (s.ok()) return {};
   failed_ = true;

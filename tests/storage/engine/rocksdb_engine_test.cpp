@@ -2,6 +2,7 @@
 #include "tests/storage/engine/scratch.hpp"
 #include <chrono>
 #include <random>
+#include <rocksdb/env.h>
 #include <thread>
 
 /// What only a disk can do: come back, be cut off, rot.
@@ -136,6 +137,25 @@ TEST_F(rocksdb_engine_test, a_volatile_engine_deletes_its_directory_while_flushe
   for (int round = 0; round < 20; ++round) {
     fill(*open().value(), 0, 2 + round % 10, wanted.write_buffer_bytes); // Each write starts a flush.
     ASSERT_FALSE(fs::exists(wanted.path)) << "round " << round;
+  }
+}
+
+TEST_F(rocksdb_engine_test, flushes_that_outpace_the_disk_wait_instead_of_failing) {
+  wanted.write_ahead_log = false;
+  for (const bool is_volatile : {false, true}) {
+    wanted.forgetful = is_volatile;
+    const auto e = open().value();
+    const auto slow_flush = [](void*) { std::this_thread::sleep_for(std::chrono::milliseconds(100)); };
+    rocksdb::Env::Default()->Schedule(slow_flush, nullptr, rocksdb::Env::HIGH);
+    for (int i = 0; i < 8; ++i) {
+      batch b;
+      b.put(0, std::to_string(i), std::string(1 << 20, 'x'));
+      ASSERT_TRUE(e->write(b, durability::deferred).has_value());
+      // The first flush can take the last free write buffer, which makes RocksDB stall.
+      const auto flushed = e->flush(false).and_then([&] { return e->flush(false); });
+      ASSERT_TRUE(flushed.has_value()) << flushed.error().text() << ", volatile: " << is_volatile;
+    }
+    EXPECT_EQ(count(*e), 8);
   }
 }
 
