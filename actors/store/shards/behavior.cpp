@@ -141,8 +141,10 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
       },
       [&s](store::member_atom, std::uint32_t shard) { return s.allowed_members(shard); },
       [self](store::ballot_atom, std::uint32_t shard, const policies::cluster::ballot& ballot) {
-        // The voters may change only after shard 0 itself has confirmed the ballot.
         const auto record = [ballot](const auto& before) { return policies::cluster::with_voters(before, ballot); };
+        // The leader repeats its current voters in every round. A write would restart any running move.
+        if (ballot.voters.size() == 1) return self->respond_with(self->state.map.change_group(shard, record));
+        // The voters may change only after shard 0 itself has confirmed the ballot.
         return self->respond_with(self->state.map.write_group(shard, record));
       },
       [&s](event_atom, const shared<store::event_batch>& batch) { s.map.events(*batch); },

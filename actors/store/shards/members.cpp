@@ -282,6 +282,7 @@ void local_members::watch_over(const shards_status& all) {
     start_task(try_change(map_, shard, [waits, newest, id = l.member](const group& g) {
       return cluster::with_revisions(cluster::with_waiting(g, id, waits), newest);
     }));
+    if (l.leading) mind_life(shard); // It may have become the leader since the last change of the map.
   }
 }
 

@@ -61,6 +61,20 @@ TEST_F(lives, more_revisions_are_reserved_for_a_type_that_comes_from_far_ahead) 
   EXPECT_GT(group().reserved, 1'000'000'000 + policies::cluster::revisions_margin);
 }
 
+// Each write of the map restarts a running move, and the leader repeats its ballot twice per second.
+TEST_F(lives, a_repeated_ballot_writes_the_map_only_before_a_change_of_voters) {
+  start();
+  const auto leader = *member_of(group(), 1);
+  const auto revision_after = [&](const policies::cluster::ballot& ballot) {
+    EXPECT_TRUE(ask<bool>(keeper, store::ballot_atom::value, std::uint32_t{1}, ballot).value());
+    const auto found = ask<shared<store::mvcc::range_response>>(shard, list_atom::value, share(map_range()));
+    return found.value()->kvs.at(0)->mod_revision;
+  };
+  const policies::cluster::ballot steady{leader, 7, {{leader}}}, changing{leader, 7, {{leader}, {leader, leader + 1}}};
+  EXPECT_EQ(revision_after(steady), revision_after(steady));
+  EXPECT_NE(revision_after(changing), revision_after(changing));
+}
+
 TEST_F(lives, a_leader_of_another_time_may_not_change_the_voters) {
   start();
   auto leader = *member_of(group(), 1);
