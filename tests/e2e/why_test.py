@@ -93,6 +93,9 @@ def check_unreadable_log(k, why, data_dir):
     expect(len(why("pod/long-line").stdout) < 3000, "the line is not shortened")
     (cause,) = [row for row in json.loads(why("pod/long-line", "-o", "json").stdout) if "log" in row]
     expect_equal((cause["log"], cause.get("logTruncated")), (["0" * 1000 + "..."], True))
+    script = "for i in $(seq 30); do printf '%0999dé%08000d\\n' 0 0; done; echo last words; exit 1"
+    k.apply(pod("long-lines", script, spec={"restartPolicy": "Never"}))
+    wait_for("the end of the log", lambda: "0...\n       last words\n" in why("pod/long-lines").stdout)
 
     (log,) = pathlib.Path(data_dir).glob("logs/pods/default_client-*/*/0.log")
     log.unlink()

@@ -89,7 +89,7 @@ api_result<json::object> query_nodes(api_client& cluster, const inspection::node
   if (query.about == topic::throttling) return cluster.get("/api/v1/nodes/" + query.node + "/proxy/throttling");
   const auto path = fmt::format("/api/v1/namespaces/{}/pods/{}/log?container={}&previous={}&tailLines={}&limitBytes={}",
                                 query.ns, query.pod, net::http::percent_encode(query.container), query.previous,
-                                inspection::log_lines_max, inspection::log_bytes_max);
+                                query.tail_lines, inspection::log_bytes_max);
   const auto response = cluster.send("GET", path + "&timestamps=true", {});
   if (!response) return tl::make_unexpected(response.error());
   if (response->status != 200) return tl::make_unexpected(api_error{response->status, response->body});

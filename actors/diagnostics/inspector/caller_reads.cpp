@@ -65,7 +65,7 @@ shared<streams::request> log_request_for(const inspection::node_query& query) {
   out.container = query.container;
   out.previous = query.previous;
   out.timestamps = true;
-  out.tail_lines = inspection::log_lines_max;
+  out.tail_lines = static_cast<std::int64_t>(query.tail_lines);
   out.limit_bytes = inspection::log_bytes_max;
   return share(std::move(out));
 }

@@ -49,14 +49,20 @@ log_sample read_log(const reason& cause, notebook& notes) {
   const auto* pod = notes.find({find_type("pods"), cause.ns, name, {}, {}});
   if (!pod || !*pod || (*pod)->empty()) return {};
   const std::string node(corev1::pod((*pod)->front()).spec().node_name());
-  const auto* response =
-      notes.query({node_query::topic::log, node, cause.ns, name, cause.log->container, cause.log->previous});
-  if (!response || !*response) return {};
-  const auto log = api::string_at(**response, {"text"});
+  // The byte limit cuts off the end, where the error usually is, so long lines need a shorter tail.
+  constexpr std::size_t tails[] = {log_lines_max, shown_lines_max, 3, 1};
+  std::string_view log;
+  for (const auto tail : tails) {
+    const auto* response =
+        notes.query({node_query::topic::log, node, cause.ns, name, cause.log->container, cause.log->previous, tail});
+    if (!response || !*response) break;
+    log = api::string_at(**response, {"text"});
+    if (log.size() < log_bytes_max) break;
+  }
   const auto all = parse_logged_lines(log);
   std::vector<std::string> lines;
   for (const auto& line : std::span(all).last(std::min(all.size(), shown_lines_max)))
-    lines.push_back(kubectl::printable(text::valid_utf8(line.content.substr(0, shown_line_bytes_max))) +
+    lines.push_back(kubectl::printable(text::valid_utf8(text::first_bytes(line.content, shown_line_bytes_max))) +
                     (line.content.size() > shown_line_bytes_max ? "..." : ""));
   return {std::move(lines), log.size() >= log_bytes_max};
 }

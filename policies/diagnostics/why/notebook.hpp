@@ -34,22 +34,24 @@ struct read_error {
 /// The one object, or the items of a list.
 using read_answer = tl::expected<std::vector<api::json::object>, read_error>;
 
+inline constexpr std::size_t log_lines_max = 100, log_bytes_max = 65536;
+
 /// A read of something that nodes know and the store does not.
 struct node_query {
   enum class topic : std::uint8_t {
     health,     ///< The response of `problems_path`
     listeners,  ///< The page /listeners of the kubelet on `node`
-    log,        ///< `{"text": ...}` with the last `log_lines_max` lines of a container's log, with timestamps
+    log,        ///< `{"text": ...}` with the last `tail_lines` lines of a container's log, with timestamps
     failures,   ///< The response of `failures_path` for `pod`, for `ns` or for the cluster
     throttling, ///< The page /throttling of the kubelet on `node`
   };
   topic about = topic::health;
   std::string node = {}, ns = {}, pod = {}, container = {};
   bool previous = false;
+  std::size_t tail_lines = log_lines_max;
   auto operator<=>(const node_query&) const = default;
 };
 using node_response = tl::expected<api::json::object, read_error>;
-inline constexpr std::size_t log_lines_max = 100, log_bytes_max = 65536;
 
 /// What has been read to tell about an object, and what is missing yet.
 class notebook {
