@@ -87,8 +87,11 @@ error_or<existing_data> choose_existing_data(const backup_entry& backup, const s
                              "-n {} --node {}'",
                              text::join(holders, " and "), backup.claim.name, backup.claim.ns, holders.front());
   if (!backup.id.empty())
-    message += fmt::format("; to use the backup of {}, which may be older or newer, use --backup {} instead",
-                           api::format_time(backup.taken), backup.id);
+    message += fmt::format(
+        "; to use the backup of {}, which may be older or newer, run 'troupe backup restore {} -n {} --backup {}{}",
+        api::format_time(backup.taken), backup.claim.name, backup.claim.ns, backup.id,
+        chosen_node.empty() ? "', and add --node NODE if the volume's node was removed"
+                            : fmt::format(" --node {}'", chosen_node));
   return tl::unexpected(std::move(message));
 }
 

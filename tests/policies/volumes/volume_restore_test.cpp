@@ -19,6 +19,15 @@ TEST(volume_restore_test, a_restore_names_the_backups_that_it_leaves_out) {
   EXPECT_EQ(backup_caveats(data, saved, {data}).size(), 1U);
 }
 
+TEST(volume_restore_test, a_directory_on_another_node_gets_a_complete_command_for_each_choice) {
+  const auto backup = parse_index_file("index/shop/data/2_new_bbbbbbbb_0.json").value();
+  const auto chosen = choose_existing_data(backup, {"old"}, "new", node_choice::for_all_claims);
+  ASSERT_FALSE(chosen);
+  EXPECT_THAT(chosen.error().message(), testing::HasSubstr("'troupe backup restore data -n shop --node old'"));
+  EXPECT_THAT(chosen.error().message(),
+              testing::HasSubstr("'troupe backup restore data -n shop --backup bbbbbbbb --node new'"));
+}
+
 TEST(volume_restore_test, a_pvc_keeps_its_metadata_and_its_schedule_but_not_its_binding) {
   const auto saved = api::parse_or_empty(R"({"spec": {"volumeName": "old"}, "labels": {"app": "db"}, "scheduled": true,
     "annotations": {"meta.helm.sh/release-name": "db", "pv.kubernetes.io/bind-completed": "yes",
