@@ -9,7 +9,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
-from harness import expect, expect_equal, expect_in, expect_not_in, run_command
+from harness import expect, expect_equal, expect_in, expect_not_in, run_command, wait_for
 
 RUNS = "clusters"
 
@@ -36,6 +36,9 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
         config, policy = pathlib.Path(folder, "config.yaml"), pathlib.Path(folder, "policy.yaml")
         config.write_text("")
         policy.write_text("rules: [")
+        secret = pathlib.Path(folder, "secret")
+        secret.write_text(run_command([k.cluster.troupe, "token", "discovery-secret"]).stdout)
+        secret.chmod(0o644)
         with foreground_cluster(k, folder, "--config", str(config)) as cluster:
             for broken in (
                 "max-pods: many",
@@ -43,6 +46,11 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
                 "cluster-domain: other.example",
                 f"audit-policy-file: {policy}",
                 f"kubeconfig: {policy}",
+                f"kubeconfig: {policy}/file",
+                f"audit-log-path: {folder}/audit.log",
+                "oidc-client-id: alone",
+                "backup-s3-url: https://127.0.0.1:1/bucket",
+                f"discovery-secret-file: {secret}",
             ):
                 config.write_text(broken)
                 expect_in("was not restarted", troupe(k, cluster.dir, "restart", status=1))
@@ -51,6 +59,24 @@ def test_restart_checks_the_settings_and_keeps_a_node_in_the_foreground(k):
             expect_equal(cluster.process.poll(), None)
             expect_equal(pathlib.Path(cluster.log).read_text().count("restart_requested"), 1)
             expect_in("restarted.example", pathlib.Path(cluster.dir, "cluster.json").read_text())
+
+
+def test_restart_accepts_a_flag_that_needs_a_stored_setting(k):
+    with k.folder() as folder:
+        config, policy = pathlib.Path(folder, "config.yaml"), pathlib.Path(folder, "policy.yaml")
+        policy.write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}")
+        config.write_text("")
+        with foreground_cluster(k, folder, "--config", str(config)) as cluster:
+            troupe(k, cluster.dir, "config", "set", f"audit-log-path={folder}/first.log", f"audit-policy-file={policy}")
+            config.write_text(f"audit-policy-file: {policy}")  # This deletes the file of the stored policy.
+            expect_in("is ready", troupe(k, cluster.dir, "restart"))
+            config.write_text(f"audit-log-path: {folder}")
+            expect_in("Is a directory", troupe(k, cluster.dir, "restart", status=1))
+            config.write_text(f"audit-log-path: {folder}/second.log")
+            expect_in("is ready", troupe(k, cluster.dir, "restart"))
+            troupe(k, cluster.dir, "node", "list")
+            wait_for("an audit event", pathlib.Path(folder, "second.log").read_text)
+            expect_not_in("restart-check", os.listdir(cluster.dir))
 
 
 def test_restart_checks_that_every_listener_can_open(k):
@@ -84,8 +110,12 @@ def test_restart_checks_that_every_listener_can_open(k):
                 output = troupe(k, data, "restart", status=1)
                 expect_in("was not restarted", output)
                 expect_in(reason, output)
+            configure({"link-port": port})
+            troupe(k, data, "restart", "--force", status=1)
+            expect_equal(json.loads((data / "cluster.json").read_text())["linkPort"], saved["linkPort"])
             configure({"api-port": port, "etcd-listen": f"127.0.0.3:{port}"})
-            expect_in("is ready", troupe(k, data, "restart"))
+            expect_in("Cluster ready", troupe(k, data, "restart"))
+            expect_in("is ready", troupe(k, data, "restart"))  # Now the node itself has both addresses.
             taken.close()
             configure({"api-address": "0.0.0.0", "api-port": port})
             expect_in("is ready", troupe(k, data, "restart"))

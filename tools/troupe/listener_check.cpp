@@ -65,8 +65,9 @@ error_or<> check_planned_listeners(const std::vector<planned_listener>& listener
       return failure(
           fmt::format("{} cannot listen on {}: {}", each.name, text::join_host_port(each.address, each.port), reason));
     };
-    const auto address = text::parse_strict_ip(each.address);
+    auto address = text::parse_strict_ip(each.address);
     if (!address) return fail("the host must be an IP address");
+    if (address->maps_ipv4()) address = text::ip_address::from_number(text::ip_family::ipv4, address->number());
     if (!actors::cluster::port_is_free(each.address, 0) || address->multicast() || is_broadcast_address(*address))
       return fail("that is not an address of this host");
     for (std::size_t i = 0; i < checked.size(); ++i)

@@ -1,16 +1,20 @@
 #include "tools/troupe/restart_command.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
+#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/admin_kubeconfig.hpp"
 #include "actors/cluster/process/data_dir_lock.hpp"
 #include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/process.hpp"
 #include "actors/cluster/process/restart.hpp"
 #include "actors/cluster/process/servers.hpp"
+#include "actors/cluster/settings/discovery.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/component.hpp"
 #include "actors/store/etcd/listener.hpp"
+#include "net/owned/directory.hpp"
 #include "net/process/fd.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -18,6 +22,7 @@
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
 #include "tools/troupe/background.hpp"
+#include "tools/troupe/discovery.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/listener_check.hpp"
 #include "tools/troupe/run.hpp"
@@ -136,6 +141,25 @@ error_or<> check_host(const actors::cluster::cluster_config& config, const actor
   return actors::runtime::check_runtime(config);
 }
 
+/// A start uses the flags together with the stored settings, and falls back to the flags alone.
+error_or<> check_settings(const actors::cluster::cluster_config& config, const start_settings& next) {
+  if (!config.components().has(policies::cluster::component::apiserver)) return {};
+  if (!config.options.get<actors::cluster::discovery_options>().secret_file.empty())
+    if (const auto secret = discovery_secret(config); !secret) return failure(secret.error());
+  if (check_configured_inputs(config, process_options_of(next))) return {};
+  const std::string scratch = "restart-check";
+  error_or<> result;
+  try {
+    const auto stored = preview_settings(config, actors::cluster::local_disk(), config.data_dir + "/" + scratch);
+    result = check_configured_inputs(stored, process_options_of(next));
+  } catch (const command_error& error) {
+    result = failure(error.what());
+  }
+  if (const auto removed = net::owned::directory(config.data_dir).remove(scratch); !removed)
+    complain(fmt::format("warning: cannot delete {}/{}", config.data_dir, scratch));
+  return result;
+}
+
 error_or<> check_next_start(const node_command& command, const std::string& data_dir, bool force) {
   auto next = adopt_settings(command);
   if (!next) return failure(next.error());
@@ -149,8 +173,9 @@ error_or<> check_next_start(const node_command& command, const std::string& data
     auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
     if (!applied) return failure(applied.error());
     applied->link_port = next->cluster.link_listener().port.value_or(known->link_port);
-    if (const auto usable = check_host(*applied, next->cluster, known->api_port); !usable)
-      return failure(usable.error().message() + "; to restart anyway, pass --force");
+    const auto usable =
+        check_host(*applied, next->cluster, known->api_port).and_then([&] { return check_settings(*applied, *next); });
+    if (!usable) return failure(usable.error().message() + "; to restart anyway, pass --force");
   }
   if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))
     if (const auto usable = actors::cluster::prepare_kubeconfig(next->kubeconfig); !usable)

@@ -174,6 +174,10 @@ error_or<> apply_restart_flags(cluster_config& c, const cluster_config& wanted, 
   if (auto updated = update_options(c, wanted); !updated) return updated;
   if (!wanted.node_name.empty() && wanted.node_name != c.node_name)
     fmt::print(stderr, "troupe: warning: --node-name is ignored, because this node is already named {}\n", c.node_name);
+  // A port that cannot be opened must not be saved, or the start would still fail without the flag.
+  if (const auto port = wanted.link_listener().port.value_or(c.link_port);
+      port != c.link_port && !host.is_unavailable(c.data_dir) && !host.port_is_free(c.link_address, port))
+    return failure(fmt::format("--link-port: cannot listen on port {}, which is in use or reserved for root", port));
   // Other nodes know the saved port, so port 0 keeps it while it is free.
   if (wanted.api_port != 0 || !host.port_is_free(c.api_listener().address, c.api_port)) c.api_port = wanted.api_port;
   return choose_node_addresses(c, wanted, host);

@@ -230,6 +230,18 @@ task<> adopt_settings(node_context context, cluster_config& config, bool is_conn
   config.options.edit<backup::schedule_config>().interval = std::chrono::seconds(0);
 }
 
+cluster_config preview_settings(cluster_config config, node_disk& disk, const std::string& scratch_directory) {
+  const auto state = std::make_shared<host_settings>();
+  config.options.edit<host_settings_ptr>() = state;
+  read_flags(*state, config);
+  load_settings(*state, config, disk, /*cluster_has_settings=*/true);
+  auto data_dir = std::exchange(config.data_dir, scratch_directory);
+  apply_usable_settings(config, *state, state->copy);
+  write_settings_files(config, disk, state->current().values);
+  config.data_dir = std::move(data_dir);
+  return config;
+}
+
 bool revert_settings(const cluster_config& config, node_host& host, const std::string& cause) {
   const auto& state = config.options.get<host_settings_ptr>();
   if (!state) return false;

@@ -8,6 +8,10 @@ namespace troupe::actors::cluster {
 
 /// Adds the stored settings to the configuration of a node that starts. If `is_connected`, it first requests them.
 task<> adopt_settings(node_context context, cluster_config& config, bool is_connected);
+/// Returns `config` with this host's copy of the stored settings. Their files are written below `scratch_directory`,
+/// so a running node is not affected.
+[[nodiscard]] cluster_config preview_settings(cluster_config config, node_disk& disk,
+                                              const std::string& scratch_directory);
 /// Call this after the components have failed to start and have stopped. Returns true if the stored settings may be
 /// the cause. The process must then restart, and uses the previous values or none.
 [[nodiscard]] bool revert_settings(const cluster_config& config, node_host& host, const std::string& cause);

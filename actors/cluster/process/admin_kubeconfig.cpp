@@ -215,7 +215,7 @@ error_or<> prepare_kubeconfig(const std::string& file) {
   std::error_code error;
   const auto directory = fs::absolute(file, error).parent_path();
   create_kubeconfig_directory(directory);
-  if (fs::exists(file, error) || ::access(directory.c_str(), W_OK) == 0) return {};
+  if (fs::exists(file, error) || ::access((directory / ".").c_str(), W_OK) == 0) return {};
   return failure(fmt::format("cannot create {}: {}", file, std::strerror(errno)));
 }
 

@@ -20,7 +20,7 @@ namespace {
 
 /// Releasing an address that the host got elsewhere would harm the host. The lease of a process that has just crashed
 /// looks like a single address from DHCP, but it ends within seconds.
-bool is_host_address(const text::ip_address& vip) {
+bool is_host_address(const text::ip_address& vip, bool is_node_running) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   const auto changes = net::netlink::subscribe_to_changes();
   for (;;) {
@@ -29,6 +29,7 @@ bool is_host_address(const text::ip_address& vip) {
     const auto found = std::ranges::find(assigned, vip, &net::netlink::address::ip);
     if (found == assigned.end()) return false;
     if (found->permanent || found->bits != vip.bits() || left.count() <= 0) return true;
+    if (is_node_running) return false;
     const auto timeout = changes ? left : std::min(left, std::chrono::milliseconds(100));
     pollfd event{changes ? changes->number() : -1, POLLIN, 0};
     if (::poll(&event, 1, static_cast<int>(timeout.count())) > 0) net::netlink::take_changes(event.fd);
@@ -47,10 +48,11 @@ std::string reserved_role(const text::ip_address& vip) {
   return {};
 }
 
-std::string vip_conflict(const cluster_config& c) {
+std::string vip_conflict(const cluster_config& c, bool is_node_running) {
   const auto vip = policies::services::parse_address(c.api_listener().vip).value_or(text::ip_address());
   const auto mapped = policies::services::parse_any_ip(c.api_listener().vip).value_or(policies::services::any_ip{});
-  if (c.api_listener().vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
+  if (c.api_listener().vip == c.node_ip || is_host_address(vip, is_node_running))
+    return "is already an address of this host";
   for (const auto& node : saved_roster(c.data_dir))
     if (!node.removed && node.address == c.api_listener().vip) return "is the address of the node " + node.name;
   if (auto role = reserved_role(vip); !role.empty()) return role;
@@ -65,12 +67,12 @@ std::string vip_conflict(const cluster_config& c) {
 
 } // namespace
 
-error_or<> check_api_vip(const cluster_config& c) {
+error_or<> check_api_vip(const cluster_config& c, bool is_node_running) {
   if (!announces_vip(c)) return {};
   if (::geteuid() != 0) return failure("--api-vip needs root: use sudo");
   if (c.api_listener().address != "0.0.0.0" && c.api_listener().address != "::")
     return failure("--api-vip needs an API server that listens on all addresses: remove --api-address");
-  const auto conflict = vip_conflict(c);
+  const auto conflict = vip_conflict(c, is_node_running);
   if (conflict.empty()) return {};
   return failure(fmt::format("--api-vip: {} {}; choose an unused address in the subnet of the nodes",
                              c.api_listener().vip, conflict));

@@ -120,6 +120,20 @@ store::replica_host open_replicas(const process_resources& r) {
           stop};
 }
 
+/// Validates the settings and loads their files. `troupe restart` also runs this, while the node is still running.
+void load_configured_inputs(process_resources& r, bool is_node_running) {
+  auto& config = r.config;
+  if (config.runs(component::apiserver)) {
+    r.audit = unwrap(open_audit_log(config, r.env));
+    r.providers =
+        unwrap(read_access_providers(config.options.get<apiserver::access_options>(), r.options.read_webhook));
+    auto& server = config.options.edit<apiserver::server_context>();
+    server.admission_manifests = unwrap(apiserver::read_admission_manifests(server.admission_config_file));
+    unwrap(check_api_vip(config, is_node_running));
+  }
+  r.maintenance = prepare_maintenance(config, r.loaded);
+}
+
 /// Validates the settings, then opens the store, and then the ports.
 void open_resources(process_resources& r, const pki& keys) {
   auto& config = r.config;
@@ -131,15 +145,7 @@ void open_resources(process_resources& r, const pki& keys) {
   r.machine_capacity = local_capacity_probe(config.data_dir);
   initialize_budget(*r.env->memory(), config.options.get<capacity_options>(), *r.machine_capacity);
   r.loaded = std::make_shared<node_keys>(keys, config, r.env, std::bind_front(&node_listeners::use_keys, r.listeners));
-  if (config.runs(component::apiserver)) {
-    r.audit = unwrap(open_audit_log(config, r.env));
-    r.providers =
-        unwrap(read_access_providers(config.options.get<apiserver::access_options>(), r.options.read_webhook));
-    auto& server = config.options.edit<apiserver::server_context>();
-    server.admission_manifests = unwrap(apiserver::read_admission_manifests(server.admission_config_file));
-    unwrap(check_api_vip(config));
-  }
-  r.maintenance = prepare_maintenance(config, r.loaded);
+  load_configured_inputs(r, /*is_node_running=*/false);
   if (config.runs(component::store)) r.replicas = open_replicas(r);
   end_initialization(config.data_dir, local_host());
   r.listeners->open(config, keys, r.options, *r.env->memory());
@@ -253,6 +259,16 @@ supervisor::supervisor_config root_supervisor_of(const process_resources& r,
 
 std::string local_api_url(const cluster_config& c) {
   return "https://" + text::join_host_port(local_address(c.api_listener().address), c.api_port);
+}
+
+error_or<> check_configured_inputs(cluster_config config, process_options options) try {
+  process_resources r;
+  r.config = std::move(config);
+  r.options = std::move(options);
+  load_configured_inputs(r, /*is_node_running=*/true);
+  return {};
+} catch (const command_error& error) {
+  return failure(error.what());
 }
 
 error_or<std::unique_ptr<cluster_process>> cluster_process::start(prepared_node node, process_options options) try {

@@ -34,6 +34,9 @@ struct process_options {
 /// Returns the URL at which this host reaches its own API server.
 [[nodiscard]] std::string local_api_url(const cluster_config& config);
 
+/// Validates the settings of a running node as its next start will. It may create the audit log.
+[[nodiscard]] error_or<> check_configured_inputs(cluster_config config, process_options options);
+
 struct process_resources;
 
 /// The listeners of a node, and the root supervisor of its actors. Only the main thread uses it.

@@ -9,7 +9,7 @@ namespace troupe::actors::etcd {
 error_or<endpoint> parse_endpoint(const std::string& text) {
   auto wrong = [&](const char* why) { return failure(fmt::format("cannot listen on '{}': {}", text, why)); };
   auto colon = text.rfind(':');
-  if (colon == std::string::npos) return wrong("expected HOST:PORT");
+  if (colon == std::string::npos || text.find("://") != std::string::npos) return wrong("expected HOST:PORT");
   endpoint out;
   out.host = text.substr(0, colon);
   if (out.host.starts_with('[') && out.host.ends_with(']'))
