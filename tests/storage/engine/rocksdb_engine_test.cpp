@@ -1,6 +1,7 @@
 #include "storage/engine/engine.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include <chrono>
+#include <future>
 #include <random>
 #include <rocksdb/env.h>
 #include <thread>
@@ -145,15 +146,19 @@ TEST_F(rocksdb_engine_test, flushes_that_outpace_the_disk_wait_instead_of_failin
   for (const bool is_volatile : {false, true}) {
     wanted.forgetful = is_volatile;
     const auto e = open().value();
-    const auto slow_flush = [](void*) { std::this_thread::sleep_for(std::chrono::milliseconds(100)); };
-    rocksdb::Env::Default()->Schedule(slow_flush, nullptr, rocksdb::Env::HIGH);
+    // The flush thread stays busy until the last of the four write buffers has data.
+    std::promise<void> resume;
+    auto resumed = resume.get_future();
+    const auto occupy = [](void* until) { static_cast<std::future<void>*>(until)->wait(); };
+    rocksdb::Env::Default()->Schedule(occupy, &resumed, rocksdb::Env::HIGH);
     for (int i = 0; i < 8; ++i) {
       batch b;
-      b.put(0, std::to_string(i), std::string(1 << 20, 'x'));
-      ASSERT_TRUE(e->write(b, durability::deferred).has_value());
+      b.put(0, std::to_string(i), std::string(4 << 20, 'x'));
+      EXPECT_TRUE(e->write(b, durability::deferred).has_value());
+      if (i == 3) resume.set_value();
       // The first flush can take the last free write buffer, which makes RocksDB stall.
       const auto flushed = e->flush(false).and_then([&] { return e->flush(false); });
-      ASSERT_TRUE(flushed.has_value()) << flushed.error().text() << ", volatile: " << is_volatile;
+      EXPECT_TRUE(flushed.has_value()) << flushed.error().text() << ", volatile: " << is_volatile;
     }
     EXPECT_EQ(count(*e), 8);
   }
