@@ -130,7 +130,8 @@ child_list ingress_children(const process_config& host, const environment_ptr& e
                                                   .https_port = config.https_port,
                                                   .ipv6 = host.uses_ipv6(),
                                                   .dns_address = host.runs(component::proxy) ? host.dns_address : "",
-                                                  .trusted_proxies = config.trusted_proxies});
+                                                  .trusted_proxies = config.trusted_proxies},
+                                                 host.own_tcp_ports());
     return {
         {.name = "ingress", .make = [=](auto* parent) { return ingress::spawn_router(*parent, directory, config); }}};
   }
@@ -208,10 +209,7 @@ void declare_settings(settings::table& table) {
   table.section(settings::help_group::ports, settings::scope::cluster, {component::ingress});
   table.add("ingress-http-port", "PORT", &router.http_port, "HTTP port for Ingresses; 0 disables it");
   table.add("ingress-https-port", "PORT", &router.https_port, "HTTPS port for Ingresses; 0 disables it");
-  table.constrain([&router] {
-    const bool collide = router.http_port != 0 && router.http_port == router.https_port;
-    return settings::require(!collide, "ingress-http-port and ingress-https-port must differ");
-  });
+  table.constrain([&router] { return ingress::check_ingress_ports(router.http_port, router.https_port); });
   table.section(settings::help_group::network, settings::scope::cluster, {component::ingress});
   table
       .add("ingress-trusted-proxies", "LIST", &router.trusted_proxies,

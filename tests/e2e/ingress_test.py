@@ -14,6 +14,7 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
+from fleet import API_PORT, Fleet
 from harness import Failure, expect, expect_equal, expect_in, run_command, service, wait_for
 from hosts import Host, Hosts
 from pod_sockets import Document, Pod, socket_in, take_down, two_nodes
@@ -291,3 +292,17 @@ def test_ingresses_are_served_by_both_nodes(c: Any) -> None:
         k.run("delete", "ingress", "first", "paths", "odd", "wild", "rest", "tls")
         wait_for("the proxy's end", lambda: not proxies(first))
         take_down(fleet, first)
+
+
+def test_the_proxy_never_takes_a_port_of_its_node(c):
+    """HAProxy outlives the node, so it would get the port during a restart and keep the node down."""
+    with Hosts(1) as hosts:
+        fleet, host = Fleet(c, hosts, "embedded", ["--ingress-http-port", str(API_PORT)]), hosts[0]
+        fleet.up(host)
+        k = fleet.kubectl(host)
+        k.apply(ingress("first", rule("first.test", ("Prefix", "/", "one"))))
+        told(k, "first", "PortInUse", f"ingress-http-port is {API_PORT}, which Troupe itself uses")
+        expect_equal(proxies(host), [])
+        fleet.processes[host].stop()
+        fleet.again(host)
+        take_down(fleet, host)

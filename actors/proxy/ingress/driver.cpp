@@ -1,7 +1,9 @@
 #include "actors/proxy/ingress/driver.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include <algorithm>
 #include <caf/typed_event_based_actor.hpp>
+#include <fmt/format.h>
 
 namespace troupe::actors::ingress {
 
@@ -15,24 +17,37 @@ struct driver_state {
 };
 
 driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* self, environment_ptr env,
-                                   net::haproxy::settings how) {
+                                   net::haproxy::settings how, std::string port_conflict) {
   self->state.proxy.emplace(how);
   tell_state(self, [how] { return api::json::object{{"directory", how.directory}}; });
-  return {[self, env = std::move(env), how](write_atom, const proxy_job& job) -> proxy_report {
-            if (job.table) return {self->state.proxy->serve(*job.table, env->now())};
-            auto stopped = net::haproxy::stop(how.directory);
-            return stopped ? proxy_report{}
-                           : proxy_report{{.reason = "ProxyFailed", .error = stopped.error().message()}};
+  return {[self, env = std::move(env), how, port_conflict](write_atom, const proxy_job& job) -> proxy_report {
+            const bool has_conflict = job.table && job.table->has_routes && !port_conflict.empty();
+            if (job.table && !has_conflict) return {self->state.proxy->serve(*job.table, env->now())};
+            if (const auto stopped = net::haproxy::stop(how.directory); !stopped)
+              return {{.reason = "ProxyFailed", .error = stopped.error().message()}};
+            return has_conflict ? proxy_report{{.reason = "PortInUse", .error = port_conflict}} : proxy_report{};
           },
           [self](status_atom) { return self->state.proxy->is_serving(); }};
 }
 
 } // namespace
 
-driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net::haproxy::settings how) {
+error_or<> check_ingress_ports(std::uint16_t http_port, std::uint16_t https_port,
+                               const std::vector<std::uint16_t>& node_ports) {
+  if (http_port != 0 && http_port == https_port) return failure("ingress-http-port and ingress-https-port must differ");
+  for (const auto& [name, port] : {std::pair{"ingress-http-port", http_port}, {"ingress-https-port", https_port}})
+    if (port != 0 && std::ranges::count(node_ports, port) > 0)
+      return failure(fmt::format("{} is {}, which Troupe itself uses; choose another port", name, port));
+  return {};
+}
+
+driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net::haproxy::settings how,
+                            const std::vector<std::uint16_t>& node_ports) {
   how.directory = directory_in(run_dir);
-  return [env = std::move(env), how](caf::local_actor& parent) -> driver_actor {
-    return spawn_blocking(parent, *env, driver, env, how);
+  const auto usable = check_ingress_ports(how.http_port, how.https_port, node_ports);
+  const std::string port_conflict = usable ? "" : usable.error().message();
+  return [env = std::move(env), how, port_conflict](caf::local_actor& parent) -> driver_actor {
+    return spawn_blocking(parent, *env, driver, env, how, port_conflict);
   };
 }
 

@@ -24,8 +24,14 @@ using driver_actor = caf::typed_actor<caf::replies_to<write_atom, proxy_job>::wi
 
 using driver_maker = std::function<driver_actor(caf::local_actor& parent)>;
 
+/// Fails if the two ports for Ingresses are equal, or if one is among `node_ports`. HAProxy outlives the node, so it
+/// would take such a port during a restart and keep the node from starting.
+[[nodiscard]] error_or<> check_ingress_ports(std::uint16_t http_port, std::uint16_t https_port,
+                                             const std::vector<std::uint16_t>& node_ports = {});
+
 /// Of the actor that runs HAProxy, with its files below the instance's `run_dir`: keys do not get onto a disk.
-[[nodiscard]] driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net::haproxy::settings how);
+[[nodiscard]] driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net::haproxy::settings how,
+                                          const std::vector<std::uint16_t>& node_ports);
 
 /// Ends the proxy of a stopped instance. Blocks; fine if there is none. What could not be removed.
 [[nodiscard]] std::vector<std::string> purge(const std::string& run_dir);
