@@ -1,5 +1,6 @@
 """The embedded runtime prefers crun, and containers behave as they do under runc."""
 
+import pathlib
 import subprocess
 
 from fleet import Fleet
@@ -41,3 +42,14 @@ def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
             expect_equal(status["restartCount"], 0)
             expect_in(f"/{name} ", shell(f"pgrep -af '[c]onmon.*{status['containerID'].partition('://')[2]}'"))
             expect_in('exec: "nosuch": executable file not found in $PATH', k.fails("exec", name, "--", "nosuch"))
+
+
+def test_restart_does_not_replace_a_real_runtime_with_the_simulated_one(c):
+    with Hosts(1) as hosts:
+        host, config = hosts[0], pathlib.Path(hosts.home, "config.yaml")
+        config.write_text("")
+        host.start(c.troupe, "up", "--data-dir", host.data, "--config", config).says("ready in", 90)
+        config.write_text("runtime: hollow")
+        restart = host.start(c.troupe, "restart", "--data-dir", host.data)
+        expect_equal(restart.wait(90), 1)
+        expect_in("only simulates pods", restart.text())

@@ -11,6 +11,7 @@
 #include "actors/cluster/process/servers.hpp"
 #include "actors/cluster/settings/discovery.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/proxy/ingress/router.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/component.hpp"
 #include "actors/store/etcd/listener.hpp"
@@ -28,6 +29,7 @@
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
 #include "tools/troupe/subcommands.hpp"
+#include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
@@ -110,6 +112,19 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
+/// Default ports are not checked, because the cluster may store other values, or have no Ingresses.
+error_or<> check_ingress_flags(const actors::cluster::cluster_config& config,
+                               const std::vector<planned_listener>& listeners) {
+  if (!config.runs(policies::cluster::component::ingress)) return {};
+  std::vector<std::uint16_t> node_ports(listeners.size());
+  std::ranges::transform(listeners, node_ports.begin(), &planned_listener::port);
+  const auto& flags = config.options.get<actors::ingress::router_config>();
+  const actors::ingress::router_config defaults;
+  return actors::ingress::check_ingress_ports(flags.http_port == defaults.http_port ? 0 : flags.http_port,
+                                              flags.https_port == defaults.https_port ? 0 : flags.https_port,
+                                              node_ports);
+}
+
 error_or<> check_listeners(const actors::cluster::cluster_config& config, std::uint16_t saved_api_port) {
   const auto node = running_in(config.data_dir).value_or(0);
   std::vector<planned_listener> listeners{{"the link server (--link-port)", config.link_address, config.link_port}};
@@ -128,15 +143,18 @@ error_or<> check_listeners(const actors::cluster::cluster_config& config, std::u
     const auto address = etcd->host == "localhost" ? "127.0.0.1" : etcd->host;
     listeners.push_back({"the etcd API (--etcd-listen)", address, etcd->port});
   }
-  return check_planned_listeners(listeners, node);
+  return check_planned_listeners(listeners, node).and_then([&] { return check_ingress_flags(config, listeners); });
 }
 
 /// A node that starts without its address or its runtime exits or waits. A restart must not cause that outage.
 error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags,
-                      std::uint16_t saved_api_port) {
+                      const actors::cluster::cluster_config& current) {
   const auto warnings = actors::cluster::address_warnings(config, flags, actors::cluster::local_host());
   if (!warnings.empty()) return failure(warnings.front());
-  if (auto usable = check_listeners(config, saved_api_port); !usable) return usable;
+  if (auto usable = check_listeners(config, current.api_port); !usable) return usable;
+  const auto is_hollow = [](const auto& node) { return node.container_runtime().selected() == "hollow"; };
+  if (config.worker && is_hollow(config) && !is_hollow(current))
+    return failure("--runtime hollow only simulates pods, so the running containers would be left unmanaged");
   if (config.container_runtime().endpoint.empty()) return {};
   return actors::runtime::check_runtime(config);
 }
@@ -174,7 +192,7 @@ error_or<> check_next_start(const node_command& command, const std::string& data
     if (!applied) return failure(applied.error());
     applied->link_port = next->cluster.link_listener().port.value_or(known->link_port);
     const auto usable =
-        check_host(*applied, next->cluster, known->api_port).and_then([&] { return check_settings(*applied, *next); });
+        check_host(*applied, next->cluster, *known).and_then([&] { return check_settings(*applied, *next); });
     if (!usable) return failure(usable.error().message() + "; to restart anyway, pass --force");
   }
   if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))
@@ -227,7 +245,8 @@ int run_restart(const restart_flags& flags) {
   const auto pid = running_in(data_dir);
   const auto node = node_process(pid.value_or(0), data_dir);
   if (pid && (!node || !shares_proc_entry(*pid, "ns/net")))
-    return complain("the node runs in a container or a local cluster; run this command there, or restart that instead");
+    return complain("the node runs in a container or a local cluster; restart the container, or run "
+                    "'troupe cluster stop NAME' and 'troupe cluster start NAME'");
   auto command = saved_command(data_dir);
   if (pid) command = unwrap(command_of_process(std::to_string(*pid)));
   const auto unit = find_service_unit(command ? command->flag("--unit") : default_unit_name);
