@@ -2,7 +2,7 @@
 import json
 
 from api_client import NotSent, Unknown
-from fleet import three
+from fleet import Fleet, three
 from harness import expect, expect_in, wait_for
 from hosts import Hosts
 from long_tests import NIGHTLY
@@ -130,3 +130,24 @@ def test_leases_that_are_lost_are_made_again(c):
         wait_for("the leases of nodes and elections", made_again, 60)
         k.run("create", "deployment", "web", "--image=i:1", "--replicas=2")
         k.run("rollout", "status", "deployment/web", "--timeout=90s")
+
+
+def test_a_single_voter_is_warned_about_and_its_loss_is_logged(c):
+    with Hosts(1) as hosts:
+        fleet, host = Fleet(c, hosts), hosts[0]
+        fleet.up(host)
+        fleet.of(host, "store", "shards", "add", "--volatile")
+        whole(fleet, host, 1, hosts)
+
+        def move(name, shard):
+            done = host.call(c.troupe, "store", "move", name, "--to", str(shard), "--allow-loss", "--data-dir", host.data)
+            expect(done.returncode == 0, done.stderr)
+            return done.stderr
+
+        expect_in("every restart of", move("cm", 1))
+        expect("every restart of" not in move("ConfigMap", 0), "shard 0 is durable")  # The first move is still cleaning up.
+        expect("configmaps" not in move("events", 1), "the progress of another move is shown")
+        expect_in("events", fleet.of(host, "store", "shards", "ls"))
+        expect("volatile_data_lost" not in fleet.processes[host].text(), "nothing was lost yet")
+        fleet.processes[host].stop()
+        fleet.again(host).says("volatile_data_lost shard=1", 30)

@@ -1,3 +1,4 @@
+#include "policies/diagnostics/inspector/target.hpp"
 #include "tools/options/object_argument.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
@@ -6,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
+#include <set>
 #include <thread>
 
 namespace troupe::tools {
@@ -55,14 +57,22 @@ void poll_shards(api_client& cluster, json::object& found, std::string& last_err
   last_error = error.message;
 }
 
-/// Starts moves. With --wait, it reports each phase until the types are in their new shards, but not the cleanup.
-int move_types(const shard_settings& s, const std::string& subpath, const json::object& request) {
-  const auto cluster = connect_cluster(s);
-  auto found = unwrap(cluster->post(shards_path + subpath, json::serialize(request)));
+/// The types whose move is complete, except that their former shard still has to delete its copy.
+std::set<std::string> types_in_cleanup(const json::object& found) {
+  std::set<std::string> types;
+  for (const auto& move : objects_at(found, "moves"))
+    if (api::string_at(move, {"phase"}) == "placed") types.emplace(api::string_at(move, {"type"}));
+  return types;
+}
+
+/// Reports each phase until the types are in their new shards, but not the cleanup.
+void await_moves(const shard_settings& s, api_client& cluster, json::object& found) {
+  const auto earlier = types_in_cleanup(found);
   for (std::string reported, last_error; s.wait;) {
     bool moving = false;
     std::string phases;
     for (const auto& m : objects_at(found, "moves")) {
+      if (earlier.contains(cell(m, "type"))) continue;
       moving = moving || api::string_at(m, {"phase"}) != "placed";
       phases += fmt::format("{} {} -> {}: {}\n", cell(m, "type"), cell(m, "from"), cell(m, "to"), cell(m, "phase"));
     }
@@ -70,8 +80,49 @@ int move_types(const shard_settings& s, const std::string& subpath, const json::
     reported = phases;
     if (!moving) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    poll_shards(*cluster, found, last_error);
+    poll_shards(cluster, found, last_error);
   }
+}
+
+/// A type cannot move again during the cleanup of its last move. After the timeout, the server reports that.
+void await_cleanup(api_client& cluster, const std::string& type) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  auto found = unwrap(cluster.get(shards_path));
+  if (types_in_cleanup(found).contains(type)) fmt::print(stderr, "Waiting for the last move of {} to finish\n", type);
+  for (std::string last_error; types_in_cleanup(found).contains(type) && std::chrono::steady_clock::now() < deadline;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    poll_shards(cluster, found, last_error);
+  }
+}
+
+void warn_about_single_voter(const json::object& found, std::uint32_t target, const std::string& type) {
+  for (const auto& shard : objects_at(found, "shards")) {
+    const auto* voters = shard.if_contains("voters");
+    if (api::int_at(shard, {"id"}) != target || !api::bool_at(shard, {"volatile"})) continue;
+    if (voters && voters->is_array() && voters->get_array().size() == 1)
+      complain(fmt::format("warning: shard {} is volatile and has one voter, so every restart of {} deletes all {}. "
+                           "Upgrades and 'troupe config set' also restart nodes",
+                           target, cell(shard, "voters"), type));
+  }
+}
+
+int move_type(const shard_settings& s) {
+  const auto cluster = connect_cluster(s);
+  const auto* built_in = policies::inspection::find_type(s.type);
+  const auto type = built_in ? built_in->storage.text() : s.type;
+  if (s.wait) await_cleanup(*cluster, type);
+  const json::object request{{"type", type}, {"to", s.to}, {"allowLoss", s.allow_loss}};
+  auto found = unwrap(cluster->post(std::string(shards_path) + "/moves", json::serialize(request)));
+  await_moves(s, *cluster, found);
+  warn_about_single_voter(found, s.to, type);
+  return show_shards(s, found);
+}
+
+int apply_layout(const shard_settings& s) {
+  const auto cluster = connect_cluster(s);
+  const json::object request{{"name", s.layout}};
+  auto found = unwrap(cluster->post(std::string(shards_path) + "/layout", json::serialize(request)));
+  await_moves(s, *cluster, found);
   return show_shards(s, found);
 }
 
@@ -153,6 +204,9 @@ command_runner declare_store_shards(CLI::App& store) {
                  "  troupe store shards place 1 --hosts host4,host5,host6\n"
                  "  troupe store shards layout large");
   shards->require_subcommand(0, 1);
+  auto* listing = shards->add_subcommand("list", "List the shards and their resource types");
+  declare_choice(*listing, s);
+  listing->footer("Examples:\n  troupe store shards list");
   auto* adding = shards->add_subcommand("add", "Add an empty shard");
   adding->add_flag("--volatile", s->in_memory,
                    "Keep the shard in memory only, for data such as events. Its data is lost if a majority of its "
@@ -190,10 +244,9 @@ command_runner declare_store_shards(CLI::App& store) {
                  "  troupe store move pods --to 1\n"
                  "  troupe store move pods --to 0");
   return [=]() -> std::optional<int> {
-    if (*moving)
-      return move_types(*s, "/moves", json::object{{"type", s->type}, {"to", s->to}, {"allowLoss", s->allow_loss}});
+    if (*moving) return move_type(*s);
     if (!*shards) return std::nullopt;
-    if (*laying) return move_types(*s, "/layout", json::object{{"name", s->layout}});
+    if (*laying) return apply_layout(*s);
     if (*placing) return place_shard(*s);
     if (*adding) return add_shard(*s);
     return show_shards(*s, unwrap(connect_cluster(*s)->get(shards_path)));

@@ -243,9 +243,13 @@ task<> local_members::begin_life(std::uint32_t shard) {
   const auto member = written && s ? cluster::member_of(*s->in_memory, host_.config.store.self) : std::nullopt;
   if (!member) co_return pause_life(shard, host_.config.retry_delay);
   lives_[shard].member = *member;
-  if (cluster::founds(*s->in_memory, *member))
+  if (cluster::founds(*s->in_memory, *member)) {
     spdlog::info("shards: group_begins shard={} revision={} losses={}", shard, s->in_memory->begun_at,
                  s->in_memory->losses);
+    if (s->in_memory->losses > 0)
+      spdlog::warn("shards: volatile_data_lost shard={} reason=\"most of its voters stopped, so it starts empty\"",
+                   shard);
+  }
   spawn_blocking(*host_.self, *host_.env, opener, config_of(host_.config, *map_.current(), *s, *member),
                  shards_shell(host_.self));
 }
