@@ -18,7 +18,7 @@ struct advice_rule {
 
 constexpr std::string_view image_fix = "Correct the image name and tag, and check that the registry is reachable. "
                                        "A private registry needs imagePullSecrets, and "
-                                       "a local image needs 'troupe image load'.";
+                                       "a local image needs 'troupe image load' on the pod's node.";
 
 constexpr std::string_view throttling_fix = "Raise or remove the CPU limit, or reduce the container's load.";
 
@@ -33,7 +33,7 @@ constexpr advice_rule advice_rules[] = {
      "Start the node or repair its network. If it is lost, use 'troupe node remove'."},
     {codes::node_gone, "", depth::underlying,
      "Join the node again under the same name, or delete this object so that it is created elsewhere. To keep a "
-     "local volume's data, use 'troupe volume restore --all --node NODE' instead."},
+     "local volume's data, use 'troupe backup restore --all --node NODE' instead."},
     {codes::node_status_unknown, "", depth::underlying,
      "Start the node or repair its network, then run 'troupe doctor' on it."},
     {codes::kubelet_has_disk_pressure, "", depth::underlying, "Free disk space on the node."},

@@ -59,7 +59,8 @@ log_sample read_log(const reason& cause, notebook& notes) {
     log = api::string_at(**response, {"text"});
     if (log.size() < log_bytes_max) break;
   }
-  const auto all = parse_logged_lines(log);
+  auto all = parse_logged_lines(log);
+  std::erase_if(all, [](const auto& line) { return text::trim(line.content).empty(); });
   std::vector<std::string> lines;
   for (const auto& line : std::span(all).last(std::min(all.size(), shown_lines_max)))
     lines.push_back(kubectl::printable(text::valid_utf8(text::first_bytes(line.content, shown_line_bytes_max))) +
@@ -205,7 +206,7 @@ tl::expected<diagnosis, read_error> diagnose_connection(const connection_query& 
   const std::string label = out.unreadable.contains("networkpolicies") ? "Unknown: " : "Allowed: ";
   out.summary = label + text::join(found->allowed, "\n" + label);
   if (found->allowed.empty()) {
-    out.summary = "The destination has no pods.";
+    out.summary = "The connection was not checked, because the destination has no pods.";
     out.scope = {"nothing", "the connection"};
   }
   return out;

@@ -50,6 +50,16 @@ TEST(diagnosis, the_log_belongs_to_the_root_cause) {
   EXPECT_THAT(api.diagnose("pod/p").log.lines, testing::ElementsAre("log of app"));
 }
 
+TEST(diagnosis, blank_lines_do_not_displace_the_end_of_a_log) {
+  fake_api api;
+  api.log = "2026-01-01T00:00:00Z panic\n";
+  for (int i = 0; i < 20; ++i)
+    api.log += "2026-01-01T00:00:00Z  \n";
+  api.ready_node("n").add("Pod", "p", R"("spec": {"nodeName": "n"},
+    "status": {"containerStatuses": [{"name": "app", "state": {"terminated": {"exitCode": 1}}}]})");
+  EXPECT_THAT(api.diagnose("pod/p").log.lines, testing::ElementsAre("panic"));
+}
+
 TEST(diagnosis, a_state_that_may_be_intended_is_a_notice) {
   fake_api api;
   api.add("CronJob", "a", R"("spec": {"suspend": true})").add("Job", "b", R"("spec": {"suspend": true})");
