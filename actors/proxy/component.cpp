@@ -3,6 +3,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/annotator.hpp"
+#include "actors/framework/settings/stored.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/proxy/cleanup.hpp"
@@ -116,6 +117,19 @@ error_or<> validate_trusted_proxies(const std::string& list) {
   return {};
 }
 
+/// A host rejects stored ports that collide with its own, which reverts the change. A flag must not cause that.
+error_or<> check_stored_ingress_ports(const process_config& host) {
+  // Without a data directory, this is the check of an API server, which does not know the hosts' ports.
+  if (host.data_dir.empty() || !host.runs(component::ingress)) return {};
+  const auto& stored = host.options.get<settings::value_origins>().stored;
+  const auto& router = host.options.get<ingress::router_config>();
+  const ingress::router_config defaults;
+  const bool has_http = stored.contains("ingress-http-port") && router.http_port != defaults.http_port;
+  const bool has_https = stored.contains("ingress-https-port") && router.https_port != defaults.https_port;
+  return ingress::check_ingress_ports(has_http ? router.http_port : 0, has_https ? router.https_port : 0,
+                                      ingress::reserved_ports(host));
+}
+
 child_list ingress_children(const process_config& host, const environment_ptr& env,
                             const directory::directory_actor& directory) {
   if (host.runs(component::ingress)) {
@@ -131,7 +145,7 @@ child_list ingress_children(const process_config& host, const environment_ptr& e
                                                   .ipv6 = host.uses_ipv6(),
                                                   .dns_address = host.runs(component::proxy) ? host.dns_address : "",
                                                   .trusted_proxies = config.trusted_proxies},
-                                                 host.own_tcp_ports());
+                                                 ingress::reserved_ports(host));
     return {
         {.name = "ingress", .make = [=](auto* parent) { return ingress::spawn_router(*parent, directory, config); }}};
   }
@@ -210,6 +224,7 @@ void declare_settings(settings::table& table) {
   table.add("ingress-http-port", "PORT", &router.http_port, "HTTP port for Ingresses; 0 disables it");
   table.add("ingress-https-port", "PORT", &router.https_port, "HTTPS port for Ingresses; 0 disables it");
   table.constrain([&router] { return ingress::check_ingress_ports(router.http_port, router.https_port); });
+  table.constrain([&host = table.config()] { return check_stored_ingress_ports(host); });
   table.section(settings::help_group::network, settings::scope::cluster, {component::ingress});
   table
       .add("ingress-trusted-proxies", "LIST", &router.trusted_proxies,

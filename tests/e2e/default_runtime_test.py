@@ -44,12 +44,13 @@ def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
             expect_in('exec: "nosuch": executable file not found in $PATH', k.fails("exec", name, "--", "nosuch"))
 
 
-def test_restart_does_not_replace_a_real_runtime_with_the_simulated_one(c):
+def test_restart_warns_about_a_new_runtime_and_rejects_the_simulated_one(c):
     with Hosts(1) as hosts:
         host, config = hosts[0], pathlib.Path(hosts.home, "config.yaml")
-        config.write_text("")
-        host.start(c.troupe, "up", "--data-dir", host.data, "--config", config).says("ready in", 90)
         config.write_text("runtime: hollow")
-        restart = host.start(c.troupe, "restart", "--data-dir", host.data)
-        expect_equal(restart.wait(90), 1)
-        expect_in("only simulates pods", restart.text())
+        host.start(c.troupe, "up", "--data-dir", host.data, "--config", config).says("ready in", 90)
+        for runtime, status, message in (("embedded", 0, "will recreate its pods"), ("hollow", 1, "only simulates pods")):
+            config.write_text(f"runtime: {runtime}")
+            restart = host.start(c.troupe, "restart", "--data-dir", host.data)
+            expect_equal(restart.wait(90), status)
+            expect_in(message, restart.text())

@@ -306,3 +306,13 @@ def test_the_proxy_never_takes_a_port_of_its_node(c):
         fleet.processes[host].stop()
         fleet.again(host)
         take_down(fleet, host)
+
+
+def test_a_stored_port_that_a_node_uses_is_reverted(c):
+    with Hosts(1) as hosts:
+        fleet, host = Fleet(c, hosts), hosts[0]
+        fleet.up(host)
+        done = host.call(c.troupe, "config", "set", f"ingress-http-port={API_PORT}", "--data-dir", host.data)
+        expect_equal(done.returncode, 1)
+        expect_in("which Troupe itself uses", done.stdout + done.stderr)
+        fleet.of(host, "config", "set", "ingress-http-port=8080")

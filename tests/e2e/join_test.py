@@ -102,6 +102,8 @@ def test_restart_checks_that_every_listener_can_open(k):
                 ({"link-port": port}, "another process"),
                 ({"ingress-http-port": port}, "which Troupe itself uses"),
                 ({"ingress-https-port": saved["linkPort"], "link-port": saved["linkPort"]}, "which Troupe itself uses"),
+                ({"ingress-http-port": 10250}, "which Troupe itself uses"),
+                ({"ingress-http-port": 10256}, "which Troupe itself uses"),
                 ({"ingress-http-port": 8080, "ingress-https-port": 8080}, "must differ"),
                 ({"etcd-listen": "192.0.2.77:2379"}, "not an address of this host"),
                 ({"etcd-listen": "2379"}, "HOST:PORT"),

@@ -33,6 +33,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <iterator>
 #include <memory>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -116,8 +117,8 @@ void require_own_node(const std::string& data_dir) {
 error_or<> check_ingress_flags(const actors::cluster::cluster_config& config,
                                const std::vector<planned_listener>& listeners) {
   if (!config.runs(policies::cluster::component::ingress)) return {};
-  std::vector<std::uint16_t> node_ports(listeners.size());
-  std::ranges::transform(listeners, node_ports.begin(), &planned_listener::port);
+  auto node_ports = actors::ingress::reserved_ports(config);
+  std::ranges::transform(listeners, std::back_inserter(node_ports), &planned_listener::port);
   const auto& flags = config.options.get<actors::ingress::router_config>();
   const actors::ingress::router_config defaults;
   return actors::ingress::check_ingress_ports(flags.http_port == defaults.http_port ? 0 : flags.http_port,
@@ -194,6 +195,9 @@ error_or<> check_next_start(const node_command& command, const std::string& data
     const auto usable =
         check_host(*applied, next->cluster, *known).and_then([&] { return check_settings(*applied, *next); });
     if (!usable) return failure(usable.error().message() + "; to restart anyway, pass --force");
+    if (const auto runtime = applied->container_runtime().selected();
+        applied->worker && runtime != known->container_runtime().selected())
+      complain(fmt::format("warning: the runtime changes to {}, so the node will recreate its pods", runtime));
   }
   if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))
     if (const auto usable = actors::cluster::prepare_kubeconfig(next->kubeconfig); !usable)

@@ -1,6 +1,7 @@
 #include "actors/proxy/ingress/driver.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/proxy/services/proxy_status.hpp"
 #include <algorithm>
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
@@ -8,6 +9,8 @@
 namespace troupe::actors::ingress {
 
 namespace {
+
+constexpr std::uint16_t usual_kubelet_port = 10250;
 
 std::string directory_in(const std::string& run_dir) { return run_dir + "/ingress"; }
 
@@ -17,7 +20,7 @@ struct driver_state {
 };
 
 driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* self, environment_ptr env,
-                                   net::haproxy::settings how, std::string port_conflict) {
+                                   net::haproxy::settings how, const std::string& port_conflict) {
   self->state.proxy.emplace(how);
   tell_state(self, [how] { return api::json::object{{"directory", how.directory}}; });
   return {[self, env = std::move(env), how, port_conflict](write_atom, const proxy_job& job) -> proxy_report {
@@ -31,6 +34,14 @@ driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* s
 }
 
 } // namespace
+
+std::vector<std::uint16_t> reserved_ports(const process_config& host) {
+  auto ports = host.own_tcp_ports();
+  if (host.worker && host.kubelet_port == 0) ports.push_back(usual_kubelet_port);
+  if (host.runs(policies::cluster::component::proxy))
+    ports.insert(ports.end(), {proxy::proxy_health_port, proxy::proxy_metrics_port});
+  return ports;
+}
 
 error_or<> check_ingress_ports(std::uint16_t http_port, std::uint16_t https_port,
                                const std::vector<std::uint16_t>& node_ports) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/settings/process_config.hpp"
 #include "net/haproxy/daemon.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
@@ -23,6 +24,9 @@ using driver_actor = caf::typed_actor<caf::replies_to<write_atom, proxy_job>::wi
                                       caf::replies_to<status_atom>::with<bool>>;
 
 using driver_maker = std::function<driver_actor(caf::local_actor& parent)>;
+
+/// Returns the TCP ports that the node has, and those that its kubelet and its Service proxy open when they are free.
+[[nodiscard]] std::vector<std::uint16_t> reserved_ports(const process_config& host);
 
 /// Fails if the two ports for Ingresses are equal, or if one is among `node_ports`. HAProxy outlives the node, so it
 /// would take such a port during a restart and keep the node from starting.

@@ -12,8 +12,6 @@ namespace troupe::actors::proxy {
 
 namespace {
 
-constexpr std::uint16_t proxy_health_port = 10256, proxy_metrics_port = 10249;
-
 std::shared_ptr<metrics::histogram> proxy_histogram(text::ip_family primary, std::string_view name,
                                                     std::string_view help) {
   return metrics::instruments::instance().measure(

@@ -9,6 +9,8 @@
 
 namespace troupe::actors::proxy {
 
+inline constexpr std::uint16_t proxy_health_port = 10256, proxy_metrics_port = 10249;
+
 /// Tracks whether the kernel's rules are up to date, and serves the health and metrics ports of kube-proxy.
 class proxy_status {
 public:
