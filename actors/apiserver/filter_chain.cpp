@@ -13,6 +13,7 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/negotiation.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
+#include "policies/framework/health/problems/state_lost.hpp"
 #include "policies/framework/settings_objects.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

@@ -5,6 +5,7 @@
 #include "actors/store/interface/client.hpp"
 #include "actors/store/interface/problems.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
+#include "policies/framework/health/problems/quorum_lost.hpp"
 
 namespace troupe::actors::apiserver {
 

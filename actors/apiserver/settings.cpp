@@ -1,5 +1,6 @@
 #include "actors/apiserver/settings.hpp"
 #include "actors/apiserver/context.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/http/target.hpp"
 #include "net/tls/context.hpp"
 #include "policies/api/documents/document.hpp"

@@ -1,6 +1,6 @@
 #pragma once
+#include "actors/framework/settings/fwd.hpp"
 #include "actors/framework/settings/stored.hpp"
-#include "actors/framework/settings/table.hpp"
 #include "policies/api/object.hpp"
 #include "policies/apiserver/audit/rotation.hpp"
 #include "policies/text/error.hpp"

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/values.hpp"
+#include "policies/framework/health/problems/encryption_secret_missing.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {

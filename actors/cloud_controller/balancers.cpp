@@ -2,6 +2,8 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
+#include "policies/framework/health/problems/balancer_overwritten.hpp"
+#include "policies/framework/health/problems/write_conflict.hpp"
 
 /// A Service has the finalizer before the provider hears of it, and loses it when the provider has said that nothing is
 /// left. What comes late all the same is found when the provider's list is compared with the Services.

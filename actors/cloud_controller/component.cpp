@@ -5,6 +5,7 @@
 #include "actors/cloud_controller/remote_provider.hpp"
 #include "actors/framework/controller/child.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "policies/cloud_controller/instance.hpp"
 #include "policies/cloud_controller/load_balancer/withdrawal.hpp"
 #include "policies/text/strings.hpp"

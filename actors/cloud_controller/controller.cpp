@@ -10,6 +10,8 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/cloud_controller/instance.hpp"
+#include "policies/framework/health/problems/balancer_sync_failing.hpp"
+#include "policies/framework/health/problems/cloud_sync_failing.hpp"
 #include <spdlog/spdlog.h>
 
 /// The loop: informers fill the queue, tasks ask the provider and write what it says.

@@ -7,6 +7,7 @@
 #include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/framework/health/problems/garbage_collection_failing.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

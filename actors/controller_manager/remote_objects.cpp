@@ -3,6 +3,7 @@
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/controller/steps.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/framework/health/problems/api_service_list_failing.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>

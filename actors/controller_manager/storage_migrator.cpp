@@ -8,6 +8,7 @@
 #include "actors/framework/informer/interface.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
 #include "policies/controller_manager/storage_migration/storage_migration.hpp"
+#include "policies/framework/health/problems/storage_migration_stalled.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

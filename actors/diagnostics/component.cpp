@@ -3,6 +3,7 @@
 #include "actors/diagnostics/chaos/means.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/settings/table.hpp"
+#include "policies/framework/health/problems/fault_not_undone.hpp"
 
 namespace troupe::actors::diagnostics {
 

@@ -1,5 +1,6 @@
 #include "actors/dns/component.hpp"
 #include "actors/dns/dns.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "policies/dns/machine_names.hpp"
 
 namespace troupe::actors::dns {

@@ -14,6 +14,10 @@
 #include "net/netlink/monitor.hpp"
 #include "policies/api/services/backends.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/framework/health/problems/dns_handover_failed.hpp"
+#include "policies/framework/health/problems/dns_not_listening.hpp"
+#include "policies/framework/health/problems/dns_settings_ignored.hpp"
+#include "policies/framework/health/problems/external_name_not_resolved.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

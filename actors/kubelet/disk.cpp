@@ -9,6 +9,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/framework/health/problems/log_not_removed.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
 #include "policies/text/directory_index.hpp"
 #include "policies/text/encoding.hpp"

@@ -5,6 +5,7 @@
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/image_reference.hpp"
+#include "policies/framework/health/problems/pressure_not_relieved.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <set>

@@ -5,6 +5,8 @@
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "policies/api/documents/document.hpp"
+#include "policies/framework/health/problems/static_pod_invalid.hpp"
+#include "policies/framework/health/problems/static_pods_unreadable.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/periodic_call.hpp"
+#include "policies/framework/health/problems/volume_unresponsive.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/node_pages.hpp"

@@ -1,5 +1,6 @@
 #include "actors/kubelet/settings.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/kubelet/context.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/admission.hpp"

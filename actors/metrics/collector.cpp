@@ -7,6 +7,7 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/untrusted_json.hpp"
 #include "policies/api/view.hpp"
+#include "policies/framework/health/problems/node_metrics_missing.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 

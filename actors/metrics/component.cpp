@@ -1,4 +1,5 @@
 #include "actors/metrics/component.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/metrics/collector.hpp"
 
 namespace troupe::actors::metrics {

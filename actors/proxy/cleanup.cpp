@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/cleanup_failed.hpp"
 
 namespace troupe::actors::proxy {
 

@@ -3,6 +3,8 @@
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/json_codec.hpp"
 #include "net/process/fd.hpp"
+#include "policies/framework/health/problems/runtime_operation_failed.hpp"
+#include "policies/framework/health/problems/runtime_state_unreadable.hpp"
 #include "policies/runtime/log_line.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"

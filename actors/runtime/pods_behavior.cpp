@@ -82,7 +82,7 @@ caf::result<void> pods_state::set_pod_cidr(const std::string& cidr) {
     if (!e.record.pod_cidr.empty() && e.record.pod_cidr != cidr)
       return make_error(errc::invalid_argument, "sandbox " + id + " already has an address in " + e.record.pod_cidr);
   auto answer = self->make_promise<void>();
-  pool->submit("network", [=, this, m = machine]() -> job_work {
+  pool->submit("network", [=, m = machine]() -> job_work {
     return [=]() -> then {
       return [answer, done = m->set_pod_cidr(cidr)] { fulfil(answer, done, errc::invalid_argument); };
     };

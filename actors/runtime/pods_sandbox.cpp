@@ -2,6 +2,7 @@
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/runtime/pods.hpp"
+#include "policies/framework/health/problems/qos_not_applied.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <csignal>

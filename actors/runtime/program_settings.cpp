@@ -1,4 +1,5 @@
 #include "actors/runtime/program_settings.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/process/programs.hpp"
 
 namespace troupe::actors::runtime {

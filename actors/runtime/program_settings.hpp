@@ -1,5 +1,6 @@
 #pragma once
-#include "actors/framework/settings/table.hpp"
+#include "actors/framework/settings/fwd.hpp"
+#include "actors/framework/settings/process_config.hpp"
 
 namespace troupe::actors::runtime {
 

@@ -1,5 +1,6 @@
 #include "actors/runtime/settings.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/program_settings.hpp"
 #include "policies/framework/settings_objects.hpp"

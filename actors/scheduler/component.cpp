@@ -1,4 +1,5 @@
 #include "actors/scheduler/component.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/scheduler/scheduler.hpp"
 
 namespace troupe::actors::scheduler {

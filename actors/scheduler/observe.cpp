@@ -4,6 +4,7 @@
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/framework/health/problems/device_taint_rules_unavailable.hpp"
 #include <algorithm>
 
 namespace troupe::actors::scheduler {

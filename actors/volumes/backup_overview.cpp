@@ -3,6 +3,7 @@
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/framework/health/problems/backup_degraded.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <span>

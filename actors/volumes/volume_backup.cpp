@@ -6,6 +6,7 @@
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/framework/health/problems/volume_backup_damaged.hpp"
 #include "policies/volumes/volume_restore.hpp"
 #include <filesystem>
 #include <fmt/format.h>

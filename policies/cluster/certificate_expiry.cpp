@@ -1,5 +1,5 @@
 #include "policies/cluster/certificate_expiry.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/certificate_expiring.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 

@@ -1,5 +1,8 @@
 #include "policies/cluster/member_health.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/component_unavailable.hpp"
+#include "policies/framework/health/problems/node_cloned.hpp"
+#include "policies/framework/health/problems/node_isolated.hpp"
+#include "policies/framework/health/problems/node_unreachable.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

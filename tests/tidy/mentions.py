@@ -9,6 +9,8 @@ import re
 import sys
 from collections.abc import Iterator
 
+from problem_catalog import read_problems
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HELP_FLAGS = ("--help", "--help-all")
 OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
@@ -78,12 +80,13 @@ def problems() -> Iterator[str]:
     for page in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")):
         code = "\n".join(re.findall(r"```(?:sh|console)\n.*?```|`[^`\n]+`", page.read_text(), re.S))
         yield from (f"{page.relative_to(ROOT)}: {found}" for found in unknown_in_invocations(code, commands))
-    for top in ("actors", "net", "policies", "storage", "tools"):
-        for source in (*(ROOT / top).rglob("*.cpp"), *(ROOT / top).rglob("catalog.hpp")):
-            name, text = str(source.relative_to(ROOT)), messages(source.read_text())
-            yield from (f"{name}: {found}" for found in unknown_in_invocations(text, commands))
-            if not name.startswith(FOREIGN_FLAGS):
-                yield from (f"{name}: {flag}" for flag in FLAG.findall(text) if flag not in flags)
+    sources = [source for top in ("actors", "net", "policies", "storage", "tools") for source in (ROOT / top).rglob("*.cpp")]
+    texts = {str(source.relative_to(ROOT)): messages(source.read_text()) for source in sources}
+    texts["the catalog of health problems"] = "\n".join(f" {problem.fix}" for problem in read_problems(ROOT))
+    for name, text in texts.items():
+        yield from (f"{name}: {found}" for found in unknown_in_invocations(text, commands))
+        if not name.startswith(FOREIGN_FLAGS):
+            yield from (f"{name}: {flag}" for flag in FLAG.findall(text) if flag not in flags)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #include "tools/chaos/disturb.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
+#include "policies/framework/health/problems/replica_damaged.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

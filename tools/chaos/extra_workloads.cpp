@@ -290,7 +290,7 @@ void expect_denial(run_context& run, checker& checks, const std::string& user, s
   if (!process) return again();
   const auto request = apiserver::list(apiserver::component(user), {"", "v1", "secrets"}, "default");
   const bool recovered = checks.recovered();
-  run.send(*process, request, std::chrono::seconds(5), [=, &run, &checks](const api_reply* response) {
+  run.send(*process, request, std::chrono::seconds(5), [=, &run](const api_reply* response) {
     // A create request that timed out can take effect after the deletion, and then the user has access again.
     if ((response && response->code == 403) || run.store().stored("rolebindings.rbac.authorization.k8s.io", user))
       return;

@@ -96,7 +96,7 @@ void run_context::send_with_retries(const apiserver::call_ptr& request, const re
   auto again = [=, this] { continue_after(500, [=, this] { send_with_retries(request, then); }); };
   auto* h = server();
   if (!h) return again();
-  send(*h, request, call_limit, [=, this](const api_reply* r) {
+  send(*h, request, call_limit, [=](const api_reply* r) {
     if (!r || r->code >= 500 || r->code == 429) return again();
     // A server that is low on memory rejects new data until its fault ends.
     if (r->code == 403 && r->message().find(policies::causes::store_full.text) != std::string_view::npos)

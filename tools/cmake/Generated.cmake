@@ -21,10 +21,14 @@ _troupe_embed(policies/api/schema/embedded_tables.cpp "TROUPE_SCHEMA_TABLES=\"${
 set(roles ${CMAKE_SOURCE_DIR}/policies/apiserver/authorization/default_objects.json)
 _troupe_embed(policies/apiserver/authorization/default_roles.cpp "TROUPE_DEFAULT_OBJECTS=\"${roles}\"" ${roles})
 
-# Typed views of API objects. They are generated at configure time, so that editors and linters find them.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/tables/views.py tools/cmake/units.py)
-execute_process(COMMAND ${Python3_EXECUTABLE} tools/tables/views.py ${generated}
-                WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMAND_ERROR_IS_FATAL ANY)
+# Typed views of API objects, and health problems. They are generated at configure time, so that editors and linters
+# find them.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/cmake/units.py policies/framework/health/catalog.toml)
+foreach(script tools/tables/views.py tools/tables/problems.py)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
+  execute_process(COMMAND ${Python3_EXECUTABLE} -B ${script} ${generated}
+                  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMAND_ERROR_IS_FATAL ANY)
+endforeach()
 
 # gRPC messages and stubs. Only etcd's messages are on a hot path. The rest is compiled as two units, because most of the
 # time goes into the headers of gRPC and protobuf.

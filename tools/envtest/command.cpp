@@ -4,6 +4,7 @@
 #include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/process.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"

@@ -11,6 +11,7 @@
 #include "actors/cluster/process/servers.hpp"
 #include "actors/cluster/settings/discovery.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/proxy/ingress/router.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/store/component.hpp"

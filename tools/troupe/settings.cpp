@@ -1,5 +1,6 @@
 #include "tools/troupe/settings.hpp"
 #include "actors/diagnostics/component.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/words.hpp"
 #include "policies/cluster/k3s/settings.hpp"

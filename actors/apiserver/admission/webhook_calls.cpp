@@ -8,6 +8,7 @@
 #include "policies/apiserver/pipeline/write.hpp"
 #include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/webhooks/admission_review.hpp"
+#include "policies/framework/health/problems/webhook_skipped.hpp"
 #include "policies/framework/settings_objects.hpp"
 #include "policies/text/digest.hpp"
 #include <algorithm>

@@ -2,6 +2,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/framework/health/problems/audit_events_lost.hpp"
+#include "policies/framework/health/problems/audit_log_unwritable.hpp"
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>

@@ -2,6 +2,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/apiserver/authentication/issuer.hpp"
 #include "policies/apiserver/authentication/reviews.hpp"
+#include "policies/framework/health/problems/auth_webhook_failed.hpp"
+#include "policies/framework/health/problems/oidc_keys_unavailable.hpp"
 #include "policies/text/digest.hpp"
 #include <spdlog/spdlog.h>
 

@@ -4,6 +4,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/legacy_token.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/framework/health/problems/token_use_not_recorded.hpp"
 #include "policies/text/base64.hpp"
 
 namespace troupe::actors::apiserver {

@@ -7,6 +7,7 @@
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/strategy/scale.hpp"
 #include "policies/apiserver/validation/validate.hpp"
+#include "policies/framework/health/problems/managed_fields_not_converted.hpp"
 #include "policies/framework/mutations.hpp"
 #include <fmt/format.h>
 

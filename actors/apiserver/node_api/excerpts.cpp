@@ -11,6 +11,7 @@
 #include "actors/framework/watch/body_client.hpp"
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/framework/health/problems/ingress_secret_unavailable.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <algorithm>

@@ -6,6 +6,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/loop.hpp"
+#include "policies/framework/health/problems/kubelet_client_certificate_failed.hpp"
 #include "policies/framework/stock_node.hpp"
 #include <caf/send.hpp>
 #include <set>

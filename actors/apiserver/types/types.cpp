@@ -17,6 +17,8 @@
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/framework/health/problems/api_service_discovery_invalid.hpp"
+#include "policies/framework/health/problems/api_service_status_not_written.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -3,6 +3,7 @@
 #include "actors/framework/base/ticks.hpp"
 #include "policies/api/object.hpp"
 #include "policies/apiserver/interface/unreadable.hpp"
+#include "policies/framework/health/problems/watches_unavailable.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 

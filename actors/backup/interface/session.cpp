@@ -7,6 +7,7 @@
 #include "actors/store/interface/client.hpp"
 #include "actors/store/interface/stores.hpp"
 #include "policies/cluster/interface/join_identity.hpp"
+#include "policies/framework/health/problems/backup_incomplete.hpp"
 #include "policies/store/interface/repair.hpp"
 #include <algorithm>
 #include <fmt/format.h>

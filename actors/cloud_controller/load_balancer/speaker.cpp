@@ -13,6 +13,9 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/balancer.hpp"
 #include "policies/cloud_controller/load_balancer/announcements.hpp"
+#include "policies/framework/health/problems/announcement_failed.hpp"
+#include "policies/framework/health/problems/virtual_ip_probe_failed.hpp"
+#include "policies/framework/health/problems/virtual_ip_unavailable.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::load_balancer {

@@ -14,6 +14,7 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/api_servers.hpp"
+#include "policies/framework/health/problems/default_object_rejected.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/proxy/interface/subnet.hpp"

@@ -6,6 +6,7 @@
 #include "actors/controller_manager/component.hpp"
 #include "actors/dns/component.hpp"
 #include "actors/framework/settings/stored.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "actors/metrics/component.hpp"
 #include "actors/proxy/component.hpp"

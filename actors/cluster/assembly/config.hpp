@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/apiserver/settings.hpp"
-#include "actors/framework/settings/table.hpp"
+#include "actors/framework/settings/fwd.hpp"
+#include "actors/framework/settings/process_config.hpp"
 #include "actors/runtime/settings.hpp"
 
 namespace troupe::actors::cluster {

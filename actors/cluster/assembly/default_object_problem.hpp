@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/default_object_not_written.hpp"
 
 namespace troupe::actors::cluster {
 

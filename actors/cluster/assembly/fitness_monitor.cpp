@@ -10,6 +10,9 @@
 #include "actors/store/interface/disk_notices.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
 #include "policies/cluster/peer_fitness.hpp"
+#include "policies/framework/health/problems/node_restarting.hpp"
+#include "policies/framework/health/problems/node_unreachable.hpp"
+#include "policies/framework/health/problems/quorum_lost.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

@@ -25,6 +25,8 @@
 #include "actors/scheduler/component.hpp"
 #include "actors/store/interface/client.hpp"
 #include "policies/framework/grants.hpp"
+#include "policies/framework/health/problems/resource_types_outdated.hpp"
+#include "policies/framework/health/problems/resource_types_unreadable.hpp"
 #include "policies/framework/residency.hpp"
 #include <algorithm>
 #include <caf/binary_deserializer.hpp>

@@ -7,6 +7,9 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/election/election.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/node_record_unreadable.hpp"
+#include "policies/framework/health/problems/node_records_not_loaded.hpp"
+#include "policies/framework/health/problems/node_records_not_watched.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

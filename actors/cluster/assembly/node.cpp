@@ -11,6 +11,7 @@
 #include "actors/proxy/wireguard/device_actor.hpp"
 #include "actors/runtime/component.hpp"
 #include "actors/runtime/embedded/cgroups.hpp"
+#include "policies/framework/health/problems/memory_cgroup_missing.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include "policies/runtime/slice.hpp"
 #include <caf/send.hpp>

@@ -7,6 +7,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/volumes/interface/volume_schedule.hpp"
+#include "policies/framework/health/problems/backup_degraded.hpp"
+#include "policies/framework/health/problems/volume_backup_failed.hpp"
 
 namespace troupe::actors::backup {
 

@@ -3,6 +3,9 @@
 #include "actors/framework/base/ticks.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/capacity_unknown.hpp"
+#include "policies/framework/health/problems/data_disk_full.hpp"
+#include "policies/framework/health/problems/disk_unresponsive.hpp"
 #include "policies/framework/mutations.hpp"
 
 namespace troupe::actors::cluster {

@@ -10,6 +10,10 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "policies/framework/capacity/pressure.hpp"
+#include "policies/framework/health/problems/capacity_unknown.hpp"
+#include "policies/framework/health/problems/controllers_paused.hpp"
+#include "policies/framework/health/problems/near_memory_budget.hpp"
+#include "policies/framework/health/problems/near_storage_quota.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

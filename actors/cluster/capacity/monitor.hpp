@@ -4,14 +4,11 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/directory/role.hpp"
+#include "actors/framework/settings/fwd.hpp"
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/text/error.hpp"
 #include <atomic>
 #include <caf/typed_actor.hpp>
-
-namespace troupe::actors::settings {
-class table;
-}
 
 namespace troupe::actors::cluster {
 

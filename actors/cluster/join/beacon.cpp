@@ -6,6 +6,7 @@
 #include "actors/store/interface/client.hpp"
 #include "net/asio/guard.hpp"
 #include "policies/cluster/member_search.hpp"
+#include "policies/framework/health/problems/discovery_unavailable.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 

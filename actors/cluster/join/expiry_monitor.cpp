@@ -6,6 +6,7 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/certificate_expiry.hpp"
+#include "policies/framework/health/problems/certificate_expiring.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {

@@ -4,6 +4,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/group.hpp"
 #include "policies/cluster/join/departure.hpp"
+#include "policies/framework/health/problems/shard_abandoned.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

@@ -3,6 +3,8 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
+#include "policies/framework/health/problems/node_keys_outdated.hpp"
+#include "policies/framework/health/problems/node_must_rejoin.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

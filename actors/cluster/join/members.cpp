@@ -8,6 +8,7 @@
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/join/serving_address.hpp"
 #include "policies/cluster/member_health.hpp"
+#include "policies/framework/health/problems/node_not_readmitted.hpp"
 #include "policies/text/digest.hpp"
 #include <spdlog/spdlog.h>
 

@@ -6,6 +6,9 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/join/tolerance.hpp"
+#include "policies/framework/health/problems/host_flags_lost.hpp"
+#include "policies/framework/health/problems/manifests_left_behind.hpp"
+#include "policies/framework/health/problems/node_not_removed.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

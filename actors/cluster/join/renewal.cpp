@@ -4,6 +4,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "net/certificates/signing_request.hpp"
+#include "policies/framework/health/problems/certificate_not_renewed.hpp"
 #include <algorithm>
 #include <memory>
 #include <spdlog/spdlog.h>

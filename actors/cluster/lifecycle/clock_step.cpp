@@ -1,5 +1,7 @@
 #include "actors/cluster/lifecycle/clock_step.hpp"
 #include "net/certificates/certificate.hpp"
+#include "policies/framework/health/problems/clock_implausible.hpp"
+#include "policies/framework/health/problems/clock_not_saved.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

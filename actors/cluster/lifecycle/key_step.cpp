@@ -10,6 +10,8 @@
 #include "policies/api/trust_anchors.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
 #include "policies/cluster/lifecycle.hpp"
+#include "policies/framework/health/problems/key_catch_up_failed.hpp"
+#include "policies/framework/health/problems/keys_not_updated.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

@@ -7,6 +7,9 @@
 #include "actors/framework/base/spawn.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
+#include "policies/framework/health/problems/host_network_unreadable.hpp"
+#include "policies/framework/health/problems/node_address_missing.hpp"
+#include "policies/framework/health/problems/node_address_unreachable.hpp"
 #include <fmt/format.h>
 #include <map>
 #include <spdlog/spdlog.h>

@@ -5,6 +5,7 @@
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "policies/cluster/lifecycle.hpp"
+#include "policies/framework/health/problems/placement_not_applied.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {

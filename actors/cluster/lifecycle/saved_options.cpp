@@ -1,5 +1,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/kubelet/settings.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/dual_stack.hpp"

@@ -4,6 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/lifecycle_step_failed.hpp"
 #include <memory>
 
 namespace troupe::actors::cluster {

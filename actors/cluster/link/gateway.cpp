@@ -7,6 +7,7 @@
 #include "actors/store/interface/client.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/slow_links.hpp"
+#include "policies/framework/health/problems/peer_message_invalid.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {

@@ -1,6 +1,8 @@
 #include "actors/cluster/link/link_monitor.hpp"
 #include "actors/cluster/link/gateway.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/link_overflow.hpp"
+#include "policies/framework/health/problems/link_slow.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 

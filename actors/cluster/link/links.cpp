@@ -8,6 +8,9 @@
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/cluster/reach.hpp"
+#include "policies/framework/health/problems/component_unavailable.hpp"
+#include "policies/framework/health/problems/node_unreachable.hpp"
+#include "policies/framework/health/problems/server_data_outdated.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/roster_updates.hpp"
+#include "policies/framework/health/problems/roster_not_saved.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 

@@ -7,6 +7,8 @@
 #include "actors/framework/base/ticks.hpp"
 #include "actors/framework/events/host_reporter.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/manifest_object_not_deleted.hpp"
+#include "policies/framework/health/problems/manifests_not_applied.hpp"
 #include "policies/framework/helm_types.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/text/encoding.hpp"

@@ -7,6 +7,7 @@
 #include "actors/framework/blocking/background_job.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/manifests_left_behind.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include <algorithm>

@@ -1,4 +1,5 @@
 #include "actors/cluster/process/access_providers.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/user_files/text_file.hpp"
 #include <fmt/format.h>
 

@@ -12,6 +12,7 @@
 #include "actors/store/interface/shards.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/awaited.hpp"
+#include "policies/framework/health/problems/replica_damaged.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>

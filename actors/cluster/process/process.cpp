@@ -46,6 +46,7 @@
 #include "net/certificates/files.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/framework/health/problems/kubelet_port_closed.hpp"
 #include <algorithm>
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>

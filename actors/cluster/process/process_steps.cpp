@@ -5,6 +5,7 @@
 #include "actors/cluster/process/process.hpp"
 #include "actors/cluster/process/upgrade_agent.hpp"
 #include "net/certificates/files.hpp"
+#include "policies/framework/health/problems/disk_reserve_missing.hpp"
 #include "policies/text/address.hpp"
 #include <spdlog/spdlog.h>
 

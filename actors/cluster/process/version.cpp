@@ -46,7 +46,7 @@ std::string version_document() {
                                                 {"gitTreeState", is_dirty() ? "dirty" : "clean"},
                                                 {"buildDate", "1970-01-01T00:00:00Z"},
                                                 {"goVersion", "none"},
-                                                {"compiler", "gcc"},
+                                                {"compiler", "clang"},
                                                 {"platform", platform}});
 }
 

@@ -1,5 +1,6 @@
 #include "actors/cluster/settings/catalog.hpp"
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/settings/process_config.hpp"
 #include "actors/framework/settings/stored.hpp"
 #include "policies/cluster/settings/catalog.hpp"
 #include "policies/text/error.hpp"

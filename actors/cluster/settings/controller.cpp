@@ -5,6 +5,10 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/settings/rollout.hpp"
+#include "policies/framework/health/problems/settings_invalid.hpp"
+#include "policies/framework/health/problems/settings_not_reconciled.hpp"
+#include "policies/framework/health/problems/settings_pending.hpp"
+#include "policies/framework/health/problems/settings_reverted.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,5 +1,6 @@
 #include "actors/cluster/settings/discovery.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/text/strings.hpp"
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/framework/settings/table.hpp"
+#include "actors/framework/settings/fwd.hpp"
 
 namespace troupe::actors::cluster {
 

@@ -4,6 +4,8 @@
 #include "actors/framework/base/vitals.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/kubelet/interface/sandbox_hook.hpp"
+#include "policies/framework/health/problems/fault_injected.hpp"
+#include "policies/framework/health/problems/fault_not_undone.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

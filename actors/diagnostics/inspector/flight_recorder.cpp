@@ -3,6 +3,7 @@
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/probe.hpp"
 #include "actors/framework/base/vitals.hpp"
+#include "policies/framework/health/problems/recording_not_saved.hpp"
 #include <algorithm>
 #include <caf/local_actor.hpp>
 #include <spdlog/spdlog.h>

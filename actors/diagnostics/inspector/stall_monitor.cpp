@@ -7,6 +7,7 @@
 #include "actors/framework/base/trace.hpp"
 #include "net/process/thread_stack.hpp"
 #include "policies/diagnostics/inspector/actor_stalls.hpp"
+#include "policies/framework/health/problems/actor_crashed.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>

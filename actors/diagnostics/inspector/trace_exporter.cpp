@@ -10,6 +10,8 @@
 #include "net/curl/client.hpp"
 #include "policies/diagnostics/inspector/critical_path.hpp"
 #include "policies/diagnostics/inspector/otlp.hpp"
+#include "policies/framework/health/problems/trace_export_failed.hpp"
+#include "policies/framework/health/problems/traces_dropped.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 
 namespace troupe::actors::inspector {

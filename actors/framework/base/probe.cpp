@@ -7,6 +7,8 @@
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vital_records.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/actor_crashed.hpp"
+#include "policies/framework/health/problems/invariant_violated.hpp"
 #include "policies/framework/invariant.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>

@@ -5,6 +5,8 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
+#include "policies/framework/health/problems/object_skipped.hpp"
+#include "policies/framework/health/problems/reconcile_failing.hpp"
 
 #include "policies/framework/tunable.hpp"
 #include <algorithm>

@@ -8,6 +8,8 @@
 #include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/framework/health/problems/near_memory_budget.hpp"
+#include "policies/framework/health/problems/near_storage_quota.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>

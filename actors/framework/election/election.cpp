@@ -5,6 +5,7 @@
 #include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/election/term_gate.hpp"
+#include "policies/framework/health/problems/election_stuck.hpp"
 #include "policies/framework/invariant.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>

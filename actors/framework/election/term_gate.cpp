@@ -7,6 +7,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/dated.hpp"
 #include "policies/framework/election/term.hpp"
+#include "policies/framework/health/problems/leader_blocked.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>

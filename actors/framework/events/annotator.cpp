@@ -6,6 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/framework/health/problems/node_update_failing.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 
 namespace troupe::actors::events {

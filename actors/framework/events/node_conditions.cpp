@@ -7,6 +7,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "policies/framework/health/problems/node_update_failing.hpp"
 
 namespace troupe::actors::events {
 

@@ -5,6 +5,7 @@
 #include "actors/framework/base/tracing.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/framework/health/problems/events_dropped.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>

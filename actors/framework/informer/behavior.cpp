@@ -9,6 +9,8 @@
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/partial_object.hpp"
 #include "policies/framework/cache_checksum.hpp"
+#include "policies/framework/health/problems/informer_inconsistent.hpp"
+#include "policies/framework/health/problems/informer_stale.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/residency.hpp"
 #include "policies/framework/tunable.hpp"

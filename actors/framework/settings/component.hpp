@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/settings/fwd.hpp"
 #include "actors/framework/settings/process_config.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include <algorithm>
@@ -9,10 +10,6 @@ namespace troupe::actors {
 
 // Each component has a component.hpp. Its `declare_settings` adds the component's rows to the table of settings, and
 // its `make_children` returns its actors. `make_controllers` returns those that the controller manager's leader runs.
-
-namespace settings {
-class table;
-} // namespace settings
 
 /// The children of a supervisor, in start order.
 using child_list = std::vector<supervisor::child_spec>;

@@ -1,4 +1,5 @@
 #include "actors/framework/settings/stored.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/tls/context.hpp"
 #include "net/user_files/text_file.hpp"
 #include "policies/api/documents/document.hpp"

@@ -1,6 +1,7 @@
 #pragma once
-#include "actors/framework/settings/table.hpp"
+#include "actors/framework/settings/fwd.hpp"
 #include "policies/text/error.hpp"
+#include <map>
 #include <set>
 
 /// Support for the rows that the cluster stores.

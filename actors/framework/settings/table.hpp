@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/framework/settings/fwd.hpp"
 #include "actors/framework/settings/process_config.hpp"
 #include "policies/api/json.hpp"
 #include "policies/framework/units.hpp"
@@ -65,15 +66,10 @@ struct parsed_field {
   std::optional<units::rule> unit_rule{}; ///< Set for a duration or a size.
 };
 
-/// The comma-separated values of a flag that can be repeated. It is unset if the flag was not given.
-using joined_list = std::optional<std::string>;
-
 /// The field determines the type of a setting, and its initial value is the default.
 using field = std::variant<bool*, std::string*, std::uint16_t*, std::uint32_t*, std::uint64_t*, std::int64_t*, double*,
                            std::optional<std::uint16_t>*, std::optional<std::int64_t>*, joined_list*,
                            std::vector<std::string>*, parsed_field>;
-
-struct file_format;
 
 /// One row of the table. The name "api-port" is the flag --api-port, the variable TROUPE_API_PORT and a key of the
 /// configuration file. The string views must refer to literals.

@@ -4,6 +4,8 @@
 #include "actors/framework/base/vitals.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/json.hpp"
+#include "policies/framework/health/problems/actor_abandoned.hpp"
+#include "policies/framework/health/problems/actor_keeps_failing.hpp"
 #include <algorithm>
 #include <array>
 #include <caf/actor_clock.hpp>

@@ -1,6 +1,7 @@
 #include "actors/kubelet/agent/ingress_ports.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/framework/health/problems/ingress_port_taken.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include <fmt/format.h>
 

@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/ticks.hpp"
 #include "actors/framework/base/tracing.hpp"
+#include "policies/framework/health/problems/log_not_rotated.hpp"
 
 namespace troupe::actors::kubelet {
 

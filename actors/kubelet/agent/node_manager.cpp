@@ -4,6 +4,11 @@
 #include "actors/framework/events/recorder.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/framework/health/problems/node_labels_not_written.hpp"
+#include "policies/framework/health/problems/node_lease_not_renewed.hpp"
+#include "policies/framework/health/problems/node_registration_failed.hpp"
+#include "policies/framework/health/problems/node_status_not_written.hpp"
+#include "policies/framework/health/problems/node_unreadable.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include <spdlog/spdlog.h>
 

@@ -10,6 +10,7 @@
 #include "actors/kubelet/pod/pod.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/trust_anchors.hpp"
+#include "policies/framework/health/problems/containers_not_listed.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/preemption.hpp"
 #include "policies/kubelet/volumes/trust_bundle_files.hpp"

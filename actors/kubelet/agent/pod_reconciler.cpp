@@ -1,6 +1,7 @@
 #include "actors/kubelet/agent/pod_reconciler.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "policies/framework/health/problems/orphan_cleanup_failed.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>

@@ -9,6 +9,7 @@
 #include "policies/api/schema/equality.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
+#include "policies/framework/health/problems/pods_api_unavailable.hpp"
 #include "policies/kubelet/node/local_pods.hpp"
 #include <atomic>
 #include <caf/typed_event_based_actor.hpp>

@@ -1,4 +1,6 @@
 #include "actors/kubelet/agent/static_pod_manager.hpp"
+#include "policies/framework/health/problems/mirror_pod_not_written.hpp"
+#include "policies/framework/health/problems/static_pod_duplicated.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
 #include <algorithm>
 

@@ -10,6 +10,8 @@
 #include "net/owned/directory.hpp"
 #include "net/user_files/text_file.hpp"
 #include "policies/api/storage/pod_claim.hpp"
+#include "policies/framework/health/problems/volume_cleanup_failed.hpp"
+#include "policies/framework/health/problems/volume_cleanup_unreadable.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"

@@ -6,6 +6,7 @@
 #include "net/owned/mounts.hpp"
 #include "net/owned/tree_change.hpp"
 #include "net/owned/tree_copy.hpp"
+#include "policies/framework/health/problems/volume_backup_data_lost.hpp"
 #include "policies/kubelet/volumes/backup_rules.hpp"
 #include <fcntl.h>
 #include <filesystem>

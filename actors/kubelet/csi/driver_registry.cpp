@@ -3,6 +3,9 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "net/csi/client.hpp"
+#include "policies/framework/health/problems/csi_node_outdated.hpp"
+#include "policies/framework/health/problems/csi_sync_failed.hpp"
+#include "policies/framework/health/problems/plugin_registration_failed.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <filesystem>

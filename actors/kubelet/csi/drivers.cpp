@@ -9,6 +9,7 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/framework/health/problems/volume_record_unreadable.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/kubelet/volumes/node_expansion.hpp"
 #include "policies/text/error.hpp"

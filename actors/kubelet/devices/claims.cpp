@@ -7,6 +7,10 @@
 #include "net/devices/client.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/framework/health/problems/claim_cleanup_failed.hpp"
+#include "policies/framework/health/problems/claim_record_unreadable.hpp"
+#include "policies/framework/health/problems/device_health_unavailable.hpp"
+#include "policies/framework/health/problems/resource_slices_not_removed.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>

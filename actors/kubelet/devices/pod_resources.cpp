@@ -4,6 +4,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/messages.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/framework/health/problems/pod_resources_unavailable.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -7,6 +7,13 @@
 #include "actors/runtime/interface/registry_settings.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/api/image_reference.hpp"
+#include "policies/framework/health/problems/credential_provider_failed.hpp"
+#include "policies/framework/health/problems/credential_provider_missing.hpp"
+#include "policies/framework/health/problems/credential_providers_invalid.hpp"
+#include "policies/framework/health/problems/image_access_lost.hpp"
+#include "policies/framework/health/problems/image_access_not_saved.hpp"
+#include "policies/framework/health/problems/registry_credentials_invalid.hpp"
+#include "policies/framework/health/problems/registry_settings_not_saved.hpp"
 #include "policies/kubelet/images/image_access.hpp"
 #include <cstring>
 #include <unistd.h>

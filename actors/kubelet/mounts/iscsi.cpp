@@ -5,6 +5,7 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
+#include "policies/framework/health/problems/iscsi_logout_failed.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 #include "policies/text/digest.hpp"
 #include <fmt/format.h>

@@ -3,6 +3,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/framework/health/problems/pod_certificate_not_refreshed.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

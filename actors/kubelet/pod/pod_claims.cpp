@@ -4,6 +4,7 @@
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/framework/health/problems/volume_not_adopted.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include "policies/kubelet/volumes/node_drivers.hpp"

@@ -6,6 +6,8 @@
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/framework/controller/loop_guard.hpp"
+#include "policies/framework/health/problems/pod_status_conflict.hpp"
+#include "policies/framework/health/problems/pod_status_rejected.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
+#include "policies/framework/health/problems/pod_cleanup_failed.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"

@@ -5,6 +5,8 @@
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "policies/api/views/authentication_v1.hpp"
+#include "policies/framework/health/problems/kubelet_directory_unavailable.hpp"
+#include "policies/framework/health/problems/pod_volumes_not_released.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/memory_volume.hpp"
 #include "policies/kubelet/volumes/trust_bundle_files.hpp"

@@ -11,6 +11,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/sync_loop.hpp"
 #include "policies/api/view.hpp"
+#include "policies/framework/health/problems/ingress_proxy_failed.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/proxy/ingress/translation.hpp"

@@ -9,6 +9,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
+#include "policies/framework/health/problems/routes_not_written.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>

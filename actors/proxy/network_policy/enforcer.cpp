@@ -9,6 +9,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/sync_loop.hpp"
+#include "policies/framework/health/problems/network_policies_not_enforced.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/network_policy/planner.hpp"
 #include <algorithm>

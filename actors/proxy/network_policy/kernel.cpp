@@ -7,6 +7,7 @@
 #include "net/netlink/packet_log.hpp"
 #include "net/nftables/client.hpp"
 #include "net/policy_table/commands.hpp"
+#include "policies/framework/health/problems/network_policies_not_checked.hpp"
 #include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>

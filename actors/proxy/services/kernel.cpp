@@ -11,6 +11,8 @@
 #include "net/nftables/conntrack.hpp"
 #include "net/nftables/purge.hpp"
 #include "net/process/process.hpp"
+#include "policies/framework/health/problems/service_rules_not_checked.hpp"
+#include "policies/framework/health/problems/stale_connections.hpp"
 #include "policies/text/address.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>

@@ -6,6 +6,7 @@
 #include "net/nftables/client.hpp"
 #include "net/nftables/masquerade.hpp"
 #include "net/nftables/ruleset.hpp"
+#include "policies/framework/health/problems/masquerading_failed.hpp"
 #include "policies/text/address.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>

@@ -10,6 +10,8 @@
 #include "actors/framework/informer/cause.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/framework/health/problems/health_check_port_closed.hpp"
+#include "policies/framework/health/problems/service_rules_not_written.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/proxy/services/proxy_health.hpp"
 #include <algorithm>

@@ -9,6 +9,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/framework/health/problems/wireguard_failed.hpp"
 #include "policies/proxy/wireguard/mesh.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>

@@ -1,5 +1,6 @@
 #include "actors/runtime/embedded/processes.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/framework/health/problems/container_exits_not_watched.hpp"
 #include "policies/text/strings.hpp"
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <csignal>

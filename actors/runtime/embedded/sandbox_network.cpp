@@ -9,6 +9,9 @@
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/framework/health/problems/cni_configuration_ignored.hpp"
+#include "policies/framework/health/problems/cni_configuration_invalid.hpp"
+#include "policies/framework/health/problems/cni_configuration_not_published.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

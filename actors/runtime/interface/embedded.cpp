@@ -8,6 +8,8 @@
 #include "actors/runtime/network_switch.hpp"
 #include "actors/runtime/pods.hpp"
 #include "actors/runtime/sessions.hpp"
+#include "policies/framework/health/problems/image_index_lost.hpp"
+#include "policies/framework/health/problems/registry_settings_not_saved.hpp"
 #include <caf/actor_system.hpp>
 #include <filesystem>
 

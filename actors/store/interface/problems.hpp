@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/quorum_lost.hpp"
 #include <algorithm>
 
 namespace troupe::actors::store {

@@ -5,6 +5,8 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/group.hpp"
+#include "policies/framework/health/problems/membership_change_failing.hpp"
+#include "policies/framework/health/problems/shard_degraded.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <fmt/ranges.h>

@@ -1,6 +1,9 @@
 #include "actors/store/member/disk_guard.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/store/interface/disk_notices.hpp"
+#include "policies/framework/health/problems/disk_slow.hpp"
+#include "policies/framework/health/problems/disk_unresponsive.hpp"
+#include "policies/framework/health/problems/store_disk_full.hpp"
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <utility>

@@ -2,6 +2,9 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/member/replica_record.hpp"
+#include "policies/framework/health/problems/raft_log_unreadable.hpp"
+#include "policies/framework/health/problems/raft_message_invalid.hpp"
+#include "policies/framework/health/problems/replica_failed.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 

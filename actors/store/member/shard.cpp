@@ -10,6 +10,7 @@
 #include "actors/store/interface/problems.hpp"
 #include "actors/store/interface/view.hpp"
 #include "actors/store/member/queries.hpp"
+#include "policies/framework/health/problems/quorum_lost.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/error.hpp"
 #include "storage/backup/writer.hpp"

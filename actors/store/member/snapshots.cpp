@@ -6,6 +6,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/error.hpp"
 #include "actors/store/member/shard_files.hpp"
+#include "policies/framework/health/problems/snapshot_failed.hpp"
+#include "policies/framework/health/problems/snapshot_not_sent.hpp"
 #include "policies/framework/tunable.hpp"
 #include "storage/raft/encoding.hpp"
 #include <algorithm>

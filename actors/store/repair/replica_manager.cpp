@@ -8,6 +8,16 @@
 #include "actors/store/member/store.hpp"
 #include "actors/store/repair/group_client.hpp"
 #include "actors/store/repair/replica_storage.hpp"
+#include "policies/framework/health/problems/only_replica_damaged.hpp"
+#include "policies/framework/health/problems/repair_failed.hpp"
+#include "policies/framework/health/problems/repair_needs_quorum.hpp"
+#include "policies/framework/health/problems/repair_needs_upgrade.hpp"
+#include "policies/framework/health/problems/replica_damaged.hpp"
+#include "policies/framework/health/problems/replica_damaged_again.hpp"
+#include "policies/framework/health/problems/replica_repaired.hpp"
+#include "policies/framework/health/problems/replica_unavailable.hpp"
+#include "policies/framework/health/problems/scrub_failing.hpp"
+#include "policies/framework/health/problems/state_lost.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <fmt/format.h>

@@ -2,6 +2,8 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/shards/shards.hpp"
+#include "policies/framework/health/problems/shard_map_not_loaded.hpp"
+#include "policies/framework/health/problems/shard_map_unreadable.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::shards {

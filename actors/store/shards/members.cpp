@@ -5,6 +5,8 @@
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "actors/store/shards/shards.hpp"
+#include "policies/framework/health/problems/replica_unavailable.hpp"
+#include "policies/framework/health/problems/shard_replica_unavailable.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <fmt/format.h>

@@ -3,6 +3,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "policies/framework/health/problems/shard_move_failing.hpp"
+#include "policies/framework/health/problems/shard_move_stalled.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 

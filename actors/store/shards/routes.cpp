@@ -1,5 +1,6 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/shards/shards.hpp"
+#include "policies/framework/health/problems/shard_unavailable.hpp"
 #include <algorithm>
 
 // Chooses the members that serve this host. All of the fittest members are offered to the directory as "store/<shard>".

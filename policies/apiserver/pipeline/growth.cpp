@@ -2,7 +2,8 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/json.hpp"
 #include "policies/framework/events/causes.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/near_memory_budget.hpp"
+#include "policies/framework/health/problems/near_storage_quota.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/status.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/node_must_rejoin.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/text/error.hpp"
 #include <array>

@@ -1,5 +1,14 @@
 #include "policies/diagnostics/chaos/liveness.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/framework/health/problems/data_disk_full.hpp"
+#include "policies/framework/health/problems/disk_slow.hpp"
+#include "policies/framework/health/problems/disk_unresponsive.hpp"
+#include "policies/framework/health/problems/link_slow.hpp"
+#include "policies/framework/health/problems/near_memory_budget.hpp"
+#include "policies/framework/health/problems/node_isolated.hpp"
+#include "policies/framework/health/problems/node_restarting.hpp"
+#include "policies/framework/health/problems/node_unreachable.hpp"
+#include "policies/framework/health/problems/store_disk_full.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,4 +1,8 @@
 #include "policies/diagnostics/inspector/actor_stalls.hpp"
+#include "policies/framework/health/problems/actor_paused.hpp"
+#include "policies/framework/health/problems/actor_slow.hpp"
+#include "policies/framework/health/problems/handler_stuck.hpp"
+#include "policies/framework/health/problems/mailbox_stalled.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,6 +1,9 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/framework/events/causes.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/disk_unresponsive.hpp"
+#include "policies/framework/health/problems/fault_injected.hpp"
+#include "policies/framework/health/problems/replica_damaged.hpp"
+#include "policies/framework/health/problems/state_lost.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/rules.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/write_conflict.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>

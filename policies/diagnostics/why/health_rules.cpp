@@ -1,7 +1,9 @@
 #include "policies/diagnostics/why/health_rules.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/stall_rules.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/fault_injected.hpp"
+#include "policies/framework/health/problems/pods_keep_failing.hpp"
+#include "policies/framework/health/problems/reconcile_failing.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 #include "policies/diagnostics/inspector/target.hpp"
 #include "policies/diagnostics/why/rules.hpp"
 #include "policies/framework/faults/node_record.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/fault_injected.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>

@@ -2,6 +2,10 @@
 #include "policies/diagnostics/inspector/target.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/framework/events/causes.hpp"
+#include "policies/framework/health/problems/actor_paused.hpp"
+#include "policies/framework/health/problems/actor_slow.hpp"
+#include "policies/framework/health/problems/disk_unresponsive.hpp"
+#include "policies/framework/health/problems/handler_stuck.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>

@@ -1,6 +1,14 @@
 #include "policies/diagnostics/why/statements.hpp"
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/log_errors.hpp"
+#include "policies/framework/health/problems/backup_incomplete.hpp"
+#include "policies/framework/health/problems/component_unavailable.hpp"
+#include "policies/framework/health/problems/membership_change_failing.hpp"
+#include "policies/framework/health/problems/node_address_unreachable.hpp"
+#include "policies/framework/health/problems/node_unreachable.hpp"
+#include "policies/framework/health/problems/shard_degraded.hpp"
+#include "policies/framework/health/problems/shard_move_stalled.hpp"
+#include "policies/framework/health/problems/shard_unavailable.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/api/json.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/near_memory_budget.hpp"
+#include "policies/framework/health/problems/near_storage_quota.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>

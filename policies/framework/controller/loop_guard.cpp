@@ -1,7 +1,8 @@
 #include "policies/framework/controller/loop_guard.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/schema/fingerprint.hpp"
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problems/pods_keep_failing.hpp"
+#include "policies/framework/health/problems/write_conflict.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
 

@@ -1,9 +1,11 @@
 #pragma once
-#include "policies/framework/health/catalog.hpp"
+#include "policies/framework/health/problem_kind.hpp"
 #include <cstdint>
 #include <string>
 
 namespace troupe::policies::health {
+
+using std::chrono::seconds;
 
 /// A problem as text. It can come from a node whose release has another catalog.
 struct problem_text {

@@ -32,7 +32,7 @@ public:
       std::lock_guard lock(mutex_);
       watching_ = s;
     }
-    s->listen({[this, s](pb::WatchRequest r) {
+    s->listen({[s](pb::WatchRequest r) {
                  pb::WatchResponse out;
                  out.set_watch_id(r.create_request().watch_id());
                  s->write(std::move(out));

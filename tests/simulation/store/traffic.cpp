@@ -146,10 +146,10 @@ void group::watch_on(member& m) {
   auto id = ++last_watch_;
   store::watch_request r{.id = id, .keys = mvcc::key_range::prefix(""),
                          .from = m.told.empty() ? 2 : m.told.back().at + 1, .credit = 1000};
-  system_.spawn([this, &m, id, r, target = m.shard](caf::event_based_actor* self) {
+  system_.spawn([&m, id, r, target = m.shard](caf::event_based_actor* self) {
     // The watch belongs to the subscriber; who asks for it need not live on.
     self->request(target, 1s, actors::watch_atom::value, actors::share(r), m.watcher)
-      .then([](mvcc::revision) {}, [this, &m, id](const caf::error&) {
+      .then([](mvcc::revision) {}, [&m, id](const caf::error&) {
         if (m.watch == id) m.watch = 0;
       });
   });

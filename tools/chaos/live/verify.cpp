@@ -183,7 +183,7 @@ void live_run::resume(watcher& w) {
   auto line = [this, &w, life = w.life](json::object event) {
     if (life == w.life) told(w, std::move(event));
   };
-  auto end = [this, &w, life = w.life](int status) {
+  auto end = [&w, life = w.life](int status) {
     if (life != w.life) return;
     w.open = false;
     if (status == 410) w.span.reset();

@@ -2,6 +2,7 @@
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/store/interface/problems.hpp"
+#include "policies/framework/health/problems/quorum_lost.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
 
 namespace troupe::actors::node_api {

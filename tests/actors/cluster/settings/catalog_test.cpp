@@ -1,6 +1,7 @@
 #include "actors/apiserver/context.hpp"
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/settings/local_copy.hpp"
 #include "policies/cluster/settings/rollout.hpp"

@@ -1,6 +1,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
+#include "policies/framework/health/problems/store_disk_full.hpp"
 #include "policies/framework/invariant.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <gmock/gmock.h>

@@ -1,5 +1,7 @@
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/diagnostics/chaos/liveness.hpp"
+#include "policies/framework/health/problems/disk_unresponsive.hpp"
+#include "policies/framework/health/problems/node_unreachable.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,6 @@
 #include "policies/framework/health/problem_table.hpp"
+#include "policies/framework/health/problems/component_unavailable.hpp"
+#include "policies/framework/health/problems/node_not_removed.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::health {
