@@ -31,9 +31,9 @@ set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserv
   policies/framework/tracing policies/scheduler)
 set(cold_api policies/api/cel policies/api/cli policies/api/devices policies/api/documents policies/api/storage
   policies/scheduler/devices)
-troupe_library(hot_policies SOURCES ${hot_policies} EXCEPT ${cold_api} SEPARATE policies/api/schema/embedded_tables.cpp
-  LINKS policies)
-troupe_library(policies COLD SOURCES policies ${cold_api} EXCEPT policies/text ${hot_policies}
+troupe_library(hot_policies API SOURCES ${hot_policies} EXCEPT ${cold_api}
+  SEPARATE policies/api/schema/embedded_tables.cpp LINKS policies)
+troupe_library(policies API COLD SOURCES policies ${cold_api} EXCEPT policies/text ${hot_policies}
   SEPARATE policies/apiserver/authorization/default_roles.cpp
   LINKS hot_policies text Boost::json OpenSSL::Crypto re2 PkgConfig::YAML)
 
@@ -49,7 +49,7 @@ troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adap
   LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::NGHTTP2 ZLIB::ZLIB mnl netfilter_conntrack files
         troupe_on_demand)
 # These use policies, which the thread sanitizer's tests then need not build.
-troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
+troupe_library(net_adapters API COLD SOURCES ${net_adapters} LINKS net policies)
 troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)
 
 set(hot_actors actors/apiserver actors/framework/base actors/store/interface actors/store/member)
@@ -61,13 +61,14 @@ troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_
 
 # The commands that need no actors, so that their tests can run under sanitizers.
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)
-troupe_library(plain_tools COLD SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net_adapters net policies)
+troupe_library(plain_tools API COLD SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp
+  LINKS net_adapters net policies)
 troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troupe/main.cpp
   SEPARATE tools/doctor/examine_pod_traffic.cpp ${dashboard_files} LINKS plain_tools actors)
 
 add_executable(troupe tools/troupe/main.cpp ${commit_source})
 add_dependencies(troupe commit)
-troupe_compile_as(troupe actor_cold)
+troupe_compile_as(troupe actor COLD)
 # The linker keeps the first copy of an inline function, so the fully optimized libraries come first, and the
 # commands, whose pages a node does not need, come last. The loader searches shared libraries in this order too, and
 # most of its lookups are for CAF and libcrypto.

@@ -20,7 +20,7 @@ public:
   }
 
 private:
-  sd_bus_error error_ = SD_BUS_ERROR_NULL;
+  sd_bus_error error_{};
 };
 
 struct unref {

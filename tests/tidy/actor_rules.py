@@ -84,16 +84,3 @@ def chained_callbacks(sources: Sources) -> Iterator[str]:
             body = enclosed(code, callback.end() - 1)
             if CALLBACK.search(body) or requesting.intersection(re.findall(r"(?<![.>:\w])(\w+)\(", body)):
                 yield place(path, code, callback.start())
-
-
-def unsafe_awaits(sources: Sources) -> Iterator[str]:
-    r"""GCC 12 miscompiles some uses of co_await in a condition, or with a lambda, braces or `?:` in the operand.
-
-    >>> list(unsafe_awaits({"a.cpp": "if (x) y = co_await f(a);\nco_await f({a});\nif (!co_await f()) g();"}))
-    ['a.cpp:2', 'a.cpp:3']
-    """
-    for path, text in sources.items():
-        code = code_of(text)
-        for use in re.finditer(r"(?<!operator )\bco_await\b([^;]*)", code):
-            if re.search(r"[{?]", use[1]) or use[1].count(")") > use[1].count("("):
-                yield place(path, code, use.start())

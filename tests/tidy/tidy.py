@@ -128,7 +128,6 @@ held = [
     rule("actor_cast", list(actor_rules.excess_casts(actor_sources))),
     rule("split this class by ownership", list(actor_rules.scattered_classes(actor_sources))),
     rule("request from a callback; use a task", list(actor_rules.chained_callbacks(actor_sources))),
-    rule("co_await that GCC 12 may miscompile; use named variables", list(actor_rules.unsafe_awaits(actor_sources))),
     rule("stale page; run tests/tidy/problem_catalog.py", problem_catalog.stale_pages(root)),
     rule("define this problem in the catalog", list(matching(("actors/", "tools/"), r"problem_kind( \w+)?( = )?\{"))),
     rule("use a name from codes.hpp", list(matching(("policies/diagnostics/why/",), r'(\b(code|detail) [!=]?= |log_cause\{)"[A-Z][a-z]'))),

@@ -1,7 +1,15 @@
 # Compiler flags, the compiler cache and precompiled headers.
 include_guard()
 
-# With jemalloc on huge pages, GCC needs 5% less time and Clang 20% less.
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
+  message(FATAL_ERROR "Troupe needs Clang 19 or later. Run `tools/packages build`, and then `cmake --preset release`.")
+endif()
+# CMake drops the variables of a preset when the compiler of a build directory changes.
+if(NOT CMAKE_BUILD_TYPE)
+  message(FATAL_ERROR "The build type is not set. Run `cmake --preset release`, or repeat it if the compiler has changed.")
+endif()
+
+# With jemalloc on huge pages, Clang needs 20% less time.
 set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env)
 if(NOT CMAKE_CROSSCOMPILING)
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER LD_PRELOAD=${JEMALLOC_LIBRARY} MALLOC_CONF=thp:always,dirty_decay_ms:-1)
@@ -42,64 +50,42 @@ target_link_options(troupe_flags INTERFACE -Wl,-z,relro,-z,now)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(troupe_flags INTERFACE -fsigned-char)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers)
-  # Warnings are errors only with the compiler that CI uses, so that a newer one cannot break a user's build.
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-    target_compile_options(troupe_flags INTERFACE -Werror)
-  else()
-    target_compile_options(troupe_flags INTERFACE -Wno-dangling-reference) # It reports every loop over a view.
-  endif()
-  # GCC reports false errors in inlined standard strings and optionals (its bugs 105329 and 105562).
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR TROUPE_SANITIZE)
-    target_compile_options(troupe_flags INTERFACE
-      -Wno-maybe-uninitialized -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)
-  endif()
-  if(CCACHE_PROGRAM)
-    target_compile_options(troupe_flags INTERFACE -fpch-preprocess)
-  endif()
-  # Units are large. Collecting the compiler's garbage only above 1 GiB saves 5% of its time.
-  target_compile_options(troupe_flags INTERFACE --param=ggc-min-heapsize=1048576)
-else()
-  # Only GCC's warnings are checked. Debian 12's libraries come from GCC 12, which mangles names as Clang 17 does.
-  target_compile_options(troupe_flags INTERFACE -w -Wno-narrowing -fclang-abi-compat=17)
-  # The function that pch_pure.hpp leaves to libfmt still gets a different name, so it is compiled here.
-  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/fmt.cpp CONTENT "#include <fmt/format.h>
+target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers)
+# Clang reports the deprecated function that libstdc++ itself calls in std::stable_sort.
+target_compile_options(troupe_flags INTERFACE -Wno-deprecated-declarations)
+# Warnings are errors only with the compiler and the libraries that CI uses, so that newer ones cannot break a user's build.
+cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
+if(codename STREQUAL "bookworm" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 20)
+  target_compile_options(troupe_flags INTERFACE -Werror)
+endif()
+# Debian's libraries come from GCC, which mangles names as Clang 17 does.
+target_compile_options(troupe_flags INTERFACE -fclang-abi-compat=17)
+# The function that pch_pure.hpp leaves to libfmt still gets a different name, so it is compiled here.
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/fmt.cpp CONTENT "#include <fmt/format.h>
 template void fmt::detail::vformat_to(fmt::detail::buffer<char>&, fmt::string_view,
                                       fmt::basic_format_args<fmt::format_context>, fmt::detail::locale_ref);\n")
-  add_library(troupe_fmt STATIC ${CMAKE_BINARY_DIR}/pch/fmt.cpp)
-  target_link_libraries(troupe_fmt PRIVATE fmt::fmt)
-  target_link_libraries(troupe_flags INTERFACE troupe_fmt)
-endif()
+add_library(troupe_fmt STATIC ${CMAKE_BINARY_DIR}/pch/fmt.cpp)
+target_compile_options(troupe_fmt PRIVATE -fstack-protector-strong -fstack-clash-protection ${TROUPE_FORTIFY})
+target_link_libraries(troupe_fmt PRIVATE fmt::fmt)
+target_link_libraries(troupe_flags INTERFACE troupe_fmt)
 if(TROUPE_SANITIZE)
-  target_compile_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
+  target_compile_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer
+    -fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/support/ubsan_ignore.txt)
   target_link_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE})
-  target_compile_options(troupe_flags INTERFACE
-    $<$<CXX_COMPILER_ID:Clang>:-fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/support/ubsan_ignore.txt>)
 endif()
 
-# Cold code mostly passes work on and waits. It gets inlining of small functions, but not the slowest passes.
-set(TROUPE_COLD_OPTIONS -O1)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  list(APPEND TROUPE_COLD_OPTIONS -fno-inline-functions-called-once -fno-tree-pta -fno-tree-dominator-opts -fno-tree-fre
-       -fno-tree-dse -fno-dse -fno-ipa-modref -fno-forward-propagate -fno-tree-loop-optimize -fno-move-loop-invariants
-       -fno-if-conversion -fno-tree-bit-ccp)
-endif()
+# Cold code mostly passes work on and waits. Inlining only the smallest functions halves the time of the optimizer and
+# the code generator, and makes the code a quarter smaller.
+set(TROUPE_COLD_OPTIONS -O1 "SHELL:-mllvm -inline-threshold=15" "SHELL:-mllvm -inlinehint-threshold=15")
 
-# A precompiled header has different bytes in each build. ccache reads this checksum of its input instead.
-function(_troupe_write_pch_checksum target header)
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -I${CMAKE_SOURCE_DIR} -E -P ${header}
-                  OUTPUT_VARIABLE text ERROR_QUIET RESULT_VARIABLE result)
-  if(result EQUAL 0)
-    string(TOUPPER "${CMAKE_BUILD_TYPE}" config)
-    string(SHA256 sum "${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${config}} ${TROUPE_SANITIZE} ${text}")
-    file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx${CMAKE_PCH_EXTENSION}.sum CONTENT "${sum}")
-  endif()
-endfunction()
+# ccache can make this option's path relative, unlike that of CMake's default.
+set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
+# By default, CMake marks precompiled headers as system headers, which hides their warnings.
+set(CMAKE_PCH_PROLOGUE "")
 
-# Defines a profile: a precompiled header, and the options that it and its users have in a release build.
-function(_troupe_profile name header)
-  cmake_parse_arguments(ARG "" "" "OPTIONS;LINKS" ${ARGN})
+# Defines a profile: precompiled headers, and the options that they and their users have in a release build.
+function(_troupe_profile name)
+  cmake_parse_arguments(ARG "" "" "HEADERS;OPTIONS;LINKS" ${ARGN})
   add_library(troupe_profile_${name} INTERFACE)
   target_link_libraries(troupe_profile_${name} INTERFACE troupe_flags ${ARG_LINKS})
   target_compile_options(troupe_profile_${name} INTERFACE "$<$<CONFIG:Release>:${ARG_OPTIONS}>")
@@ -108,33 +94,40 @@ function(_troupe_profile name header)
     file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/${target}.cpp CONTENT "")
     add_library(${target} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/pch/${target}.cpp)
     target_link_libraries(${target} PRIVATE troupe_profile_${name})
-    target_precompile_headers(${target} PRIVATE ${CMAKE_CURRENT_LIST_DIR}/${header})
-    if(CCACHE_PROGRAM)
-      _troupe_write_pch_checksum(${target} ${CMAKE_CURRENT_LIST_DIR}/${header})
-    endif()
+    list(TRANSFORM ARG_HEADERS REPLACE ".+" "<tools/cmake/pch_\\0.hpp>")
+    target_precompile_headers(${target} PRIVATE ${ARG_HEADERS})
+    # A precompiled header has different bytes in each build, so ccache reads this file instead. It still compares the
+    # headers inside, because Clang lists them as dependencies of each user.
+    file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx${CMAKE_PCH_EXTENSION}.sum
+         CONTENT "${ARG_HEADERS}")
   elseif(name MATCHES "^actor")
     target_compile_options(troupe_profile_${name} INTERFACE
+      -include${CMAKE_SOURCE_DIR}/actors/framework/base/signature_names.hpp
       -include${CMAKE_SOURCE_DIR}/actors/framework/base/spawn_without_arguments.hpp)
   endif()
 endfunction()
 
-_troupe_profile(pure pch_pure.hpp OPTIONS ${TROUPE_FORTIFY})
-_troupe_profile(actor pch_actor.hpp OPTIONS ${TROUPE_FORTIFY})
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  _troupe_profile(pure_cold pch_pure.hpp OPTIONS ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
-  _troupe_profile(actor_cold pch_actor.hpp OPTIONS ${TROUPE_FORTIFY} ${TROUPE_COLD_OPTIONS})
+# Nearly every unit includes these headers of the project. They would hide missing includes in a build without units.
+if(TROUPE_UNITS)
+  set(api_headers api)
+  set(actor_headers api actor_base)
 endif()
+_troupe_profile(pure HEADERS pure OPTIONS ${TROUPE_FORTIFY})
+_troupe_profile(api HEADERS pure ${api_headers} OPTIONS ${TROUPE_FORTIFY})
+_troupe_profile(actor HEADERS actor ${actor_headers} OPTIONS ${TROUPE_FORTIFY})
 if(TROUPE_TESTS)
   # Most test code runs once, so optimizing it costs more time than it saves.
-  _troupe_profile(pure_test pch_test_pure.hpp OPTIONS -O0 LINKS GTest::gmock)
-  _troupe_profile(actor_test pch_test_actor.hpp OPTIONS -O0 LINKS GTest::gmock)
+  _troupe_profile(pure_test HEADERS pure test OPTIONS -O0 LINKS GTest::gmock)
+  _troupe_profile(api_test HEADERS pure ${api_headers} test OPTIONS -O0 LINKS GTest::gmock)
+  _troupe_profile(actor_test HEADERS actor ${actor_headers} test OPTIONS -O0 LINKS GTest::gmock)
 endif()
 
+# troupe_compile_as(target profile [COLD])
 function(troupe_compile_as target profile)
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
-    string(REPLACE "_cold" "" profile ${profile})
-  endif()
   target_link_libraries(${target} PRIVATE troupe_profile_${profile})
+  if("COLD" IN_LIST ARGN AND CMAKE_BUILD_TYPE STREQUAL "Release")
+    target_compile_options(${target} PRIVATE ${TROUPE_COLD_OPTIONS})
+  endif()
   if(TROUPE_PCH)
     target_precompile_headers(${target} REUSE_FROM troupe_pch_${profile})
   endif()

@@ -12,7 +12,7 @@ add_custom_command(OUTPUT boundaries.stamp
   COMMENT "Checking the boundaries of layers and components")
 add_custom_target(boundaries DEPENDS boundaries.stamp)
 
-# A test replaces these objects with ones in which bugs can be injected, so they stay out of units.
+# A test replaces these objects with ones in which bugs can be injected, so they never share a unit with other files.
 set(TROUPE_INJECTABLE "")
 foreach(file ${TROUPE_CODE})
   file(STRINGS ${file} found REGEX "policies/framework/mutations.hpp" LIMIT_INPUT 2048)
@@ -24,25 +24,29 @@ endforeach()
 # Replaces the files in the list `variable`, whose paths are relative to the source directory, with units of at most
 # `size` files (docs/internals/decisions.md#unity-builds).
 function(_troupe_combine variable name size)
-  if(NOT TROUPE_UNITS)
-    list(TRANSFORM ${variable} PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE units)
-  else()
+  list(TRANSFORM ${variable} PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
+  list(LENGTH sources count)
+  if(TROUPE_UNITS AND count GREATER 1)
     execute_process(
-      COMMAND ${Python3_EXECUTABLE} tools/cmake/units.py ${CMAKE_BINARY_DIR}/units/${name} ${size} ${${variable}}
-      WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE units COMMAND_ERROR_IS_FATAL ANY)
-    # These warnings would compare names across the files of a unit.
-    set_source_files_properties(${units} PROPERTIES COMPILE_OPTIONS "-Wno-shadow;-Wno-subobject-linkage")
+      COMMAND ${Python3_EXECUTABLE} -S tools/cmake/units.py --split-edited ${CMAKE_BINARY_DIR}/units/${name} ${size}
+              ${${variable}}
+      WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE sources COMMAND_ERROR_IS_FATAL ANY)
+    # The first edit of a file in a unit runs CMake again, which takes the file out of that unit.
+    file(STRINGS ${CMAKE_BINARY_DIR}/units/${name}/digests combined)
+    list(TRANSFORM combined REPLACE "^[0-9a-f]+ " "${CMAKE_SOURCE_DIR}/")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${combined})
   endif()
-  set(${variable} ${units} PARENT_SCOPE)
+  set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# troupe_library(name [ACTORS] [COLD] SOURCES directories [EXCEPT paths] [SEPARATE files] LINKS targets)
+# troupe_library(name [ACTORS | API] [COLD] SOURCES directories [EXCEPT paths] [SEPARATE files] LINKS targets)
 #   ACTORS    The code uses CAF.
+#   API       The code uses API objects, but not CAF.
 #   COLD      The code is not on a hot path, and is optimized less.
 #   EXCEPT    Leaves out files or subdirectories. A directory in SOURCES that is below one of them is still included.
 #   SEPARATE  Keeps files out of units, because they have their own options or include conflicting system headers.
 function(troupe_library name)
-  cmake_parse_arguments(ARG "ACTORS;COLD" "" "SOURCES;EXCEPT;SEPARATE;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "ACTORS;API;COLD" "" "SOURCES;EXCEPT;SEPARATE;LINKS" ${ARGN})
   set(files "")
   foreach(directory ${ARG_SOURCES})
     set(below ${TROUPE_CODE})
@@ -54,23 +58,27 @@ function(troupe_library name)
     endforeach()
     list(APPEND files ${below})
   endforeach()
+  set(injectable "")
   foreach(file ${TROUPE_INJECTABLE})
     if(file IN_LIST files)
-      list(APPEND ARG_SEPARATE ${file})
+      list(APPEND injectable ${file})
     endif()
   endforeach()
-  list(REMOVE_ITEM files "" ${ARG_SEPARATE})
+  list(REMOVE_ITEM files "" ${injectable} ${ARG_SEPARATE})
   _troupe_combine(files ${name} 60)
+  _troupe_combine(injectable ${name}_injectable 60)
 
-  add_library(${name} STATIC ${files} ${ARG_SEPARATE})
+  add_library(${name} STATIC ${files} ${injectable} ${ARG_SEPARATE})
   target_link_libraries(${name} PUBLIC ${ARG_LINKS})
   add_dependencies(${name} boundaries)
   set(profile pure)
   if(ARG_ACTORS)
     set(profile actor)
+  elseif(ARG_API)
+    set(profile api)
   endif()
   if(ARG_COLD)
-    string(APPEND profile _cold)
+    list(APPEND profile COLD)
   endif()
   troupe_compile_as(${name} ${profile})
 endfunction()
@@ -132,6 +140,8 @@ function(troupe_test name)
     troupe_compile_as(${name} actor_test)
   elseif(ARG_OPTIMIZED AND CMAKE_BUILD_TYPE STREQUAL "Release")
     troupe_compile_as(${name} pure)
+  elseif(here MATCHES "^tests/policies")
+    troupe_compile_as(${name} api_test)
   else()
     troupe_compile_as(${name} pure_test)
   endif()

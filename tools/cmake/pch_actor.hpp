@@ -14,5 +14,6 @@
 #include <mutex>
 #include <random>
 
-// This corrects CAF, so it must precede every use of CAF.
+// These change CAF, so they must precede every use of CAF.
+#include "actors/framework/base/signature_names.hpp"
 #include "actors/framework/base/spawn_without_arguments.hpp"

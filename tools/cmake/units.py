@@ -1,21 +1,18 @@
-"""Combines source files into translation units, and prints the paths of the units as a CMake list.
-
-  python3 tools/cmake/units.py OUTPUT_DIRECTORY MAX_FILES FILE...
+"""Combines source files into translation units, and prints the paths to compile as a CMake list.
 
 The files of a unit share their anonymous namespaces, so two files that declare the same name go into different units.
 Declarations are recognized by the project's layout: they start in the first column.
 
 CMake's `UNITY_BUILD` writes absolute paths, and does not separate conflicting files.
 
-Clones share only GCC's objects in ccache, and only if their build directories have the same depth, as `build/PRESET` does.
-CMake writes the clone's absolute path into each precompiled header and into Clang's command lines. So a second clone gets no
-hit for these headers, or for the files that use them in `dev`, `asan` and `tsan`. Files that embed data by path miss too.
+Clones share objects in ccache only if their build directories have the same depth, as `build/PRESET` does.
 """
 
+import argparse
 import functools
+import hashlib
 import pathlib
 import re
-import sys
 from collections import defaultdict
 from dataclasses import dataclass, field
 
@@ -28,6 +25,10 @@ TYPE = re.compile(r" *(?:struct|class|union|concept|enum class|enum) (\w+)(?!\w|
 FUNCTION_OR_VARIABLE = re.compile(r"[^(={]*?[ *&](\w+)(?:\[\w*\])? ?[(={;]")
 # These are meant to be declared many times: hooks that CAF and the inspector find by argument, and common aliases.
 OVERLOADED = {"describe", "inspect", "clock", "done", "failure", "outcome"}
+# This header changes often, and each component has one file that needs it. These files share a unit.
+SETTINGS_TABLE = pathlib.Path("actors/framework/settings/table.hpp")
+# More edits in one unit, as after a pull, are compiled faster together.
+MAX_EDITED_PER_UNIT = 8
 
 
 def declared_by(line: str) -> list[str]:
@@ -106,28 +107,66 @@ def pack(parts: list[Unit], max_files: int) -> list[Unit]:
 
 def group_of(file: pathlib.Path) -> str:
     """Components are packed one by one, so that a new file leaves the large units of other components unchanged."""
+    if SETTINGS_TABLE in scan(file)[1]:
+        return "settings"
     parts = file.parts[1:] if file.parts[0] == "tests" else file.parts
     return parts[1] if parts[0] in ("actors", "policies") else "all"
 
 
-def main() -> None:
-    output, max_files = pathlib.Path(sys.argv[1]), int(sys.argv[2])
+def combine(files: list[pathlib.Path], max_files: int) -> list[Unit]:
     groups: dict[str, list[Unit]] = defaultdict(list)
-    for file in map(pathlib.Path, sorted(sys.argv[3:])):
+    for file in sorted(files):
         groups[group_of(file)].append(Unit.of(file))
     units = [unit for group in groups.values() for unit in pack(group, max_files)]
     large = [unit for unit in units if len(unit.files) > max_files // 2]
     small = [unit for unit in units if len(unit.files) <= max_files // 2]
+    return large + pack(small, max_files)
 
-    output.mkdir(parents=True, exist_ok=True)
-    paths = []
-    for unit in large + pack(small, max_files):
-        path = output / "-".join(unit.files[0].parts[-3:])
-        text = "".join(f'#include "{file}"\n' for file in unit.files)
-        if not path.exists() or path.read_text() != text:
-            path.write_text(text)
-        paths.append(str(path))
-    print(";".join(paths), end="")
+
+def find_edited(units: list[Unit], record: pathlib.Path) -> set[pathlib.Path]:
+    """Returns the files that were added or changed since their unit took them in.
+
+    `record` has the digest and the path of each file in a unit. An edited file has none, so it stays out when the edit is reverted.
+    """
+    lines = {file: f"{hashlib.sha256(file.read_bytes()).hexdigest()} {file}" for unit in units for file in unit.files}
+    edited: set[pathlib.Path] = set()
+    if record.exists():
+        recorded = set(record.read_text().splitlines())
+        for unit in units:
+            changed = [file for file in unit.files if lines[file] not in recorded]
+            edited.update(changed if len(changed) <= MAX_EDITED_PER_UNIT else ())
+    draft = record.with_suffix(".new")
+    draft.write_text("".join(f"{line}\n" for file, line in lines.items() if file not in edited))
+    draft.replace(record)
+    return edited
+
+
+def write_unit(path: pathlib.Path, files: list[pathlib.Path]) -> pathlib.Path:
+    # -Wshadow would compare names across the files of a unit.
+    text = '#pragma clang diagnostic ignored "-Wshadow"\n' + "".join(f'#include "{file}"\n' for file in files)
+    if not path.exists() or path.read_text() != text:
+        path.write_text(text)
+    return path
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument(
+        "--split-edited", action="store_true", help="Compile files that changed since an earlier run by themselves"
+    )
+    parser.add_argument("output", type=pathlib.Path)
+    parser.add_argument("max_files", type=int)
+    parser.add_argument("files", type=pathlib.Path, nargs="*")
+    options = parser.parse_args()
+
+    options.output.mkdir(parents=True, exist_ok=True)
+    units = combine(options.files, options.max_files)
+    edited = find_edited(units, options.output / "digests") if options.split_edited else set()
+    paths = [write_unit(options.output / "-".join(("edited", *file.parts)), [file]) for file in sorted(edited)]
+    for unit in units:
+        if files := [file for file in unit.files if file not in edited]:
+            paths.append(write_unit(options.output / "-".join(unit.files[0].parts[-3:]), files))
+    print(*paths, sep=";", end="")
 
 
 if __name__ == "__main__":

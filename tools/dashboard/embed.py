@@ -68,6 +68,7 @@ def main() -> None:
         for name, content in files.items()
     )
     out.write_text(
+        '#pragma clang diagnostic ignored "-Woverlength-strings"\n'
         '#include "tools/dashboard/site.hpp"\n\nnamespace troupe::tools::dashboard {\n\n'
         f"const std::vector<file>& files() {{\n  static const std::vector<file> all{{\n{entries}  }};\n  return all;\n}}\n\n"
         "} // namespace troupe::tools::dashboard\n"

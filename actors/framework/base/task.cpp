@@ -72,8 +72,8 @@ task_frame::resume_parent task_frame::final_suspend() const noexcept {
 
 void task_frame::unhandled_exception() noexcept { failure_ = std::current_exception(); }
 
-// A frame that ends without waiting returns to its caller. Unoptimized GCC makes no tail call for a transfer between
-// coroutines, so a long loop of such frames would otherwise overflow the stack.
+// A frame that ends without waiting returns to its caller. A transfer between coroutines is not always a tail
+// call, so a long loop of such frames would otherwise overflow the stack.
 bool task_frame::run_below(task_frame& parent) {
   parent_ = &parent;
   handle_.resume();

@@ -1,7 +1,9 @@
 """Tests the scripts that the build and tests/run use. Prints the number of tests."""
 
 import json
+import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -26,7 +28,18 @@ class BuildScripts(unittest.TestCase):
     def units(self, files):
         sources = [path for path in files if path.endswith(".cpp")]
         paths = self.run_script("units.py", files, "out", "10", *sources).stdout.split(";")
-        return sorted([pathlib.Path(name).stem for name in (self.root / path).read_text().split('"')[1::2]] for path in paths)
+        return self.members(paths)
+
+    def members(self, paths):
+        return sorted(re.findall(r'#include ".*/(\w+).cpp"', (self.root / path).read_text()) for path in paths)
+
+    def units_after_edits(self, *edited):
+        for name in edited:
+            with (self.root / f"net/{name}.cpp").open("a") as file:
+                file.write("// edited\n")
+        sources = [path.relative_to(self.root) for path in self.root.glob("net/*.cpp")]
+        command = [sys.executable, SCRIPTS / "units.py", "--split-edited", "out", "20", *sources]
+        return self.members(subprocess.check_output(command, cwd=self.root, text=True).split(";"))
 
     def test_interfaces_shared_code_and_a_components_own_files_are_visible(self):
         allowed = {
@@ -82,6 +95,24 @@ class BuildScripts(unittest.TestCase):
             "net/x/c.cpp": "static int size() { return 3; }\n",
         }
         self.assertEqual(self.units(files), [["a", "b"], ["c"]])
+
+    def test_an_edited_or_new_file_leaves_its_unit_and_stays_out(self):
+        self.units({f"net/{name}.cpp": "" for name in "abc"})
+        self.assertEqual(self.units_after_edits(), [["a", "b", "c"]])
+        self.assertEqual(self.units_after_edits("a"), [["a"], ["b", "c"]])
+        unit = self.root / "out/net-a.cpp"
+        os.utime(unit, (0, 0))
+        (self.root / "net/a.cpp").write_text("")
+        self.assertEqual(self.units_after_edits("d"), [["a"], ["b", "c"], ["d"]])
+        self.assertEqual(unit.stat().st_mtime, 0)
+
+    def test_many_edited_files_return_to_their_unit(self):
+        names = list("abcdefghij")
+        self.units({f"net/{name}.cpp": "" for name in names})
+        self.units_after_edits()
+        self.assertEqual(len(self.units_after_edits(*names[:8])), 9)
+        self.assertEqual(self.units_after_edits("i"), [names])
+        self.assertEqual(self.units_after_edits("j"), [names[:-1], ["j"]])
 
     def test_a_crashed_binary_is_counted_beside_a_failed_case(self):
         cases = [{"classname": "suite", "name": "good"}, {"classname": "suite", "name": "bad", "failures": [{}]}]

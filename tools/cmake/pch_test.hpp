@@ -1,4 +1,3 @@
 #pragma once
-#include "pch_pure.hpp"
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
