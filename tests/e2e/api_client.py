@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import re
+import socket
 import ssl
 import tempfile
 
@@ -18,7 +19,11 @@ class Unknown(Exception):
 
 def tls_of(kubeconfig):
     with open(kubeconfig) as f:
-        text = f.read()
+        return tls_context(f.read())
+
+
+def tls_context(text):
+    """`text` is a kubeconfig with embedded certificates."""
     def part(name):
         return base64.b64decode(re.search(rf"{name}-data: *(\S+)", text).group(1))
     context = ssl.create_default_context(cadata=part("certificate-authority").decode())
@@ -30,6 +35,14 @@ def tls_of(kubeconfig):
     return context
 
 
+class ThisHost:
+    """Connects from the network of the test itself."""
+
+    @staticmethod
+    def connect(address, port, seconds):
+        return socket.create_connection((address, port), seconds)
+
+
 class Connection(http.client.HTTPConnection):
     def __init__(self, context, host, server, seconds):
         super().__init__(*server, timeout=seconds)
@@ -38,6 +51,7 @@ class Connection(http.client.HTTPConnection):
     def connect(self):
         plain = self.of_host.connect(self.host, self.port, self.timeout)
         try:
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.sock = self.context.wrap_socket(plain, server_hostname=self.host)
         except OSError:
             plain.close()

@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 from harness import IDLE, deployment, expect, expect_equal, expect_in, manifest, service, wait_for
 from hosts import Hosts
 from local_cluster_test import SERVER, Machine
+from long_tests import release_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -80,6 +81,7 @@ def in_pod(name, app, script):
     return {"name": name, "command": command, "every": "200ms", "errorBudget": "100%"}
 
 
+@release_only("app_chaos.each_pod_fault_has_its_effect_and_heals", "chaos_verdict.a_run_tests_the_given_build_and_configuration")
 def test_the_shop_needs_both_fixes(c):
     with Hosts(1) as hosts:
         m = Machine(c, hosts)
@@ -155,6 +157,7 @@ def test_node_faults_have_their_effect_and_heal(c):
             expect_outage(result, "page", fault["fault"])
 
 
+@release_only("app_chaos.each_pod_fault_has_its_effect_and_heals")
 def test_faults_for_operators(c):
     with web_cluster(c) as m:
         m.apply(WEBHOOK)
@@ -181,6 +184,7 @@ def test_faults_for_operators(c):
         expect_outage(result, "read", "throttle", "429")
 
 
+@release_only("chaos_verdict.a_run_tests_the_given_build_and_configuration")
 def test_a_run_never_passes_by_accident_and_is_minimized(c):
     with web_cluster(c) as m:
         file = write_scenario(m, [{"fault": "kill", "pods": "app=absent"}], [PAGE], run="1s")

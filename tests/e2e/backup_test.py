@@ -7,6 +7,7 @@ import threading
 from fleet import Fleet
 from harness import config_map, deployment, expect, expect_equal, expect_in, service, wait_for
 from hosts import Hosts
+from long_tests import release_only
 from shards_test import add_shard, place, shards
 
 RUNS = "hosts"
@@ -62,6 +63,7 @@ def state_of(c, host, file):
     return json.loads(host.run(c.troupe, "store", "snapshot", "status", file, "-o", "json"))
 
 
+@release_only("backup.types_in_two_shards_go_back_into_the_same_directory", "scheduled_backup.a_scheduled_backup_restores_the_cluster")
 def test_a_running_cluster_begins_anew_on_another_machine(c):
     with Hosts(4) as hosts:
         one, other, fresh, second = hosts

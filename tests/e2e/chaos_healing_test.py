@@ -76,7 +76,7 @@ def test_pod_faults_end_without_their_helper_or_node(c):
             wait_for("the healing", lambda: is_clean(m))
 
 
-@long_only("app_chaos.each_pod_fault_has_its_effect_and_heals", "app_chaos.a_run_never_passes_by_accident_and_is_minimized")
+@long_only("app_chaos.each_pod_fault_has_its_effect_and_heals", "chaos_verdict.a_run_tests_the_given_build_and_configuration")
 def test_a_fault_hits_new_pods_and_needs_evidence(c):
     with web_cluster(c) as m:
         script = "timeout 1 nslookup web.default.svc.cluster.local >/dev/null 2>&1 && echo found || echo failed; "

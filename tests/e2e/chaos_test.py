@@ -6,6 +6,7 @@ import signal
 import subprocess
 
 from harness import expect, expect_equal, expect_in, wait_for
+from long_tests import release_only
 
 RUNS = "machine"
 NEEDS = ("chaos",)
@@ -124,6 +125,7 @@ def test_a_live_run_holds(c):
     expect_equal(traces(c), [])
 
 
+@release_only("chaos.a_live_run_holds")
 def test_containers_come_back_and_no_others_stay(c):
     before = groups()
     done = subprocess.run([*live_run(c, CONTAINERS), "--image", c.image(), "-o", "json"],
@@ -136,6 +138,7 @@ def test_containers_come_back_and_no_others_stay(c):
     expect_equal((traces(c), groups()), ([], before))
 
 
+@release_only("chaos.a_live_run_holds")
 def test_status_tells_what_is_broken_right_now(c):
     expect_equal(status(c), [])
     run = begun(c)

@@ -42,7 +42,7 @@ def test_a_run_tests_the_given_build_and_configuration(c):
         expect_in("kubectl delete -n default pod bare", run_with(m, [web], 2, images=str(c.image()))["error"])
 
 
-@long_only("app_chaos.the_shop_needs_both_fixes")
+@long_only("app_chaos.each_pod_fault_has_its_effect_and_heals")
 def test_a_hang_counts_with_its_duration(c):
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         faults = [{"fault": "command", "command": "touch hung; sleep 8; rm hung"}]
@@ -68,7 +68,7 @@ def test_init_writes_a_scenario_that_runs(c):
         run_scenario(m, str(file), "--cluster", "dev", status=0)
 
 
-@long_only("app_chaos.a_run_never_passes_by_accident_and_is_minimized")
+@long_only("chaos_verdict.a_run_tests_the_given_build_and_configuration")
 def test_a_defect_fails_a_run_unless_it_is_accepted(c):
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         m.apply(deployment("web"), service("port", "web", target=8081), service("typo", "wbe"))
@@ -92,7 +92,7 @@ def test_session_affinity_does_not_hide_a_broken_pod(c):
         expect_in("fails on the endpoint empty: HTTP status 404", result["checks"][-1]["failure"])
 
 
-@long_only("app_chaos.a_run_never_passes_by_accident_and_is_minimized")
+@long_only("chaos_verdict.a_run_tests_the_given_build_and_configuration")
 def test_redirects_and_pipes_do_not_hide_a_failure(c):
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:
         m.apply(pod("web", "touch /tmp/shop; httpd -f -p 8080 -h /tmp"), service("web", "web"))

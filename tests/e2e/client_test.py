@@ -10,6 +10,7 @@ import socket
 import threading
 
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command
+from long_tests import release_only
 from own_client import expect_same_answers, expect_same_changes, own_client, own_cluster, without_version_changes
 
 RUNS = "clusters"
@@ -197,6 +198,7 @@ def test_reading(k: Kubectl) -> None:
         expect_same_answers(real, "\n".join(dry))
 
 
+@release_only("client.applying")
 def test_changing(k: Kubectl) -> None:
     with own_cluster(k, "shop") as real, own_cluster(k, "shop") as other:
         fill(real)

@@ -214,7 +214,7 @@ def test_a_rollout_waits_for_an_offline_voter_but_not_for_an_offline_worker(c):
 
 @long_only(
     "cluster_settings.only_an_administrator_writes_the_object_and_a_lost_copy_is_replaced",
-    "backup.a_running_cluster_begins_anew_on_another_machine",
+    "backup.types_in_two_shards_go_back_into_the_same_directory",
 )
 def test_settings_survive_rotations_and_restores(c):
     with Hosts(2) as hosts:

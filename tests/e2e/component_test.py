@@ -117,7 +117,7 @@ def test_the_kubelet_runs_in_a_second_process_on_one_machine(c):
         expect_not_in("Disabled:", fleet.up(host, "--disable", "").text())
 
 
-@long_only("stores.a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member")
+@long_only("shards.kubectl_watches_pods_across_a_move_and_a_restart")
 def test_an_api_server_without_the_store_is_not_ready_without_a_quorum(c):
     with Hosts(4) as hosts:
         first, second, third, server = hosts

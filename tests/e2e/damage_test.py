@@ -17,7 +17,7 @@ from fleet import Fleet, three
 from harness import Failure, expect, expect_equal, expect_in, wait_for
 from hosts import HostFailure, Hosts
 from hosts.host import wait_until
-from long_tests import long_only
+from long_tests import long_only, release_only
 from register_load import Writers
 from rotation_test import rotated
 
@@ -148,6 +148,10 @@ def current_entry(fleet, host, name, initial):
     return entries(host.data)[name][-1]
 
 
+@release_only(
+    "damage.a_sole_node_keeps_its_data_or_names_the_damage_and_the_fix",
+    "replicas.a_member_repairs_a_missing_a_corrupt_and_an_outdated_replica",
+)
 def test_one_of_three_hosts_repairs_each_entry_at_its_start(c):
     with one_of_three(c) as (fleet, victim, peer, older, load):
         identity = used_bytes(f"{victim.data}/cluster.json")
@@ -173,7 +177,7 @@ def test_one_of_three_hosts_repairs_each_entry_at_its_start(c):
                     expect_in(("FileRepaired", name), [(p["reason"], p["subject"]) for p in problems(fleet, victim)])
 
 
-@long_only("damage.one_of_three_hosts_repairs_each_entry_at_its_start")
+@long_only("damage.a_sole_node_keeps_its_data_or_names_the_damage_and_the_fix")
 def test_a_running_host_repairs_all_entries_at_once(c):
     with one_of_three(c) as (fleet, victim, peer, older, load):
         data = pathlib.Path(victim.data)

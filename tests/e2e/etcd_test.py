@@ -10,6 +10,7 @@ import time
 from fleet import Fleet
 from harness import Skipped, expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
+from long_tests import release_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -207,6 +208,7 @@ def test_members_status_and_a_move_of_the_leadership(c):
         ctl.at(leader).run("put", "after", "it")
 
 
+@release_only("etcd.members_status_and_a_move_of_the_leadership")
 def test_one_of_three_refuses_writes_and_knows_the_members(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)

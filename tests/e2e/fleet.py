@@ -1,4 +1,5 @@
 """A cluster whose nodes are hosts of their own, as its users see it."""
+import contextlib
 import json
 import os
 import pathlib
@@ -6,6 +7,7 @@ import re
 import types
 
 from api_client import Api
+from api_objects import Objects
 from harness import Failure, Kubectl, expect, wait_for
 from hosts.network import host_port
 
@@ -23,9 +25,15 @@ class HostKubectl(Kubectl):
     def within(self, namespace):
         return HostKubectl(self.fleet, self.server, namespace)
 
+    def url(self):
+        return f"https://{host_port(self.server.address, API_PORT)}"
+
+    def objects(self):
+        return Objects(self.env["KUBECONFIG"], self.namespace, self.fleet.hosts.outside, self.url())
+
     def command(self, *args):
         binary, *rest = super().command(*args)
-        return self.fleet.hosts.outside.beside(binary, f"--server=https://{host_port(self.server.address, API_PORT)}", *rest)
+        return self.fleet.hosts.outside.beside(binary, f"--server={self.url()}", *rest)
 
 
 class Fleet:
@@ -102,10 +110,9 @@ class Fleet:
             if not process.running():
                 raise AssertionError(f"{host.name} ended\n{process.tail()}")
             for at in self.serving(host):
-                done = self.kubectl(at).call("get", "node", host.name, "-o", "json", "--request-timeout=5s", timeout=60)
-                if done.returncode == 0:
-                    conditions = json.loads(done.stdout)["status"].get("conditions", [])
-                    return any(c["type"] == "Ready" and c["status"] == "True" for c in conditions)
+                with contextlib.suppress(Failure):
+                    status = self.kubectl(at).json("get", "node", host.name, "--request-timeout=5s")["status"]
+                    return any(c["type"] == "Ready" and c["status"] == "True" for c in status.get("conditions", []))
         wait_for(f"{host.name} to be a Ready node", look, seconds)
 
     def serving(self, but=None):

@@ -10,6 +10,8 @@ import subprocess
 import tempfile
 import time
 
+from api_client import ThisHost
+from api_objects import NeedsKubectl, Objects, RequestFailed
 from hosts import HostFailure
 
 
@@ -43,16 +45,17 @@ def wait_for(what, condition, seconds=90):
 
     Limits are for machines many times slower than a developer's: waiting longer costs nothing when the test passes.
     """
-    deadline, last, pause = time.monotonic() + seconds, None, 0.05
-    while time.monotonic() < deadline:
+    begin, last = time.monotonic(), None
+    while (attempt := time.monotonic()) < begin + seconds:
         try:
             last = condition()
             if last:
                 return last
         except (Failure, HostFailure, KeyError, IndexError, ConnectionError) as e:
             last = repr(e)
-        time.sleep(pause)
-        pause = min(pause * 1.5, 0.5)
+        # Expensive conditions and long waits are polled less often.
+        now = time.monotonic()
+        time.sleep(min(0.5, max(0.05, now - attempt, (now - begin) / 10)))
     raise Failure(f"{what} did not happen in {seconds} s; last: {last}")
 
 
@@ -172,16 +175,32 @@ class Stream:
 
 
 class Kubectl:
-    """One binary in one namespace of one cluster."""
+    """One binary in one namespace of one cluster.
 
-    def __init__(self, binary, minor, cluster, home, namespace=None):
-        self.binary, self.minor, self.cluster, self.namespace = binary, minor, cluster, namespace
+    `json`, `names`, `apply` and `ready` are for set-up and polling. They use the API directly where they can, unless the binary
+    is the subject of the test. All other methods start the binary.
+    """
+
+    def __init__(self, binary, minor, cluster, home, namespace=None, is_subject=False):
+        self.binary, self.minor, self.cluster, self.namespace, self.is_subject = binary, minor, cluster, namespace, is_subject
         # Clients cache discovery in the home directory: versions must not share it.
         self.env = dict(os.environ, KUBECONFIG=cluster.kubeconfig, HOME=home, KUBECACHEDIR=os.path.join(home, "cache"))
         self.env["GOGC"] = "400"  # Fewer garbage collections save a quarter of kubectl's startup CPU time.
 
     def within(self, namespace):
-        return Kubectl(self.binary, self.minor, self.cluster, self.env["HOME"], namespace)
+        return Kubectl(self.binary, self.minor, self.cluster, self.env["HOME"], namespace, self.is_subject)
+
+    def objects(self):
+        return Objects(self.env["KUBECONFIG"], self.namespace, ThisHost)
+
+    def directly(self, request):
+        """Returns the result of `request(objects)`, or None if the binary must do the work."""
+        try:
+            return None if self.is_subject else request(self.objects())
+        except NeedsKubectl:
+            return None
+        except RequestFailed as error:
+            raise Failure(error) from None
 
     def command(self, *args):
         scope = ["-n", self.namespace] if self.namespace else []
@@ -210,17 +229,32 @@ class Kubectl:
         return done.stderr
 
     def json(self, *args):
-        return json.loads(self.run(*args, "-o", "json"))
+        found = args[0] == "get" and self.directly(lambda objects: objects.get(*args[1:]))
+        return found or json.loads(self.run(*args, "-o", "json"))
 
     def names(self, *args):
         """The names that `get` prints, without the kind."""
+        if found := self.directly(lambda objects: objects.get(*args)):
+            return sorted(item["metadata"]["name"] for item in found.get("items", [found]))
         return sorted(line.split("/")[-1] for line in self.run("get", *args, "-o", "name").split())
 
     def apply(self, *objects):
-        self.run("apply", "-f", "-", stdin=list(objects))
+        pending = list(objects)
+        while pending and self.directly(lambda api: api.create(pending[0])):
+            del pending[0]
+        if pending:
+            self.run("apply", "-f", "-", stdin=pending)
 
     def ready(self, *names, seconds=120):
-        self.run("wait", "--for=condition=Ready", *(f"pod/{n}" for n in names), f"--timeout={seconds}s", timeout=seconds + 60)
+        if self.is_subject:
+            self.run("wait", "--for=condition=Ready", *(f"pod/{n}" for n in names), f"--timeout={seconds}s", timeout=seconds + 60)
+            return
+        def check(name):
+            status = self.json("get", "pod", name)["status"]
+            expect(any(c["type"] == "Ready" and c["status"] == "True" for c in status.get("conditions", ())), status)
+            return True
+        for name in names:
+            wait_for(f"the readiness of pod {name}", lambda: check(name), seconds)
 
     def stream(self, *args, terminal=False, env=None):
         return Stream(self.command(*args), dict(self.env, **(env or {})), terminal)

@@ -6,6 +6,7 @@ import time
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
+from long_tests import release_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token", "chaos")
@@ -129,6 +130,7 @@ def only_who_may(fleet, k, one, worker):
     wait_for("its refusal", lambda: "without --allow-chaos" in refused(fleet, one, "pause", "--node", worker.name, "--for", "1s"))
 
 
+@release_only("inject.a_node_breaks_itself_and_heals")
 def test_a_scenario_runs_on_a_cluster_that_is_there(c):
     with Hosts(2) as hosts:
         one, worker = hosts

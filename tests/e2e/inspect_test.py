@@ -161,10 +161,8 @@ def test_placement_and_hops_of_a_spread_cluster(c):
 
 
 def test_who_is_no_administrator_sees_nothing(c):
-    with Hosts(1) as hosts:
-        fleet, host = Fleet(c, hosts), hosts[0]
-        fleet.up(host)
-        fleet.ready(host)
+    with c.shared_node() as fleet:
+        host = fleet.hosts[0]
         k = fleet.kubectl(host)
         said = k.fails("get", "--raw", "/troupe/v1/inspect/actors", "--as=mallory")
         expect_in('User "mallory" cannot get path "/troupe/v1/inspect/actors"', said)
@@ -295,10 +293,8 @@ TELL = ("apiserver", "apiserver_pool", "autopilot", "controller", "directory", "
 
 
 def test_actors_of_every_kind_that_people_look_at_tell_their_state(c):
-    with Hosts(1) as hosts:
-        fleet, host = Fleet(c, hosts), hosts[0]
-        fleet.up(host)
-        fleet.ready(host)
+    with c.shared_node() as fleet:
+        host = fleet.hosts[0]
         k = fleet.kubectl(host)
         k.run("create", "secret", "generic", "hidden", "--from-literal=password=hunter2")
         k.run("create", "deployment", "web", "--image=i:1", "--replicas=2")
@@ -327,10 +323,8 @@ def test_actors_of_every_kind_that_people_look_at_tell_their_state(c):
 
 
 def test_syncs_are_measured_and_a_snapshot_is_taken_when_asked_for(c):
-    with Hosts(1) as hosts:
-        fleet, host = Fleet(c, hosts), hosts[0]
-        fleet.up(host)
-        fleet.ready(host)
+    with c.shared_node() as fleet:
+        host = fleet.hosts[0]
         k = fleet.kubectl(host)
         for i in range(5):
             k.run("create", "configmap", f"c{i}")

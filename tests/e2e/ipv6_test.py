@@ -13,6 +13,7 @@ from harness import IMAGE, expect, expect_equal, expect_in, service, wait_for
 from hosts import Hosts
 from lan_discovery_test import secret_file
 from load_balancer_test import connect, fetch, given
+from long_tests import release_only
 from multi_host_network_test import state
 from pod_sockets import Pod, take_down
 
@@ -202,6 +203,7 @@ def test_a_dual_stack_cluster_serves_both_families(c):
         take_down(fleet, worker.boot())
 
 
+@release_only("ipv6.a_dual_stack_cluster_serves_both_families")
 def test_an_ipv6_only_cluster_needs_no_ipv4(c):
     with Hosts(3, subnets=2, families=("IPv6",)) as hosts:
         one, far, near = hosts
@@ -265,6 +267,7 @@ def test_control_plane_nodes_agree_on_the_second_family(c):
         wait_for("the corrected flags to apply", lambda: internal_ips(three) == list(three.addresses))
 
 
+@release_only("ipv6.a_dual_stack_cluster_serves_both_families")
 def test_an_ipv4_cluster_becomes_dual_stack_while_its_pods_run(c):
     """The hosts have no IPv6 addresses, so WireGuard carries both families over IPv4."""
     with Hosts(2, subnets=2) as hosts:

@@ -7,6 +7,7 @@ import random
 from fleet import Fleet
 from harness import expect, expect_equal, wait_for
 from hosts import Hosts
+from long_tests import release_only
 from shards_test import place
 
 RUNS = "hosts"
@@ -79,6 +80,7 @@ def watch_events(fleet, host, path, revision, count):
     return events
 
 
+@release_only("libraries.a_watch_delivers_many_megabytes")
 def test_bodies_survive_orphaning_a_move_a_key_rotation_and_a_restart(c):
     with Hosts(1) as hosts:
         fleet, host = Fleet(c, hosts), hosts[0]

@@ -7,6 +7,7 @@ import time
 
 import cluster
 from harness import expect, expect_equal, expect_in, expect_not_in, run_command, wait_for
+from long_tests import release_only
 
 RUNS = "clusters"
 BOTH = "control-plane,worker"
@@ -102,6 +103,7 @@ def test_a_foreground_node_overwrites_the_join_string(k):
         process.wait(90)
 
 
+@release_only("members.a_majority_is_lost_for_good")
 def test_a_start_without_a_majority_says_so_and_ends(k):
     with k.folder() as folder, Nodes(k, folder) as nodes:
         nodes.ready("a", "up")

@@ -37,6 +37,9 @@ class Machine:
         path = f"PATH={self.home}:{os.environ['PATH']}"
         directories = [f"TMPDIR={self.home}", f"TROUPE_CLUSTERS_DIR={self.clusters}"]
         self.command = ["env", path, f"KUBECONFIG={self.kubeconfig}", *directories, self.troupe]
+        # The mounts that this namespace inherited from other tests disappear when those tests delete the directories.
+        mounts = self.host.run("findmnt", "-ln", "-o", "TARGET").splitlines()
+        self.foreign_mounts = {each for each in mounts if each.startswith(("/run/", "/tmp/", "/var/"))}
 
     def become_ordinary_user(self, image):
         """Later commands run as a user with subordinate IDs, who exists only in their mount namespace."""
@@ -70,7 +73,7 @@ class Machine:
         script = (
             f"ip -o link; ip route; nft list ruleset; ls /run/netns; findmnt -ln -o TARGET; pgrep -fa '{self.clusters}/[a-z]'"
         )
-        return self.host.call("sh", "-c", script).stdout
+        return [line for line in self.host.call("sh", "-c", script).stdout.splitlines() if line not in self.foreign_mounts]
 
     def page(self):
         return self.host.call("curl", "-s", "-m", "2", "http://127.0.0.1:8080/").stdout.strip()

@@ -13,7 +13,7 @@ from typing import Any
 from fleet import Fleet
 from harness import expect, expect_equal, service, wait_for
 from hosts import Hosts
-from long_tests import NIGHTLY
+from long_tests import NIGHTLY, release_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -228,6 +228,7 @@ def at_rest(fleet: Fleet) -> None:
     wait_for("all pods to run, and no others", complete, 400)
 
 
+@release_only("power.pods_run_again_after_a_power_failure")
 def test_workloads_survive_what_happens_to_their_hosts(c: Any) -> None:
     with Hosts(3, disks=True) as hosts:
         fleet = Fleet(c, hosts, "embedded")

@@ -8,7 +8,7 @@ from harness import Skipped, run_command
 NIGHTLY = os.environ.get("TROUPE_NIGHTLY") == "1"
 
 
-def marker(covered_by, is_enabled, reason):
+def marker(kind, covered_by, is_enabled, reason):
     def mark(function):
         @functools.wraps(function)
         def test(*args):
@@ -16,19 +16,28 @@ def marker(covered_by, is_enabled, reason):
                 raise Skipped(reason)
             function(*args)
 
-        test.covered_by = covered_by
+        test.kind, test.covered_by = kind, covered_by
         return test
 
     return mark
 
 
+def release_only(*covered_by):
+    """Marks a further variant of a feature's test, which every release must pass. Each argument is "module.test"."""
+
+    def is_enabled(*_):
+        return NIGHTLY or os.environ.get("TROUPE_RELEASE_CHECK") == "1"
+
+    return marker("variant", covered_by, is_enabled, "runs in `tests/run release`, or with --release")
+
+
 def long_only(*covered_by):
     """Marks a long variant, a soak test or a test with a third-party peer. Each argument is "module.test"."""
-    return marker(covered_by, lambda *_: NIGHTLY, "runs in a long suite, or with TROUPE_NIGHTLY=1")
+    return marker("long", covered_by, lambda *_: NIGHTLY, "runs in a long suite, or with TROUPE_NIGHTLY=1")
 
 
 def needs_previous_release(*covered_by):
-    return marker(covered_by, lambda bench: bench.previous, "needs --previous with the binary of an earlier release")
+    return marker("upgrade", covered_by, lambda bench: bench.previous, "needs --previous with the binary of an earlier release")
 
 
 def previous_is_first_release(bench):
@@ -38,6 +47,14 @@ def previous_is_first_release(bench):
 
 def is_marked(function):
     return hasattr(function, "covered_by")
+
+
+def is_variant(function):
+    return is_marked(function) and function.kind == "variant"
+
+
+def is_upgrade_test(function):
+    return is_marked(function) and function.kind == "upgrade"
 
 
 def coverage_errors(tests):

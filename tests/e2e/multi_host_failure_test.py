@@ -7,7 +7,7 @@ import time
 from fleet import made, three
 from harness import expect, wait_for
 from hosts import Hosts
-from long_tests import NIGHTLY, long_only
+from long_tests import NIGHTLY, long_only, release_only
 from register_load import RegisterLoad, Writers
 from watch_load import Watcher
 
@@ -16,7 +16,7 @@ NEEDS = ("node", "token")
 SEEDS = [int(os.environ["TROUPE_SEED"])] if "TROUPE_SEED" in os.environ else [1, 2] if NIGHTLY else [1]
 
 
-@long_only("multi_host_failure.watches_go_on_at_other_servers")
+@long_only("power.acknowledged_writes_survive_power_failures_and_watches_go_on")
 def test_the_leader_is_killed_under_load(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
@@ -73,6 +73,7 @@ def test_a_minority_refuses(c):
         wait_for("what the majority wrote", lambda: fleet.kubectl(one).names("configmap", "accepted") == ["accepted"])
 
 
+@release_only("power.acknowledged_writes_survive_power_failures_and_watches_go_on")
 def test_watches_go_on_at_other_servers(c):
     """A revision of one server is understood by all: nothing is missed, nothing told twice."""
     with Hosts(3) as hosts:
@@ -92,6 +93,7 @@ def test_watches_go_on_at_other_servers(c):
                 each.verify([name for _, name in load.acknowledged], load.there(hosts[0]))
 
 
+@release_only("upgrade.a_cluster_is_upgraded_and_back_node_by_node_under_load")
 def test_a_rolling_restart_stops_no_write_for_long(c):
     """As an upgrade would: each node ends as told, which hands its leadership over, and starts again."""
     with Hosts(3) as hosts:
@@ -108,6 +110,7 @@ def test_a_rolling_restart_stops_no_write_for_long(c):
         expect(load.gap(since) < 4, f"{load.gap(since):.2f} s without an acknowledged write")
 
 
+@release_only("multi_host_failure.the_leader_is_cut_off_under_load")
 def test_a_flapping_follower_disturbs_nobody(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
@@ -197,6 +200,7 @@ class Nemesis:
         self.hosts.network.heal()
 
 
+@release_only("power.registers_are_linearizable_over_kills_and_pauses")
 def test_registers_are_linearizable_under_faults(c):
     for seed in SEEDS:
         with Hosts(3, disks=True) as hosts:
@@ -216,6 +220,7 @@ def test_registers_are_linearizable_under_faults(c):
             fleet.grown(*hosts)
 
 
+@release_only("multi_host_failure.the_leader_is_cut_off_under_load")
 def test_a_node_comes_back_after_long_absence(c):
     """What it missed is no longer in anybody's log, so it gets a snapshot."""
     with Hosts(3) as hosts:

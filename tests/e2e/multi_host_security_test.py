@@ -59,9 +59,8 @@ def test_strangers_at_the_actor_port(c):
 
 def test_no_port_speaks_without_tls(c):
     """Actors are met through the link alone; nothing of CAF listens, not even on loopback."""
-    with Hosts(1) as hosts:
-        fleet = Fleet(c, hosts)
-        fleet.up(hosts[0])
+    with c.shared_node() as fleet:
+        hosts = fleet.hosts
         listening = {line.split()[3] for line in hosts[0].run("ss", "-ltnH").splitlines()}
         ports = {int(where.rsplit(":", 1)[1]) for where in listening}
         expect({6443, LINK_PORT} <= ports, listening)

@@ -7,7 +7,7 @@ import time
 from fleet import Fleet, holder, made, three
 from harness import deployment, expect, expect_equal, expect_in, expect_not_in, run_command, wait_for
 from hosts import Hosts
-from long_tests import NIGHTLY
+from long_tests import NIGHTLY, release_only
 from register_load import Writers
 
 RUNS = "hosts"
@@ -109,6 +109,7 @@ def changed(token, **fields):
     return head + "." + base64.urlsafe_b64encode(json.dumps(document).encode()).decode().rstrip("=")
 
 
+@release_only("multi_host.a_token_that_is_used_up_and_a_name_that_is_taken")
 def test_tokens(c):
     with Hosts(2) as hosts:
         one, other = hosts
@@ -164,6 +165,7 @@ def test_a_token_that_is_used_up_and_a_name_that_is_taken(c):
         fleet.join(four, many, roles="worker")
 
 
+@release_only("node_address.a_voter_and_a_worker_follow_new_leases")
 def test_nodes_come_back_with_new_addresses(c):
     with Hosts(4, disks=True) as hosts:
         one, two, three, worker = hosts
@@ -192,6 +194,7 @@ def test_nodes_come_back_with_new_addresses(c):
         expect_equal(fleet.kubectl(one).names("configmap", "without-host1"), ["without-host1"])
 
 
+@release_only("power.acknowledged_writes_survive_power_failures_and_watches_go_on")
 def test_all_hosts_lose_power_at_once(c):
     with Hosts(3, disks=True) as hosts:
         fleet = three(c, hosts)

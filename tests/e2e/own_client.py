@@ -34,7 +34,7 @@ def own_client(k: Kubectl) -> Kubectl:
     """The program under the name `kubectl`, for the cluster and namespace of the real client."""
     link = pathlib.Path(tempfile.mkdtemp(dir=k.env["HOME"]), "kubectl")
     link.symlink_to(k.cluster.troupe)
-    return Kubectl(str(link), k.minor, k.cluster, k.env["HOME"], k.namespace)
+    return Kubectl(str(link), k.minor, k.cluster, k.env["HOME"], k.namespace, is_subject=True)
 
 
 @contextlib.contextmanager

@@ -9,7 +9,7 @@ import os
 from churn import Churn
 from extension_test import own_cluster
 from harness import config_map, expect, expect_equal, expect_in, run_command, wait_for
-from long_tests import NIGHTLY, long_only
+from long_tests import NIGHTLY, long_only, release_only
 
 RUNS = "clusters"
 
@@ -41,6 +41,7 @@ def test_inspect_attributes_objects_to_their_type(outer):
         expect_in('troupe_memory_owner_bytes{owner="watch_cache",resource="configmaps"}', k.run("get", "--raw", "/metrics"))
 
 
+@release_only("leak.deleted_objects_leave_no_actors_metrics_or_connections")
 def test_closed_watches_keep_no_memory(outer):
     with own_cluster(outer) as (cluster, _, _):
         churn, count = Churn(cluster.kubeconfig), 10_000 if NIGHTLY else 300
@@ -54,7 +55,7 @@ def test_closed_watches_keep_no_memory(outer):
         wait_for("a batch of watches that leaves the heap unchanged", lambda: abs(bytes_per_watch()) < 1000, seconds=600)
 
 
-@long_only("plateau.closed_watches_keep_no_memory")
+@long_only("leak.deleted_objects_leave_no_actors_metrics_or_connections")
 def test_the_resting_heap_reaches_a_plateau(outer):
     with own_cluster(outer) as (cluster, _, _):
         churn = Churn(cluster.kubeconfig)

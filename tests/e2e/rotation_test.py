@@ -9,7 +9,7 @@ import time
 from fleet import API_PORT, Fleet
 from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
-from long_tests import long_only, needs_previous_release, previous_is_first_release
+from long_tests import long_only, needs_previous_release, previous_is_first_release, release_only
 from register_load import Writers
 
 RUNS = "hosts"
@@ -176,6 +176,7 @@ def test_pods_keep_their_access_and_old_backups_stay_usable(c):
         expect_equal(encryption_key(fleet, host)[:8], newest[:8])  # This half of the ID names the secret.
 
 
+@release_only("rotation.the_ca_is_rotated_under_load_while_a_node_fails")
 def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
     with Hosts(4) as hosts:
         server, cut_off, stopped, revoked = hosts
@@ -208,7 +209,7 @@ def test_offline_workers_catch_up_unless_the_ca_was_revoked(c):
 
 @long_only(
     "rotation.pods_keep_their_access_and_old_backups_stay_usable",
-    "rotation.offline_workers_catch_up_unless_the_ca_was_revoked",
+    "rotation.the_ca_is_rotated_under_load_while_a_node_fails",
 )
 def test_the_pods_of_a_returning_worker_get_valid_tokens(c):
     with Hosts(2) as hosts:
@@ -254,6 +255,7 @@ def test_an_earlier_release_drives_and_follows_rotations(c):
         expect_no_restart(fleet, current)
 
 
+@release_only("rotation.the_ca_is_rotated_under_load_while_a_node_fails")
 def test_an_older_copy_of_an_api_server_gets_the_keys_or_names_the_fix(c):
     with Hosts(2) as hosts:
         (first, second), fleet = hosts, Fleet(c, hosts)
@@ -278,6 +280,7 @@ def test_an_older_copy_of_an_api_server_gets_the_keys_or_names_the_fix(c):
         process.says(f"troupe node remove {second.name}")
 
 
+@release_only("rotation.the_ca_is_rotated_under_load_while_a_node_fails")
 def test_a_rotation_is_canceled_and_ends_with_a_backup(c):
     with Hosts(2) as hosts:
         (server, worker), fleet = hosts, Fleet(c, hosts)

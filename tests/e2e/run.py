@@ -9,17 +9,20 @@ Every *_test.py says in RUNS where it belongs:
   nodes       with each client, one after another, on such a cluster for them alone: draining a node takes the pods of others
   containers  with the oldest client and the newest, on a cluster that runs containers
   once        with 1.32 alone, on that cluster: what no client can change
-  alone       as containers, one after another at the end: these disturb the node or the whole cluster
+  alone       as containers, one after another and after the others on that cluster: these disturb the node or the cluster
   clusters    with 1.32; they start clusters of their own
   plain       without anything: the tools of other tests
-  hosts       with 1.32 and several hosts made of namespaces, --host-jobs modules at a time at the end; they get a `Bench`
-  machine     as hosts, but one at a time and last: these compare the whole machine before and after a test
+  hosts       with 1.32 and several hosts made of namespaces; they get a `Bench`
+  machine     as hosts, but with no other module beside them: these compare the whole machine before and after a test
+
+All modules share one pool of --jobs threads.
 
 A test that the default run skips has a marker of long_tests.py, which names the default tests that cover its features.
 """
 import argparse
 import collections
-import concurrent.futures
+import contextlib
+import functools
 import importlib
 import os
 import pathlib
@@ -36,18 +39,26 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent / "support"))
 import clients
 import cluster
+from api_objects import NeedsKubectl, RequestFailed
 from harness import Failure, Kubectl, Skipped, run_command
-from hosts import HostFailure
-from long_tests import coverage_errors, skip_error
+from fleet import Fleet
+from hosts import HostFailure, Hosts
+from long_tests import coverage_errors, is_upgrade_test, is_variant, skip_error
+from schedule import Job, in_own_mount_namespace, run_jobs
 
 HOLLOW_NODES = 20
 # In these modules, old clients use other protocols or APIs: SPDY, OpenAPI v2, legacy discovery and beta versions.
 OLDEST_CLIENT = ("apply", "change", "crd", "create", "describe", "discovery", "exec", "node", "ownership", "run")
+# These modules test what kubectl itself reads and writes, so their set-up and polling use it too.
+KUBECTL_IS_SUBJECT = ("apply", "discovery", "get", "ownership")
+# These modules compare the machine's mounts before and after a test, so they must not see those of other modules.
+OWN_MOUNTS = ("app_chaos", "local_cluster")
 # These modules write as fast as they can or check tight time limits, so they never run beside each other.
 ONE_AT_A_TIME = ("api_vip", "etcd", "load_balancer", "multi_host_failure", "placement", "power", "rotation", "shards", "upgrade",
                  "site_faults", "upgrade_command")
 # Long modules start first, so that none of them runs alone at the end.
-LONG = ("app_chaos", "inspect", "kind", "local_cluster", "long_run", "multi_host", "real_images", "tutorial")
+LONG = ("app_chaos", "initial_content", "inspect", "local_cluster", "multi_host", "multi_host_network", "real_images", "standard_node",
+        "tutorial", "volatile_shards", "volume_backup", "why", "wireguard")
 # All nodes of the tests share the machine with the builds and with whatever else is on its disk. They keep their pods
 # and images however full it is; a test of eviction says otherwise with flags.
 NODE_SETTINGS = {"TROUPE_EVICTION_HARD": "none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD": "100"}
@@ -115,8 +126,10 @@ def parse():
     parser.add_argument("--runtime", default="embedded",
                         help="what runs the containers of the tests: embedded, or the socket of a runtime, as "
                              "tests/support/containerd.py prints it")
-    parser.add_argument("--jobs", type=int, default=2 * (os.cpu_count() or 1), help="test modules that run at once")
-    parser.add_argument("--host-jobs", type=int, default=3, help="Number of multi-host modules that run at once")
+    parser.add_argument("--jobs", "--host-jobs", type=int, default=min(8, 2 * (os.cpu_count() or 1)),
+                        help="Number of modules that run at once")
+    parser.add_argument("--release", action="store_true", help="Run the modules that have variants for the release check, with them")
+    parser.add_argument("--upgrades", action="store_true", help="Run only the tests that need --previous")
     parser.add_argument("--max-failures", type=int, default=6, help="begin no test after so many have failed; 0: no limit")
     return parser.parse_args()
 
@@ -128,6 +141,13 @@ def modules():
 
 def short_name(module):
     return module.__name__.removesuffix("_test")
+
+
+def start_order(module):
+    """Long chains of modules start first, and the short tests of objects fill the end of the run."""
+    name = short_name(module)
+    rank = {"machine": 0, "containers": 2, "once": 2, "clusters": 2, "alone": 3, "hosts": 4 if name in LONG else 5}
+    return 1 if name in ONE_AT_A_TIME else rank.get(module.RUNS, 6)
 
 
 def tests_of(module):
@@ -157,7 +177,22 @@ class Bench:
         self.troupe, self.home = str(pathlib.Path(troupe).resolve()), home
         self.previous = previous and str(pathlib.Path(previous).resolve())
         self.minor, self.kubectl = client
-        self.image_lock = threading.Lock()
+        self.image_lock, self.node_lock = threading.Lock(), threading.Lock()
+        self.node, self.cleanup = None, contextlib.ExitStack()
+
+    @contextlib.contextmanager
+    def shared_node(self):
+        """Lends a Fleet of one hollow node with default settings. The test may add objects, but must not change the host."""
+        with self.node_lock:
+            if not self.node:
+                fleet = Fleet(self, self.cleanup.enter_context(Hosts(1)))
+                fleet.up(fleet.hosts[0])
+                fleet.ready(fleet.hosts[0])
+                self.node = fleet
+            try:
+                yield self.node
+            except Failure as e:
+                raise Failure(f"{e}\n{self.node.hosts.logs()}") from None
 
     def image(self):
         with self.image_lock:
@@ -172,8 +207,11 @@ class Bench:
 
     def lacks(self, commands):
         """The first of these commands that the program does not have."""
-        listed = subprocess.run([self.troupe, "--help"], capture_output=True, text=True).stdout
-        return next((c for c in commands if f"\n  {c} " not in listed), None)
+        return next((c for c in commands if f"\n  {c} " not in self.help), None)
+
+    @functools.cached_property
+    def help(self):
+        return subprocess.run([self.troupe, "--help"], capture_output=True, text=True).stdout
 
 
 class Run:
@@ -183,15 +221,17 @@ class Run:
         self.hollow = cluster.Cluster(options.troupe, home, "hollow", "hollow", "--hollow-nodes", str(HOLLOW_NODES))
         self.nodes = cluster.Cluster(options.troupe, home, "nodes", "hollow", "--hollow-nodes", str(HOLLOW_NODES))
         self.real = cluster.Cluster(options.troupe, home, "real", options.runtime) if self.root else None
-        self.clients = []
+        self.clients, self.bench, self.start_lock = [], None, threading.Lock()
 
     def wanted(self, minor, module):
         short = short_name(module)
         if self.options.module not in (None, short):
             return []
+        if self.options.release and not any(is_variant(f) for _, f in tests_of(module)):
+            return []
         version = f"1.{minor} " if minor else ""
         named = [(f"{version}{short}.{n.removeprefix('test_')}", f) for n, f in tests_of(module)]
-        chosen = {n for n, _ in named if self.options.only in n}
+        chosen = {n for n, f in named if self.options.only in n and (is_upgrade_test(f) or not self.options.upgrades)}
         # Tests stand on what the set-up of their module has made.
         return [(n, f) for n, f in named if n in chosen or (chosen and n.endswith(".set_up"))]
 
@@ -201,17 +241,31 @@ class Run:
         tests = self.wanted(minor, module)
         if not tests or self.results.has_given_up():
             return self.results.leave_out(len(tests))
+        self.start(where)
         home = os.path.join(self.home, f"kubectl-1.{minor}-{where.name}")
         os.makedirs(home, exist_ok=True)
         namespace = f"{module.__name__.removesuffix('_test')}-{minor}"
-        k = Kubectl(binary, minor, where, home, namespace)
+        k = Kubectl(binary, minor, where, home, namespace, self.compares_clients() or short_name(module) in KUBECTL_IS_SUBJECT)
         try:
-            k.within(None).run("create", "namespace", namespace)
-        except Failure as e:
+            k.objects().request("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
+        except (NeedsKubectl, RequestFailed) as e:
             return self.results.fail(f"1.{minor} {module.__name__} set-up", str(e))
         for name, function in tests:
             self.results.run(name, function, k, context=lambda: ailments(k))
-        k.within(None).call("delete", "namespace", namespace, "--wait=false")
+        # The module may have stopped the cluster, which `stop` reports.
+        with contextlib.suppress(NeedsKubectl, RequestFailed):
+            k.objects().request("DELETE", f"/api/v1/namespaces/{namespace}")
+
+    def start(self, shared):
+        """Starts a shared cluster for its first module."""
+        with self.start_lock:
+            if not shared.process:
+                print(f"{shared.name}: {shared.start()}", flush=True)
+                if shared is self.real:
+                    shared.load(self.bench.image())
+
+    def compares_clients(self):
+        return self.options.clients == "all" or bool(self.options.kubectl)
 
     def chosen(self):
         """The clients for containers: the oldest and the newest; and the one for what no client can change."""
@@ -222,78 +276,56 @@ class Run:
 
     def each(self, few):
         """The clients for objects."""
-        return self.clients if self.options.clients == "all" or self.options.kubectl else few
+        return self.clients if self.compares_clients() else few
 
-    def in_parallel(self, jobs, at_once=None):
-        with concurrent.futures.ThreadPoolExecutor(at_once or self.options.jobs) as pool:
-            for done in [pool.submit(job) for job in jobs]:
-                done.result()
+    def by_itself(self, module, *bench):
+        """Runs a module that needs none of the shared clusters."""
+        tests = self.wanted(None, module)
+        if lacking := bench and bench[0].lacks(getattr(module, "NEEDS", ())):
+            return self.results.skip(module.__name__, f"this program has no `troupe {lacking}`", len(tests))
+        for name, function in tests:
+            self.results.run(name, function, *bench)
 
-    def by_themselves(self, what, at_once, *bench):
-        """The modules that need none of the shared clusters."""
-        def job(module):
+    def jobs_of(self, module, few, one):
+        name, machine = short_name(module), frozenset({"machine"})
+        if module.RUNS in ("hosts", "machine"):
             tests = self.wanted(None, module)
-            lacking = tests and bench and bench[0].lacks(getattr(module, "NEEDS", ()))
-            if lacking:
-                return self.results.skip(module.__name__, f"this program has no `troupe {lacking}`", len(tests))
-            for name, function in tests:
-                self.results.run(name, function, *bench)
-
-        selected = sorted((m for m in modules() if m.RUNS == what), key=lambda m: short_name(m) not in LONG)
-        serial = [m for m in selected if short_name(m) in ONE_AT_A_TIME]
-        groups = [serial, *([m] for m in selected if m not in serial)]
-        self.in_parallel([lambda g=group: [job(m) for m in g] for group in groups], at_once)
-
-    def jobs(self, few, one):
-        """What runs in parallel, and what runs alone: pairs of the cluster and a function."""
-        jobs, alone = [], []
+            if tests and not self.root:
+                self.results.skip(module.__name__, "namespaces need root", len(tests))
+            elif tests:
+                locks = machine if module.RUNS == "machine" else frozenset({"load"} if name in ONE_AT_A_TIME else ())
+                work = functools.partial(self.by_itself, module, self.bench)
+                yield Job(name, functools.partial(in_own_mount_namespace, work) if name in OWN_MOUNTS else work, machine, locks)
+            return
         each = self.each(few)
-        for module in modules():
-            if module.RUNS in ("plain", "hosts", "machine"):
-                continue
-            versions = {"objects": each, "nodes": each, "containers": few, "alone": few}.get(module.RUNS, [one])
-            if self.options.clients == "few" and not self.options.kubectl and short_name(module) not in OLDEST_CLIENT:
-                versions = versions[-1:]
-            versions = [v for v in versions if self.wanted(v[0], module)]
-            where = {"objects": self.hollow, "nodes": self.nodes}.get(module.RUNS, self.real)
-            if versions and not where:
-                count = sum(len(self.wanted(minor, module)) for minor, _ in versions)
-                self.results.skip(module.__name__, "running containers needs root", count)
-                continue
-            if versions and where is self.nodes:
-                jobs.append((where, lambda m=module, v=versions: [self.module(m, client, self.nodes) for client in v]))
-                continue
-            for client in versions:
-                job = lambda m=module, c=client, w=where: self.module(m, c, w)
-                (alone if module.RUNS == "alone" else jobs).append((where, job))
-        return jobs, alone
+        versions = {"objects": each, "nodes": each, "containers": few, "alone": few}.get(module.RUNS, [one])
+        if not self.compares_clients() and name not in OLDEST_CLIENT:
+            versions = versions[-1:]
+        where = {"objects": self.hollow, "nodes": self.nodes}.get(module.RUNS, self.real)
+        for client in versions:
+            tests = self.wanted(client[0], module)
+            if tests and not where:
+                self.results.skip(module.__name__, "running containers needs root", len(tests))
+            elif tests:
+                # The clients of a `nodes` module would drain the pods of each other.
+                locks = frozenset({"alone": {where.name}, "nodes": {f"module {name}"}}.get(module.RUNS, ()))
+                yield Job(name, functools.partial(self.module, module, client, where), machine | {where.name}, locks)
 
     def all(self):
         if errors := coverage_errors(all_tests()):
             return self.results.fail("markers of long tests", "\n".join(errors))
-        self.by_themselves("plain", 1)
+        for module in modules():
+            if module.RUNS == "plain":
+                self.by_itself(module)
         if not self.clients:
             return self.results.fail("set-up", "no kubectl was found")
         few, one = self.chosen()
         used = sorted({*self.each(few), one})
         print("kubectl:", ", ".join(f"1.{minor} ({binary})" for minor, binary in used), flush=True)
-        jobs, alone = self.jobs(few, one)
-        for c in (self.hollow, self.nodes, self.real):
-            if any(where is c for where, _ in jobs + alone):
-                print(f"{c.name}: {c.start()}", flush=True)
-        if self.real and self.real.process:
-            self.real.load(cluster.sample_image(self.home))
-        # What waits for containers comes first, so that the object tests fill its pauses.
-        self.in_parallel([job for _, job in sorted(jobs, key=lambda j: j[0] is self.hollow)])
-        for _, job in alone:
-            job()
-        if self.root:
-            self.stop()  # What they take is missed by the hosts.
-            bench = Bench(self.options.troupe, one, self.home, self.options.previous)
-            self.by_themselves("hosts", self.options.host_jobs, bench)
-            self.by_themselves("machine", 1, bench)
-        elif count := sum(len(self.wanted(None, m)) for m in modules() if m.RUNS in ("hosts", "machine")):
-            self.results.skip("hosts", "namespaces need root", count)
+        self.bench = Bench(self.options.troupe, one, self.home, self.options.previous)
+        ordered = sorted((m for m in modules() if m.RUNS != "plain"), key=start_order)
+        with self.bench.cleanup:
+            run_jobs([job for module in ordered for job in self.jobs_of(module, few, one)], self.options.jobs)
 
     def stop(self):
         for c in (self.hollow, self.nodes, self.real):
@@ -315,6 +347,8 @@ class Run:
 def main():
     options = parse()
     os.environ.update(NODE_SETTINGS)
+    if options.release:
+        os.environ["TROUPE_RELEASE_CHECK"] = "1"
     home = tempfile.mkdtemp(prefix="troupe-e2e-")
     # Other users, as the one of the test without root, look into it.
     os.chmod(home, 0o755)

@@ -7,6 +7,7 @@ import time
 from fleet import Fleet, three
 from harness import expect, wait_for
 from hosts import Hosts
+from long_tests import release_only
 from register_load import RegisterLoad, Writers
 from watch_load import Watcher
 
@@ -70,6 +71,7 @@ def test_kubectl_watches_pods_across_a_move_and_a_restart(c):
         wait_for("the pods after a crash", lambda: sorted(fleet.kubectl(host).names("pods")) == names, 60)
 
 
+@release_only("shards.kubectl_watches_pods_across_a_move_and_a_restart")
 def test_a_type_moves_under_load_while_leaders_are_killed(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
@@ -93,6 +95,7 @@ def test_a_type_moves_under_load_while_leaders_are_killed(c):
         expect(sums.count("host") == 6, sums)
 
 
+@release_only("shards.kubectl_watches_pods_across_a_move_and_a_restart")
 def test_the_large_layout_and_a_leader_that_goes_on_purpose(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)

@@ -10,7 +10,7 @@ import time
 from fleet import Fleet, holder
 from harness import expect, expect_equal, expect_in, service, wait_for
 from hosts import Hosts
-from long_tests import long_only
+from long_tests import long_only, release_only
 from multi_host_network_test import get, web
 from register_load import Writers
 
@@ -64,6 +64,7 @@ def api_endpoints(k):
     return {each["addresses"][0] for each in k.json("get", "endpointslice", "kubernetes")["endpoints"]}
 
 
+@release_only("impaired_leader.all_hosts_keep_working_while_the_disk_of_the_leader_hangs")
 def test_the_leaders_disk_hangs_under_load(c):
     with Hosts(3, disks=True) as hosts:
         fleet, port = start_site(c, hosts)
@@ -114,7 +115,7 @@ def test_a_site_boots_with_new_addresses_and_one_server_off(c):
         expect_equal(api_endpoints(fleet.kubectl(hosts[1])), {host.address for host in hosts[1:3]})
 
 
-@long_only("site_faults.the_leaders_disk_hangs_under_load")
+@long_only("impaired_leader.all_hosts_keep_working_while_the_disk_of_the_leader_hangs")
 def test_slow_disks_under_load_cause_no_failover(c):
     with Hosts(3) as hosts:
         fleet, port = start_site(c, hosts, ["--allow-chaos"])

@@ -141,7 +141,7 @@ def measure_rollouts(fleet, until):
     return lowest
 
 
-@long_only("long_run.workloads_survive_what_happens_to_their_hosts")
+@long_only("power.pods_run_again_after_a_power_failure")
 def test_a_database_survives_maintenance_and_the_nodes_do_not_grow(c):
     with Hosts(3, disks=True) as hosts:
         fleet = start_shop(c, hosts)

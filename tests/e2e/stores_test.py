@@ -7,7 +7,7 @@ import pathlib
 import types
 
 from harness import Kubectl, config_map, expect, expect_equal, expect_in, free_port, wait_for
-from long_tests import long_only
+from long_tests import long_only, release_only
 from members_test import Nodes
 
 RUNS = "clusters"
@@ -53,6 +53,7 @@ def placed_nodes(k):
         yield nodes
 
 
+@release_only("shards.kubectl_watches_pods_across_a_move_and_a_restart")
 def test_a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member(k):
     with placed_nodes(k) as nodes:
         expect(not os.path.exists(f"{nodes.dir('api')}/store"), "the API host has a store")
@@ -107,7 +108,7 @@ def test_the_store_leaves_a_host_and_returns(k):
         expect(nodes.write(k, "api", "last"), "the write failed")
 
 
-@long_only("stores.a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member")
+@long_only("shards.kubectl_watches_pods_across_a_move_and_a_restart")
 def test_an_api_host_loads_a_type_that_is_larger_than_a_frame(k):
     with placed_nodes(k) as nodes:
         for number in range(80):

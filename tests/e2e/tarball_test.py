@@ -13,6 +13,7 @@ import tempfile
 import threading
 
 from harness import Skipped, expect, expect_equal, expect_in, run_command
+from long_tests import release_only
 
 RUNS = "hosts"
 TREE = pathlib.Path(__file__).resolve().parents[2]
@@ -102,6 +103,7 @@ def run_on_busybox(tarball, root):
     output_of("unshare", "--net", *enter, root, scripts / "busybox_host.sh", tarball, newer, data, *CHECKS)
 
 
+@release_only("tarball.installing_twice_keeps_the_files_of_a_running_node")
 def test_the_tarball_runs_and_upgrades_on_a_host_with_only_busybox(c):
     if os.geteuid() != 0:
         raise Skipped("needs root")

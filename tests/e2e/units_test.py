@@ -3,6 +3,7 @@
 import re
 
 from harness import expect, expect_equal, expect_in, run_command
+from long_tests import release_only
 from reference_test import commands
 
 RUNS = "clusters"
@@ -31,6 +32,7 @@ def test_times_and_sizes_have_their_type_names(k):
             expect(kind in FORMS, f"{path} {flag} takes a {kind}; declare it with add_unit_flag or a unit field")
 
 
+@release_only("units.shared_flags_take_the_same_forms_in_every_command")
 def test_negative_and_huge_values_get_the_same_error(k):
     invalid = {"DURATION": ("-1s", "9999999999h"), "SIZE": ("-1Mi", "9Ei")}
     for path, flag, kind, _ in valued_flags(k):

@@ -12,9 +12,8 @@ RUNS = "hosts"
 
 
 def test_a_user_gets_the_permissions_of_the_groups(c):
-    with Hosts(1) as hosts:
-        host, fleet = hosts[0], Fleet(c, hosts)
-        fleet.up(host)
+    with c.shared_node() as fleet:
+        hosts, host = fleet.hosts, fleet.hosts[0]
         file = pathlib.Path(host.folder, "jane.yaml")
         fleet.of(host, "kubeconfig", "create", "--group", "dev", "--group", "ops", "jané", "--out", str(file))
         expect_equal(file.stat().st_mode & 0o777, 0o600)

@@ -5,7 +5,7 @@ from api_client import NotSent, Unknown
 from fleet import Fleet, three
 from harness import expect, expect_in, wait_for
 from hosts import Hosts
-from long_tests import NIGHTLY
+from long_tests import NIGHTLY, release_only
 from shards_test import place, shards
 
 RUNS = "hosts"
@@ -108,6 +108,7 @@ def test_events_outlive_any_one_host_and_are_recorded_again_after_all_were_lost(
         wait_for("the cluster's own events", lambda: "ScalingReplicaSet" in k.run("get", "events"), 60)
 
 
+@release_only("volatile_shards.events_outlive_any_one_host_and_are_recorded_again_after_all_were_lost")
 def test_leases_that_are_lost_are_made_again(c):
     with Hosts(3) as hosts:
         fleet = three(c, hosts)
