@@ -119,7 +119,7 @@ def seeds() -> Iterator[Step]:
         ("policies_documents_test", "forms.*", 5_000_000),
     ):
         yield gtest(f"seeds-{binary}", "release", binary, pattern, 20, TROUPE_SEEDS=count)
-    yield gtest("transitions", "dev", "policies_test", "transitions.*", 20, **NIGHTLY)
+    yield gtest("transitions", "release", "policies_test", "transitions.*", 20, **NIGHTLY)
     for first in range(1 + SEEDS_PER_STEP, SCENARIO_SEEDS, SEEDS_PER_STEP):
         yield from scenarios("release", first, SEEDS_PER_STEP, 2)
 
@@ -195,7 +195,7 @@ def fresh() -> Iterator[Step]:
 
 def suites() -> dict[str, list[Step]]:
     """`nightly` runs them in this order, with the longest suite last."""
-    return {
+    steps = {
         "clusters": list(clusters()),
         "sanitizers": list(sanitizers()),
         "fuzz": list(fuzz()),
@@ -209,3 +209,4 @@ def suites() -> dict[str, list[Step]]:
         "soak": list(end_to_end(MODULES["soak"])),
         "seeds": list(seeds()),
     }
+    return {suite: [dataclasses.replace(step, check=suite) for step in steps[suite]] for suite in steps}

@@ -6,6 +6,7 @@ import pathlib
 import re
 import signal
 import subprocess
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -17,11 +18,13 @@ class Step:
     name: str
     command: Command
     minutes: float  # This estimate only decides whether the step still starts.
-    # "gtest" reads the JSON report, "summary" a last line of "N passed, M failed", and "status" only the exit status.
+    # "gtest" reads the JSON report, "summary" the last line of the form "N passed, M failed", and "status" only the exit status.
     report: Literal["gtest", "summary", "status"] = "status"
     setup: tuple[Command, ...] = ()  # Each command runs once per invocation, before the first step that needs it.
     environment: dict[str, str] = field(default_factory=dict)
     parallel: bool = False  # The step uses one core and shares nothing with other steps.
+    check: str = ""  # The row of the final table. The default is the name.
+    obstacle: Callable[[], str] = str  # Returns the reason why the step cannot run here, such as a missing binary.
 
 
 @dataclass(frozen=True)
@@ -29,7 +32,9 @@ class Result:
     passed: int = 0
     failed: int = 0
     skipped: int = 0
+    seconds: float = 0
     commit: str = ""
+    source: str = ""  # The digest of the source.
 
     @property
     def status(self) -> str:
@@ -44,10 +49,11 @@ def read_gtest_report(path: pathlib.Path) -> tuple[int, int, int]:
 
 
 def read_summary(path: pathlib.Path) -> tuple[int, int, int]:
-    found = re.search(r"^(?:(\d+) skipped.*\n)?(\d+) passed, (\d+) failed\n\Z", path.read_text(errors="replace"), re.M)
-    if not found:
-        raise ValueError("the output does not end with a count")
-    return int(found[2]), int(found[3]), int(found[1] or 0)
+    counts = re.findall(r"^(?:(\d+) skipped.*\n)?(\d+) passed, (\d+) failed$", path.read_text(errors="replace"), re.M)
+    if not counts:
+        raise ValueError("the output has no count")
+    skipped, passed, failed = counts[-1]
+    return int(passed), int(failed), int(skipped or 0)
 
 
 def wait_or_stop(process: subprocess.Popen[bytes], seconds: float) -> int:
@@ -63,7 +69,7 @@ def wait_or_stop(process: subprocess.Popen[bytes], seconds: float) -> int:
         raise
 
 
-def execute(step: Step, log: pathlib.Path, commit: str) -> Result:
+def execute(step: Step, log: pathlib.Path) -> Result:
     report = log.with_suffix(".json")
     report.unlink(missing_ok=True)
     # A seed that is left over from a replay would silently reduce a step to that seed.
@@ -86,5 +92,5 @@ def execute(step: Step, log: pathlib.Path, commit: str) -> Result:
                 raise ValueError(f"the exit status is {code}")
         except (OSError, ValueError, subprocess.TimeoutExpired) as error:
             print(f"The step failed: {error}", file=output)
-            return Result(failed=1, commit=commit)
-    return Result(*counts, commit)
+            return Result(failed=1)
+    return Result(*counts)

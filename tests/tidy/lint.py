@@ -96,9 +96,13 @@ def text_checks(files: list[str]) -> list[tuple[bool, str]]:
         tools = python_tools()
         results.append(run(tools / "ruff", "check", "--quiet", *python))
         results.append(run(tools / "ruff", "format", "--quiet", "--diff", *python))
-        sources = [f for f in python if is_source(f)]
-        # An imported file is either older, and so exempt, or has its own run.
-        results.extend(run(tools / "mypy", "--strict", "--follow-imports=silent", "--no-error-summary", f) for f in sources)
+        # Directories have modules of the same name, so each has its own run. An imported file is exempt, or has such a run.
+        directories: dict[str, list[str]] = defaultdict(list)
+        for f in filter(is_source, python):
+            directories[os.path.dirname(f)].append(f)
+        for directory, sources in directories.items():
+            options = "--strict", "--follow-imports=silent", "--no-error-summary", f"--cache-dir=build/lint/mypy/{directory}"
+            results.append(run(tools / "mypy", *options, *sources))
     pages = page_tools()
     programs = pages / "node_modules/.bin"
     results.append(run(programs / "eslint", "src", folder=pages))

@@ -17,10 +17,12 @@ def tracked_files(root: pathlib.Path) -> list[str]:
     return listing.stdout.split("\0")[:-1]
 
 
+def files_on_disk(root: pathlib.Path) -> list[str]:
+    """Returns the files of the source directories, whether Git tracks them or not."""
+    paths = (path.relative_to(root) for name in SOURCE_DIRECTORIES for path in (root / name).rglob("*"))
+    return sorted(str(path) for path in paths if GENERATED.isdisjoint(path.parts) and (root / path).is_file())
+
+
 def source_files(root: pathlib.Path) -> list[str]:
     """Returns paths relative to the root. Without Git, only the source directories count, because users add files beside them."""
-    files = tracked_files(root)
-    if not files:
-        paths = (path.relative_to(root) for name in SOURCE_DIRECTORIES for path in (root / name).rglob("*"))
-        files = [str(path) for path in paths if GENERATED.isdisjoint(path.parts)]
-    return sorted(file for file in files if (root / file).is_file())
+    return sorted(file for file in tracked_files(root) if (root / file).is_file()) or files_on_disk(root)

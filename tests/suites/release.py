@@ -1,0 +1,65 @@
+"""The checks that a release must pass, with the quick ones first. Their minutes are for two cores, without the builds."""
+
+import dataclasses
+import os
+import re
+import sys
+from collections.abc import Iterable, Iterator
+
+import catalog
+import conformance
+import previous_release
+from source import Source
+from steps import Step
+
+PYTHON = sys.executable, "-B"
+CLUSTER_BUILD = catalog.build("release", "troupe", "troupe_releases", "troupe_drivers")
+
+
+def needs_root() -> str:
+    return "" if os.geteuid() == 0 else "this check needs root"
+
+
+def check(name: str, steps: Iterable[Step], pattern: str = "") -> list[Step]:
+    """Puts the steps whose names match into one row of the table."""
+    return [dataclasses.replace(step, check=name) for step in steps if re.match(pattern, step.name)]
+
+
+def end_to_end() -> Iterator[Step]:
+    run = *PYTHON, "tests/e2e/run.py", "--max-failures=0"
+    yield Step("end-to-end-variants", (*run, "--release"), 15, "summary", CLUSTER_BUILD, obstacle=needs_root)
+    yield Step(
+        "upgrade-and-rollback",
+        (*run, f"--previous={previous_release.BINARY}", "--upgrades"),
+        10,
+        "summary",
+        (*CLUSTER_BUILD, (*PYTHON, "tests/suites/previous_release.py")),
+        obstacle=lambda: needs_root() or previous_release.obstacle(),
+    )
+
+
+def fresh(source: Source) -> Iterator[Step]:
+    """Each root runs both commands of the README, which share one build."""
+
+    def obstacle() -> str:
+        return needs_root() or ("" if source.is_committed else "this check tests the last commit; commit your changes")
+
+    script = "tools/quickstart && build/release/troupe down --purge && tests/run"
+    for version, checkout in (("12", "shallow"), ("13", "archive")):
+        command = *PYTHON, "tests/fresh/run.py", f"--checkout={checkout}", version, "sh", "-c", script
+        yield Step(f"debian-{version}", command, 25, "summary", (("tools/packages", "run", "vm"),), obstacle=obstacle)
+
+
+def steps(source: Source) -> list[Step]:
+    command = *PYTHON, "tests/suites/conformance.py"
+    setup = catalog.build("release", "troupe")
+    # Each of these machines uses one core.
+    machines = [dataclasses.replace(step, parallel=step.name != "vm-package", obstacle=needs_root) for step in catalog.vm()]
+    return [
+        *end_to_end(),
+        *check("tsan", catalog.sanitizers(), "tsan-"),
+        *check("asan", catalog.sanitizers(), "asan-(?!scenario|determinism)"),
+        *fresh(source),
+        Step("conformance", command, 40, "summary", setup, obstacle=lambda: needs_root() or conformance.obstacle()),
+        *check("vm", machines, "vm-(tarball|arm64-16k|package)"),
+    ]
