@@ -102,7 +102,6 @@ function(_troupe_profile name)
          CONTENT "${ARG_HEADERS}")
   elseif(name MATCHES "^actor")
     target_compile_options(troupe_profile_${name} INTERFACE
-      -include${CMAKE_SOURCE_DIR}/actors/framework/base/signature_names.hpp
       -include${CMAKE_SOURCE_DIR}/actors/framework/base/spawn_without_arguments.hpp)
   endif()
 endfunction()

@@ -14,6 +14,5 @@
 #include <mutex>
 #include <random>
 
-// These change CAF, so they must precede every use of CAF.
-#include "actors/framework/base/signature_names.hpp"
+// This corrects CAF, so it must precede every use of CAF.
 #include "actors/framework/base/spawn_without_arguments.hpp"
