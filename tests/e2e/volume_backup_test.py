@@ -10,7 +10,7 @@ import time
 
 from harness import expect, expect_equal, expect_in, wait_for
 from hosts import Hosts
-from long_tests import long_only, release_only
+from long_tests import long_only
 from scheduled_backup_test import condition, s3_flags, s3_server
 from volume_backups import Lab
 
@@ -139,7 +139,6 @@ def test_lost_data_holds_the_pod_until_it_is_restored(c):
         expect_equal((lab.path("a") / "note").read_text(), "second")
 
 
-@release_only("volume_backup.a_volume_is_restored_into_a_new_pvc_on_another_node")
 def test_a_removed_node_that_returns_never_writes_to_an_unused_copy(c):
     with Hosts(2) as hosts:
         lab, (server, worker) = Lab(c, hosts), hosts
