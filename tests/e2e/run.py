@@ -126,7 +126,7 @@ def parse():
     parser.add_argument("--runtime", default="embedded",
                         help="what runs the containers of the tests: embedded, or the socket of a runtime, as "
                              "tests/support/containerd.py prints it")
-    parser.add_argument("--jobs", "--host-jobs", type=int, default=min(8, 2 * (os.cpu_count() or 1)),
+    parser.add_argument("--jobs", "--host-jobs", type=int, default=min(8, 3 * (os.cpu_count() or 1)),
                         help="Number of modules that run at once")
     parser.add_argument("--release", action="store_true", help="Run the modules that have variants for the release check, with them")
     parser.add_argument("--upgrades", action="store_true", help="Run only the tests that need --previous")
