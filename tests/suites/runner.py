@@ -1,14 +1,15 @@
 """Runs the release check or long test suites, and continues where the previous run stopped.
 
 A result belongs to the source that produced it: any change outside of the documentation discards it. Results and logs are in
-build/suites. A run executes the pending steps, and then the failed ones. An interrupted step stays pending.
+build/suites. A run executes the pending steps, and then those that did not pass. An interrupted step stays pending.
 
 With a time limit, a step starts only if its estimated time fits. Builds and running steps finish even after the limit.
 
-Exit status: 0 if all steps have passed, 1 after a failure or if a check cannot run here, 3 if steps remain.
+Exit status: 0 if all steps have passed, 1 after a failure or if a check cannot run here, 3 if steps remain. With --list, it is 0.
 """
 
 import argparse
+import collections
 import dataclasses
 import fcntl
 import json
@@ -16,6 +17,7 @@ import math
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -25,7 +27,7 @@ from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 import catalog
 import release
 from source import Source, read_source
-from steps import Command, Result, Step, execute
+from steps import Command, Result, Step, execute, interrupt_steps
 from table import Row, format_rows, make_rows
 
 STDERR = 2  # Progress goes here, so that `-o json` prints only the results.
@@ -72,8 +74,9 @@ class Progress:
             (self.directory / f"{step.name}.result").unlink(missing_ok=True)
 
     def remaining(self, steps: list[Step]) -> list[Step]:
-        """Failed steps come last, so that they cannot use up every run."""
-        return [step for status in ("pending", "failed") for step in steps if self.status(step) == status]
+        """Steps that failed or skipped all their tests come last, so that they cannot use up every run."""
+        again = [step for step in steps if (result := self.result(step)) and (result.failed or not result.passed)]
+        return [step for step in steps if not self.result(step)] + again
 
     def rows(self, steps: list[Step]) -> list[Row]:
         return make_rows(steps, {step.name: self.result(step) for step in steps})
@@ -123,8 +126,9 @@ class Runner:
                 self.record(step, future.result(), time.monotonic() - start)
 
     def record(self, step: Step, result: Result, seconds: float) -> None:
-        if self.current_source().digest != self.progress.source.digest:
-            raise SourceChanged
+        source = self.current_source()
+        if (touched := self.progress.source.touched_files(source)) or source.digest != self.progress.source.digest:
+            raise SourceChanged(", ".join(touched[:3]) or "The source")
         self.progress.save(step, dataclasses.replace(result, seconds=round(seconds, 1)))
         lines = self.progress.log(step).read_text(errors="replace").splitlines()
         details = lines[-40:] if result.failed else [line for line in lines if re.match(r"skipped |\[  SKIPPED|cold time ", line)]
@@ -143,7 +147,11 @@ def summarize(progress: Progress, steps: list[Step], output: str = "text") -> in
         print(f"\nResults for the source of {progress.source.commit}:\n{format_rows(rows)}\n")
         if runnable:
             longest = max(runnable, key=lambda step: step.minutes)
-            print(f"Incomplete: run the command again to continue. {longest.name} takes about {longest.minutes:g} minutes.")
+            print(
+                f"The next run continues with the remaining steps. The longest is {longest.name}, about {longest.minutes:g} min."
+            )
+        if unfinished := [row.check for row in rows if row.result != "passed"]:
+            print("Not passed:", ", ".join(unfinished))
         print(f"{sum(row.skipped for row in rows)} skipped\n{passed} passed, {failed} failed")
     if runnable and not failed and runnable == pending:
         return 3
@@ -160,7 +168,24 @@ def parse_options(names: list[str]) -> tuple[argparse.ArgumentParser, argparse.N
     parser.add_argument("--restart", action="store_true", help="Discard the results of earlier runs")
     parser.add_argument("--list", action="store_true", help="Show the steps and their results, and run nothing")
     parser.add_argument("-o", "--output", choices=("text", "json", "yaml"), default="text", help="Format of the results")
-    return parser, parser.parse_intermixed_args()
+    options = parser.parse_intermixed_args()
+    if options.jobs < 1:
+        parser.error("--jobs must be at least 1")
+    return parser, options
+
+
+def select(steps: list[Step], text: str) -> list[Step]:
+    """A check that is only partly selected says so in the table."""
+    selected = [step for step in steps if text in step.name]
+    whole, part = (collections.Counter(step.check for step in each) for each in (steps, selected))
+    labels = {check: f"{check} ({part[check]} of {whole[check]} steps)" for check in part if check and part[check] < whole[check]}
+    return [dataclasses.replace(step, check=labels.get(step.check, step.check)) for step in selected]
+
+
+def interrupt(*_: object) -> None:
+    """Unlike Ctrl-C, a signal to this process does not reach the steps."""
+    interrupt_steps()
+    raise KeyboardInterrupt
 
 
 def main() -> int:
@@ -170,7 +195,7 @@ def main() -> int:
     parser, options = parse_options([*suites, "nightly"])
     selected = [name for name in suites if name in options.suites or ("nightly" in options.suites and name != "release")]
     # Suites share steps, which run only once.
-    steps = list({step.name: step for name in selected for step in suites[name] if options.only in step.name}.values())
+    steps = select(list({step.name: step for name in selected for step in suites[name]}.values()), options.only)
     if not steps:
         parser.error(f"no step's name contains {options.only!r}; use --list to see the names")
     progress = Progress(catalog.ROOT / "build/suites", source)
@@ -181,6 +206,8 @@ def main() -> int:
         return 0
 
     progress.directory.mkdir(parents=True, exist_ok=True)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, interrupt)
     os.environ["CMAKE_BUILD_PARALLEL_LEVEL"] = str(options.jobs)
     default_minutes = math.inf if {"release", "nightly"} & set(options.suites) else 45
     minutes = default_minutes if options.minutes is None else options.minutes
@@ -197,8 +224,8 @@ def main() -> int:
             Runner(progress, lambda: read_source(catalog.ROOT), minutes, options.jobs).run(remaining)
         except KeyboardInterrupt:
             print("\nInterrupted. The steps that were running have no result.", file=sys.stderr)
-        except SourceChanged:
-            sys.exit("The source changed during the run, so the last step has no result. Run the command again.")
+        except SourceChanged as files:
+            sys.exit(f"{files} changed during the run, so the last step has no result. Run the command again.")
         return summarize(progress, steps, options.output)
 
 

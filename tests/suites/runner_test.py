@@ -1,6 +1,7 @@
 """Tests the runner and the catalog of the long suites. Prints the number of tests."""
 
 import json
+import os
 import pathlib
 import re
 import signal
@@ -16,7 +17,7 @@ import catalog
 import conformance
 import previous_release
 import release
-from runner import Progress, Runner, SourceChanged, summarize
+from runner import Progress, Runner, SourceChanged, interrupt, select, summarize
 from source import Source, read_source
 from steps import Step
 from table import format_rows
@@ -82,6 +83,22 @@ class RunnerTest(unittest.TestCase):
                 ["peer", "not run", "", 0, 0, 0, "no binary"],
             ],
         )
+
+    def test_a_check_does_not_pass_with_a_step_that_skipped_everything(self) -> None:
+        skipped = self.step("b", "echo 5 skipped; echo 0 passed, 0 failed", report="summary", check="vm")
+        for started in (["a", "b"], ["b"]):
+            self.assertEqual(self.run_steps(self.step("a", check="vm"), skipped), (1, started))
+
+    def test_a_part_of_a_check_is_labeled(self) -> None:
+        steps = [self.step("vm-a", check="vm"), self.step("vm-b", check="vm"), self.step("tsan-a", check="tsan")]
+        self.assertEqual([step.check for step in select(steps, "-a")], ["vm (1 of 2 steps)", "tsan"])
+
+    def test_sigterm_stops_the_running_step(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, interrupt))
+        script = "trap 'touch stopped; exit' INT; sleep 0.5; kill -TERM $PPID; for i in $(seq 300); do sleep 0.1; done"
+        self.assertRaises(KeyboardInterrupt, self.run_steps, self.step("a", script))
+        self.assertTrue((self.directory / "stopped").exists())
 
     def test_a_step_that_cannot_run_fails_the_command(self) -> None:
         self.assertEqual(self.run_steps(self.step("a"), self.step("peer", obstacle=lambda: "no binary")), (1, ["a"]))
@@ -160,6 +177,13 @@ class SourceTest(unittest.TestCase):
             self.write(file, "second")
         self.assertEqual(read_source(self.root), before)
         self.assertTrue(before.is_committed)
+
+    def test_a_reverted_edit_is_noticed_during_a_run_but_a_swap_file_is_not(self) -> None:
+        before = read_source(self.root)
+        self.write("net/.a.cpp.swp", "")
+        os.utime(self.root / "net/a.cpp", (0, 0))
+        after = read_source(self.root)
+        self.assertEqual((after, before.touched_files(after)), (before, ["net/a.cpp"]))
 
     def test_every_other_change_is_a_new_source(self) -> None:
         changes: tuple[Callable[[], None], ...] = (

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 Command = tuple[str, ...]
+running: set[subprocess.Popen[bytes]] = set()
 
 
 @dataclass(frozen=True)
@@ -56,8 +57,14 @@ def read_summary(path: pathlib.Path) -> tuple[int, int, int]:
     return int(passed), int(failed), int(skipped or 0)
 
 
+def interrupt_steps() -> None:
+    for process in list(running):
+        process.send_signal(signal.SIGINT)
+
+
 def wait_or_stop(process: subprocess.Popen[bytes], seconds: float) -> int:
     """After a timeout, SIGINT comes first, so that a test can delete its clusters."""
+    running.add(process)
     try:
         return process.wait(seconds)
     except subprocess.TimeoutExpired:
@@ -67,6 +74,8 @@ def wait_or_stop(process: subprocess.Popen[bytes], seconds: float) -> int:
         finally:
             process.kill()
         raise
+    finally:
+        running.discard(process)
 
 
 def execute(step: Step, log: pathlib.Path) -> Result:

@@ -25,19 +25,18 @@ def make_row(check: str, steps: list[Step], results: dict[str, Result | None]) -
     done = {step.name: result for step in steps if (result := results[step.name])}
     failed = [name for name, result in done.items() if result.failed]
     pending = [step for step in steps if step.name not in done]
-    passed = sum(result.passed for result in done.values())
     details = ""
     if failed:
         details = f"see build/suites/{failed[0]}.log" + (f" and {len(failed) - 1} more" if failed[1:] else "")
     elif pending:
-        details = next(filter(None, (step.obstacle() for step in pending)), f"{len(pending)} of {len(steps)} steps remain")
-    elif not passed:
-        details = f"all tests were skipped; see build/suites/{steps[0].name}.log"
+        details = next(filter(None, (step.obstacle() for step in pending)), f"{len(done)}/{len(steps)} steps done")
+    elif skipped := [name for name, result in done.items() if not result.passed]:
+        details = f"a step skipped all its tests; see build/suites/{skipped[0]}.log"
     return Row(
         check,
         "failed" if failed else NOT_RUN if details else "passed",
         " ".join(dict.fromkeys(result.commit for result in done.values())),
-        passed,
+        sum(result.passed for result in done.values()),
         sum(result.failed for result in done.values()),
         sum(result.skipped for result in done.values()),
         round(sum(result.seconds for result in done.values()) / 60, 1),

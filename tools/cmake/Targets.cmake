@@ -32,9 +32,10 @@ function(_troupe_combine variable name size)
               ${${variable}}
       WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE sources COMMAND_ERROR_IS_FATAL ANY)
     # The first edit of a file in a unit runs CMake again, which takes the file out of that unit.
-    file(STRINGS ${CMAKE_BINARY_DIR}/units/${name}/digests combined)
+    set(record ${CMAKE_BINARY_DIR}/units/${name}/digests)
+    file(STRINGS ${record} combined)
     list(TRANSFORM combined REPLACE "^[0-9a-f]+ " "${CMAKE_SOURCE_DIR}/")
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${combined})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${record} ${combined})
   endif()
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()

@@ -9,12 +9,14 @@ import re
 import sys
 import tomllib
 from pathlib import Path
+from typing import Any
 
 from views import write_if_changed
 
 CATALOG = "policies/framework/health/catalog.toml"
 HEADERS = "policies/framework/health/problems"
 ROOT = Path(__file__).resolve().parents[2]
+KEYS = {"reason": str, "cause": str, "fix": str, "grace": int, "warning": bool}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,21 +30,37 @@ class Problem:
     warning: bool = False
 
 
+def parse_entry(title: str, name: str, keys: Any, fixes: dict[str, str]) -> Problem:
+    if not isinstance(keys, dict) or not re.fullmatch(r"[a-z]\w*", name):
+        raise ValueError("an entry must be a table [SECTION.NAME], and NAME a C++ identifier")
+    for key, value in keys.items():
+        if key not in KEYS:
+            raise ValueError(f"unknown key {key}; use {', '.join(KEYS)}")
+        if type(value) is not KEYS[key]:
+            raise ValueError(f"{key} must have the type {KEYS[key].__name__}")
+    if missing := [key for key in ("reason", "cause", "fix") if key not in keys]:
+        raise ValueError(f"the key {missing[0]} is missing")
+    if not re.fullmatch(r"[A-Z]\w+", keys["reason"]):
+        raise ValueError("the reason must be one word in CamelCase")
+    if " " not in keys["fix"] and keys["fix"] not in fixes:
+        raise ValueError(f"[common_fixes] has no key {keys['fix']}")
+    return Problem(title, name, **keys | {"fix": fixes.get(keys["fix"], keys["fix"])})
+
+
 def parse(text: str) -> list[Problem]:
-    catalog = tomllib.loads(text)
-    fixes, titles = catalog.pop("common_fixes"), catalog.pop("titles")
+    catalog = tomllib.loads(text.removeprefix("\ufeff"))
+    fixes, titles = catalog.pop("common_fixes", {}), catalog.pop("titles", {})
     problems: dict[str, Problem] = {}
     for section, entries in catalog.items():
+        if section not in titles:
+            raise ValueError(f"[titles] has no section {section}")
         for name, keys in entries.items():
-            if name in problems:
-                raise ValueError(f"{section}.{name}: another section has this name")
             try:
-                fix = keys["fix"] if " " in keys["fix"] else fixes[keys["fix"]]
-                problems[name] = Problem(titles[section], name, **keys | {"fix": fix})
-            except (KeyError, TypeError) as error:
-                raise ValueError(f"{section}.{name}: a key is missing or unknown: {error}") from None
-            if not re.fullmatch(r"[A-Z]\w+", problems[name].reason):
-                raise ValueError(f"{section}.{name}: the reason must be one word in CamelCase")
+                if name in problems:
+                    raise ValueError("another section has this name")
+                problems[name] = parse_entry(titles[section], name, keys, fixes)
+            except ValueError as error:
+                raise ValueError(f"{section}.{name}: {error}") from None
     return list(problems.values())
 
 

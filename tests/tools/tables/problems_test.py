@@ -43,11 +43,17 @@ class Problems(unittest.TestCase):
             self.assertEqual(sorted(path.stem for path in directory.iterdir()), names)
             self.assertEqual((directory / "disk_slow.hpp").stat().st_mtime, 0)
 
+    def test_a_byte_order_mark_and_crlf_change_nothing(self):
+        self.assertEqual(problems.parse("\ufeff" + CATALOG.replace("\n", "\r\n")), problems.parse(CATALOG))
+
     def test_an_error_names_the_entry(self):
         for old, new, message in (
             ("grace", "grase", "store.quorum_lost.*grase"),
             ("cause", "#", "store.quorum_lost.*cause"),
             ("'Start the \"down\" members.'", '"check_dsik"', "store.quorum_lost.*check_dsik"),
+            ("true", '"false"', "store.quorum_lost: warning must have the type bool"),
+            ("quorum_lost", "quorum-lost", "store.quorum-lost.*identifier"),
+            ("store.", "stor.", "titles. has no section stor"),
             ("QuorumLost", "quorum lost", "store.quorum_lost.*CamelCase"),
             ("quorum_lost", "disk_slow", "store.disk_slow: another section"),
         ):
