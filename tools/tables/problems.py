@@ -44,7 +44,7 @@ def parse_entry(title: str, name: str, keys: Any, fixes: dict[str, str]) -> Prob
         raise ValueError("the reason must be one word in CamelCase")
     if " " not in keys["fix"] and keys["fix"] not in fixes:
         raise ValueError(f"[common_fixes] has no key {keys['fix']}")
-    return Problem(title, name, **keys | {"fix": fixes.get(keys["fix"], keys["fix"])})
+    return dataclasses.replace(Problem(title, name, **keys), fix=fixes.get(keys["fix"]) or keys["fix"])
 
 
 def parse(text: str) -> list[Problem]:
