@@ -19,6 +19,7 @@ bool is_nightly() {
 }
 
 constexpr const char* host_setup = R"(
+cut -d' ' -f1,5 /proc/self/mountinfo >/run/inherited-mounts
 ip link set lo up
 mkdir -p /run/archives/root/bin /run/archives/root/tmp /run/archives/root/etc && cd /run/archives
 cp /bin/busybox root/bin/
@@ -36,10 +37,11 @@ sleep 86399 >/dev/null 2>&1 &
 /// Everything that a pod can leak, and the bystanders. A leaked network namespace keeps its veth. The link to the pause
 /// binary is left out, because the node replaces it before each use and a kill can leave it missing.
 /// Only the content of runc's directory is listed, because a node that prefers crun creates it on first use.
+/// Mounts inherited from the machine are left out, because they vanish when another program deletes their mount point.
 constexpr const char* host_inventory = R"(
 cd /run/node
 find . \( -name rootfs -o -name pins -o -path ./run/pause \) -prune -o ! -path ./run/runc -print | sort
-cut -d' ' -f5 /proc/self/mountinfo | sort
+cut -d' ' -f1,5 /proc/self/mountinfo | grep -vxFf /run/inherited-mounts | cut -d' ' -f2 | sort
 find /sys/fs/cgroup/kubepods-$1 /sys/fs/cgroup/*/kubepods-$1 -type d 2>/dev/null | sort
 ps -e -o stat=,pid=,ppid=,comm= | awk -v self=$$ '$1 !~ /^Z/ && $2 != self && $3 != self { print $2, $4 }'
 ip -o link | cut -d: -f2

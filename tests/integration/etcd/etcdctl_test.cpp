@@ -147,8 +147,9 @@ TEST(etcd_quota_test, a_full_store_raises_its_alarm_and_clears_it_when_there_is_
   program server({"--quota-bytes", "3000000"});
   ASSERT_TRUE(server.start());
   said last;
-  for (int i = 0; i < 40 && last.text.find("exceeded") == std::string::npos; ++i)
-    last = shell(fmt::format("head -c 200000 /dev/urandom | base64 -w0 | ETCDCTL_API=3 etcdctl --endpoints={} "
+  // The alarm ends when a sixteenth of the quota is free, so a rejected value must be much smaller than that.
+  for (int i = 0; i < 200 && last.text.find("exceeded") == std::string::npos; ++i)
+    last = shell(fmt::format("head -c 30000 /dev/urandom | base64 -w0 | ETCDCTL_API=3 etcdctl --endpoints={} "
                              "put k{} 2>&1", server.endpoint(), i));
   EXPECT_THAT(last.text, HasSubstr("etcdserver: mvcc: database space exceeded"));
   EXPECT_THAT(server.ctl("alarm list").text, HasSubstr("alarm:NOSPACE"));
