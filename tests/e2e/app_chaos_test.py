@@ -157,7 +157,6 @@ def test_node_faults_have_their_effect_and_heal(c):
             expect_outage(result, "page", fault["fault"])
 
 
-@release_only("app_chaos.each_pod_fault_has_its_effect_and_heals")
 def test_faults_for_operators(c):
     with web_cluster(c) as m:
         m.apply(WEBHOOK)
@@ -185,7 +184,7 @@ def test_faults_for_operators(c):
 
 
 @release_only("chaos_verdict.a_run_tests_the_given_build_and_configuration")
-def test_a_run_never_passes_by_accident_and_is_minimized(c):
+def test_a_run_never_passes_by_accident(c):
     with web_cluster(c) as m:
         file = write_scenario(m, [{"fault": "kill", "pods": "app=absent"}], [PAGE], run="1s")
         expect_in("no running pod", run_scenario(m, file, "--cluster", "dev", status=3)["faults"][0]["error"])
@@ -197,6 +196,9 @@ def test_a_run_never_passes_by_accident_and_is_minimized(c):
         file = write_scenario(m, [{"fault": "drain", "for": "1s", "pods": "app=web"}], [PAGE], run="1s")
         expect_in("none of the selected pods", run_scenario(m, file, "--cluster", "dev", status=3)["faults"][0]["error"])
 
+
+def test_a_failed_run_is_minimized(c):
+    with web_cluster(c) as m:
         harmless, harmful = (
             {"fault": "command", "command": each} for each in ("true", "kubectl scale deploy/client --replicas=0")
         )

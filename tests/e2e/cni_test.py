@@ -22,7 +22,7 @@ from harness import (
     wait_for,
 )
 from hosts import Hosts
-from long_tests import long_only, release_only
+from long_tests import long_only
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -247,7 +247,6 @@ def switch_both_ways(fleet, host):
     run(fleet, host, "down", "--purge")
 
 
-@release_only("cni.a_daemon_set_installs_the_network")
 def test_a_node_switches_between_networks(c):
     with Hosts(1) as hosts:
         switch_both_ways(Fleet(c, hosts, "embedded"), hosts[0])

@@ -203,7 +203,6 @@ def test_a_dual_stack_cluster_serves_both_families(c):
         take_down(fleet, worker.boot())
 
 
-@release_only("ipv6.a_dual_stack_cluster_serves_both_families")
 def test_an_ipv6_only_cluster_needs_no_ipv4(c):
     with Hosts(3, subnets=2, families=("IPv6",)) as hosts:
         one, far, near = hosts

@@ -1,5 +1,6 @@
 """The release's tarball: its content, its install script, and a node on a host that has nothing but busybox."""
 
+import contextlib
 import functools
 import hashlib
 import http.server
@@ -103,20 +104,31 @@ def run_on_busybox(tarball, root):
     output_of("unshare", "--net", *enter, root, scripts / "busybox_host.sh", tarball, newer, data, *CHECKS)
 
 
-@release_only("tarball.installing_twice_keeps_the_files_of_a_running_node")
-def test_the_tarball_runs_and_upgrades_on_a_host_with_only_busybox(c):
+@contextlib.contextmanager
+def new_tarball(bench):
+    """Yields a temporary directory and the tarball, which is beside the other files of the release."""
     if os.geteuid() != 0:
         raise Skipped("needs root")
-    with tempfile.TemporaryDirectory(dir=c.home) as name:
-        folder = pathlib.Path(name)
-        output, prefix = folder / "dist", folder / "prefix"
-        output_of(TREE / "tools/release", "--binary", c.troupe, "--format=tarball", "--fast", "--output", output)
+    with tempfile.TemporaryDirectory(dir=bench.home) as name:
+        output = pathlib.Path(name, "dist")
+        output_of(TREE / "tools/release", "--binary", bench.troupe, "--format=tarball", "--fast", "--output", output)
         output_of("env", f"--chdir={output}", "sha256sum", "--check", "SHA256SUMS")
-        [tarball], [sbom] = output.glob("*.tar.gz"), output.glob("*.spdx.json")
+        [tarball] = output.glob("*.tar.gz")
+        yield output.parent, tarball
+
+
+def test_the_tarball_installs_and_starts_a_node(c):
+    with new_tarball(c) as (folder, tarball):
+        prefix, [sbom] = folder / "prefix", tarball.parent.glob("*.spdx.json")
         install_over_http(tarball, prefix)
         check_content(prefix, sbom)
         check_launcher(prefix / "lib/troupe", folder)
         check_preference(prefix / "bin/troupe", folder / "data")
+
+
+@release_only("tarball.the_tarball_installs_and_starts_a_node")
+def test_the_tarball_runs_and_upgrades_on_a_host_with_only_busybox(c):
+    with new_tarball(c) as (folder, tarball):
         run_on_busybox(tarball, folder / "root")
 
 
