@@ -50,16 +50,29 @@ def fresh(source: Source) -> Iterator[Step]:
         yield Step(f"debian-{version}", command, 25, "summary", (("tools/packages", "run", "vm"),), obstacle=obstacle)
 
 
+def asan_and_conformance() -> list[Step]:
+    """Conformance mostly waits, so the ASan steps run beside it. A setup waits for all steps, so the first one builds for all."""
+    build = catalog.build("asan", "tests_unit", "tests_simulation", "tests_actor")
+    first, *others = (dataclasses.replace(step, setup=build) for step in catalog.sanitizers() if step.name.startswith("asan-"))
+    upstream = Step(
+        "conformance",
+        (*PYTHON, "tests/suites/conformance.py"),
+        40,
+        "summary",
+        CLUSTER_BUILD,
+        parallel=True,
+        obstacle=lambda: needs_root() or conformance.obstacle(),
+    )
+    return [*check("asan", [first]), upstream, *check("asan", others, "asan-(?!scenario|determinism)")]
+
+
 def steps(source: Source) -> list[Step]:
-    command = *PYTHON, "tests/suites/conformance.py"
-    setup = catalog.build("release", "troupe")
     # Each of these machines uses one core.
     machines = [dataclasses.replace(step, parallel=step.name != "vm-package", obstacle=needs_root) for step in catalog.vm()]
     return [
         *end_to_end(),
         *check("tsan", catalog.sanitizers(), "tsan-"),
-        *check("asan", catalog.sanitizers(), "asan-(?!scenario|determinism)"),
-        *fresh(source),
-        Step("conformance", command, 40, "summary", setup, obstacle=lambda: needs_root() or conformance.obstacle()),
+        *asan_and_conformance(),
         *check("vm", machines, "vm-(tarball|arm64-16k|package)"),
+        *fresh(source),
     ]

@@ -164,7 +164,7 @@ def parse_options(names: list[str]) -> tuple[argparse.ArgumentParser, argparse.N
     parser.add_argument("suites", nargs="+", choices=names)
     parser.add_argument("--minutes", type=float, help="Time limit. The default is 45, or none for release and nightly")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="Number of parallel steps and compilers")
-    parser.add_argument("--only", default="", help="Select the steps whose names contain this text")
+    parser.add_argument("--only", action="append", help="Select the steps whose names contain this text; can be repeated")
     parser.add_argument("--restart", action="store_true", help="Discard the results of earlier runs")
     parser.add_argument("--list", action="store_true", help="Show the steps and their results, and run nothing")
     parser.add_argument("-o", "--output", choices=("text", "json", "yaml"), default="text", help="Format of the results")
@@ -174,9 +174,9 @@ def parse_options(names: list[str]) -> tuple[argparse.ArgumentParser, argparse.N
     return parser, options
 
 
-def select(steps: list[Step], text: str) -> list[Step]:
+def select(steps: list[Step], texts: list[str]) -> list[Step]:
     """A check that is only partly selected says so in the table."""
-    selected = [step for step in steps if text in step.name]
+    selected = [step for step in steps if any(text in step.name for text in texts)]
     whole, part = (collections.Counter(step.check for step in each) for each in (steps, selected))
     labels = {check: f"{check} ({part[check]} of {whole[check]} steps)" for check in part if check and part[check] < whole[check]}
     return [dataclasses.replace(step, check=labels.get(step.check, step.check)) for step in selected]
@@ -195,9 +195,11 @@ def main() -> int:
     parser, options = parse_options([*suites, "nightly"])
     selected = [name for name in suites if name in options.suites or ("nightly" in options.suites and name != "release")]
     # Suites share steps, which run only once.
-    steps = select(list({step.name: step for name in selected for step in suites[name]}.values()), options.only)
-    if not steps:
-        parser.error(f"no step's name contains {options.only!r}; use --list to see the names")
+    steps = list({step.name: step for name in selected for step in suites[name]}.values())
+    for text in options.only or []:
+        if not select(steps, [text]):
+            parser.error(f"no step's name contains {text!r}; use --list to see the names")
+    steps = select(steps, options.only or [""])
     progress = Progress(catalog.ROOT / "build/suites", source)
     if options.list:
         if options.output == "text":

@@ -91,7 +91,8 @@ class RunnerTest(unittest.TestCase):
 
     def test_a_part_of_a_check_is_labeled(self) -> None:
         steps = [self.step("vm-a", check="vm"), self.step("vm-b", check="vm"), self.step("tsan-a", check="tsan")]
-        self.assertEqual([step.check for step in select(steps, "-a")], ["vm (1 of 2 steps)", "tsan"])
+        self.assertEqual([step.check for step in select(steps, ["-a"])], ["vm (1 of 2 steps)", "tsan"])
+        self.assertEqual([step.check for step in select(steps, ["vm", "tsan"])], ["vm", "vm", "tsan"])
 
     def test_sigterm_stops_the_running_step(self) -> None:
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
@@ -207,7 +208,7 @@ class ReleaseTest(unittest.TestCase):
     def test_the_checks_of_a_release(self) -> None:
         self.assertEqual(
             list(dict.fromkeys(step.check or step.name for step in release.steps(SOURCE))),
-            ["end-to-end-variants", "upgrade-and-rollback", "tsan", "asan", "debian-12", "debian-13", "conformance", "vm"],
+            ["end-to-end-variants", "upgrade-and-rollback", "tsan", "asan", "conformance", "vm", "debian-12", "debian-13"],
         )
 
     def test_checks_name_what_they_lack(self) -> None:
