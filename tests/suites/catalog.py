@@ -176,7 +176,7 @@ def sources() -> Iterator[Step]:
 def vm() -> Iterator[Step]:
     for run, minutes in (("tarball", 15), ("image", 10), ("arm64-4k", 10), ("arm64-16k", 10), ("package", 40)):
         release = "tools/release", f"--arch={'arm64' if run.startswith('arm64') else 'amd64'}"
-        command = sys.executable, "tests/vm/run.py", run
+        command = sys.executable, "tests/vm/run.py", "--dir=build/vm", run
         yield Step(f"vm-{run}", command, minutes, "summary", (("tools/packages", "vm"), release))
 
 

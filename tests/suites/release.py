@@ -66,13 +66,11 @@ def asan_and_conformance() -> list[Step]:
     return [*check("asan", [first]), upstream, *check("asan", others, "asan-(?!scenario|determinism)")]
 
 
+def machines() -> Iterator[Step]:
+    setup = ("tools/packages", "vm"), ("tools/release", "--fast", "--format=tarball", "--format=deb")
+    for step in check("vm", catalog.vm(), "vm-(package|arm64-16k)"):
+        yield dataclasses.replace(step, setup=setup, parallel=True, obstacle=needs_root)
+
+
 def steps(source: Source) -> list[Step]:
-    # Each of these machines uses one core.
-    machines = [dataclasses.replace(step, parallel=step.name != "vm-package", obstacle=needs_root) for step in catalog.vm()]
-    return [
-        *end_to_end(),
-        *check("tsan", catalog.sanitizers(), "tsan-"),
-        *asan_and_conformance(),
-        *check("vm", machines, "vm-(tarball|arm64-16k|package)"),
-        *fresh(source),
-    ]
+    return [*end_to_end(), *check("tsan", catalog.sanitizers(), "tsan-"), *asan_and_conformance(), *machines(), *fresh(source)]
