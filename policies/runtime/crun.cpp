@@ -62,18 +62,10 @@ bool working_dir_needs_runc(const container_config& container, const std::string
   });
 }
 
-void adapt_to_crun(api::json::object& spec, std::string_view passwd, const mount_restrictions& restrictions_of) {
+void adapt_to_crun(api::json::object& spec, std::string_view passwd) {
   if (needs_default_home(spec, passwd)) spec.at("process").at("env").as_array().emplace_back("HOME=/");
   for (auto& mount : spec.at("mounts").as_array())
     keep_cgroup_options(mount);
-  // crun remounts writable bind mounts too, which clears the flags that they inherit from their source.
-  for (auto& mount : spec.at("mounts").as_array()) {
-    const auto options = api::strings_at(mount, {"options"});
-    const auto has = [&](std::string_view option) { return std::ranges::count(options, option) > 0; };
-    if ((!has("bind") && !has("rbind")) || has("ro")) continue;
-    for (const auto& option : restrictions_of(std::string(api::string_at(mount, {"source"}))))
-      if (!has(option)) mount.at("options").as_array().emplace_back(option);
-  }
 }
 
 std::string normalize_command_error(std::string_view message) {

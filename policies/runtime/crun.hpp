@@ -1,7 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/runtime/interface/config.hpp"
-#include <functional>
 
 /// Containers must behave the same under crun and runc, because the node chooses between them.
 namespace troupe::policies::oci {
@@ -16,10 +15,8 @@ namespace troupe::policies::oci {
 /// missing directory even in a read-only volume.
 [[nodiscard]] bool working_dir_needs_runc(const container_config& container, const std::string& image_working_dir);
 
-/// Returns the options that restrict the mount of a host path, such as "noexec".
-using mount_restrictions = std::function<std::vector<std::string>(const std::string& path)>;
 /// Adds to an OCI configuration what runc implies and crun does not. `passwd` is the content of the image's file.
-void adapt_to_crun(api::json::object& spec, std::string_view passwd, const mount_restrictions& restrictions_of);
+void adapt_to_crun(api::json::object& spec, std::string_view passwd);
 
 /// Rewords crun's errors about a command as runc reports them. Returns other messages unchanged.
 [[nodiscard]] std::string normalize_command_error(std::string_view message);

@@ -190,15 +190,30 @@ json::array namespaces(const spec_input& in) {
   return out;
 }
 
+/// The devices that every container may use. The defaults of the runtimes differ, and change between their versions.
+void allow_standard_devices(json::array& rules) {
+  constexpr int memory = 1, terminal = 5, misc = 10, pseudo_terminal = 136;
+  // These are null, zero, full, random and urandom, then tty and ptmx, and net/tun. A tunnel also needs CAP_NET_ADMIN.
+  constexpr std::array<std::pair<int, int>, 8> standard{
+      {{memory, 3}, {memory, 5}, {memory, 7}, {memory, 8}, {memory, 9}, {terminal, 0}, {terminal, 2}, {misc, 200}}};
+  for (const auto* type : {"b", "c"})
+    rules.push_back(json::object{{"allow", true}, {"type", type}, {"access", "m"}});
+  for (const auto& [major, minor] : standard)
+    rules.push_back(json::object{{"allow", true}, {"type", "c"}, {"major", major}, {"minor", minor}, {"access", "rwm"}});
+  rules.push_back(json::object{{"allow", true}, {"type", "c"}, {"major", pseudo_terminal}, {"access", "rwm"}});
+}
+
 json::object resource_limits(const spec_input& in) {
   auto& r = in.container.limits;
   bool privileged = in.container.secure.privileged;
   json::object out;
   json::array devices{json::object{{"allow", privileged}, {"access", "rwm"}}};
-  if (!privileged)
+  if (!privileged) {
+    allow_standard_devices(devices);
     for (auto& d : in.devices)
       devices.push_back(json::object{{"allow", true}, {"type", std::string(1, d.type)}, {"major", d.major},
                                      {"minor", d.minor}, {"access", d.permissions}});
+  }
   out["devices"] = std::move(devices);
   if (r.memory_limit_bytes > 0) out["memory"] = json::object{{"limit", r.memory_limit_bytes}};
   json::object cpu;

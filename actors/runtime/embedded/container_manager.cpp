@@ -11,6 +11,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/runtime/cdi.hpp"
 #include "policies/runtime/crun.hpp"
+#include "policies/runtime/mount_restrictions.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
 #include "policies/runtime/mounts.hpp"
 #include "policies/runtime/pull_error.hpp"
@@ -459,11 +460,11 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto valid = oci::check_security(s.status.config, config.secure, *spec); !valid)
       return failure("the container would violate its security context", valid.error());
+    oci::inherit_mount_restrictions(*spec, restrictions_of_mount, {where_.data, where_.run, "/var/lib/kubelet"});
     if (!config.secure.privileged)
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     if (oci::is_crun(*program))
-      oci::adapt_to_crun(*spec, files::read_in_root(directory + "/rootfs", "/etc/passwd", account_file_limit),
-                         restrictions_of_mount);
+      oci::adapt_to_crun(*spec, files::read_in_root(directory + "/rootfs", "/etc/passwd", account_file_limit));
     // A variable from a Secret can have any bytes.
     const auto document = text::valid_utf8(api::json::serialize(*spec));
     if (auto done = files::write(directory + "/config.json", document); !done) return done;

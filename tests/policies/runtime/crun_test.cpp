@@ -40,19 +40,14 @@ TEST(crun, must_not_create_the_working_directory_in_a_read_only_volume) {
   EXPECT_FALSE(working_dir_needs_runc(container, "/data/new"));
 }
 
-TEST(crun, gets_the_home_and_the_mount_flags_that_runc_implies) {
-  auto spec = api::parse_or_empty(R"({"process":{"user":{"uid":7},"env":[]},"mounts":[
-    {"destination":"/a","source":"/v","options":["rbind","rw"]},{"destination":"/b","options":[]}]})");
-  const auto restrictions = [](const std::string&) { return std::vector<std::string>{"nodev"}; };
+TEST(crun, gets_the_home_that_runc_implies) {
+  auto spec = api::parse_or_empty(R"({"process":{"user":{"uid":7},"env":[]},"mounts":[]})");
   const auto environment = [&] { return api::json::serialize(spec.at("process").at("env")); };
-  adapt_to_crun(spec, "app:x:7:7::/home/app:/bin/sh\n", restrictions);
+  adapt_to_crun(spec, "app:x:7:7::/home/app:/bin/sh\n");
   EXPECT_EQ(environment(), "[]");
-  adapt_to_crun(spec, "root:x:0:7::/root:/bin/sh\n", restrictions);
-  adapt_to_crun(spec, "", restrictions);
+  adapt_to_crun(spec, "root:x:0:7::/root:/bin/sh\n");
+  adapt_to_crun(spec, "");
   EXPECT_EQ(environment(), R"(["HOME=/"])");
-  const auto& mounts = spec.at("mounts").as_array();
-  EXPECT_EQ(api::json::serialize(mounts[0].at("options")), R"(["rbind","rw","nodev"])");
-  EXPECT_EQ(api::json::serialize(mounts[1].at("options")), "[]");
 }
 
 TEST(crun, keeps_the_cgroup_options_of_the_host) {
@@ -61,7 +56,7 @@ TEST(crun, keeps_the_cgroup_options_of_the_host) {
     container.secure.privileged = true;
     auto spec = api::parse_or_empty(R"({"process":{"env":[]}})");
     spec["mounts"] = spec_mounts(container, sandbox_files(), host_options);
-    adapt_to_crun(spec, "", [](const std::string&) { return std::vector<std::string>(); });
+    adapt_to_crun(spec, "");
     return api::json::serialize(spec).find(R"("type":"cgroup2")") != std::string::npos;
   };
   EXPECT_TRUE(mounts_cgroup2({"nsdelegate"}));

@@ -153,7 +153,11 @@ TEST(spec, limits_are_set_and_the_oom_score_is_one_that_the_machine_allows) {
   EXPECT_EQ(show(s, {"linux", "resources", "cpu"}), R"({"shares":256,"quota":20000,"period":100000})");
   EXPECT_EQ(show(s, {"linux", "resources", "memory"}), R"({"limit":1024})");
   EXPECT_EQ(show(s, {"linux", "resources", "pids"}), R"({"limit":9})");
-  EXPECT_EQ(show(spec(input()), {"linux", "resources"}), R"({"devices":[{"allow":false,"access":"rwm"}]})");
+  const auto unlimited = spec(input());
+  EXPECT_EQ(api::object_at(unlimited, {"linux", "resources"})->size(), 1U);
+  const auto devices = show(unlimited, {"linux", "resources", "devices"});
+  EXPECT_TRUE(devices.starts_with(R"([{"allow":false,"access":"rwm"},)")) << devices;
+  EXPECT_NE(devices.find(R"("major":10,"minor":200,"access":"rwm")"), std::string::npos) << "/dev/net/tun";
 }
 
 TEST(spec, the_working_directory_is_the_containers_or_the_images_or_the_root) {

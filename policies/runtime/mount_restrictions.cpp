@@ -1,0 +1,21 @@
+#include "policies/runtime/mount_restrictions.hpp"
+#include "policies/runtime/mounts.hpp"
+#include <algorithm>
+
+namespace troupe::policies::oci {
+
+void inherit_mount_restrictions(api::json::object& spec, const mount_restrictions& restrictions_of,
+                                const std::vector<std::string>& own_directories) {
+  for (auto& mount : spec.at("mounts").as_array()) {
+    const std::string source(api::string_at(mount, {"source"}));
+    const auto options = api::strings_at(mount, {"options"});
+    const auto has = [&](std::string_view option) { return std::ranges::count(options, option) > 0; };
+    const auto has_source = [&](const std::string& directory) { return is_at_or_above(directory, source); };
+    if (!has("bind") && !has("rbind")) continue;
+    if (has("ro") && std::ranges::any_of(own_directories, has_source)) continue;
+    for (const auto& option : restrictions_of(source))
+      if (!has(option)) mount.at("options").as_array().emplace_back(option);
+  }
+}
+
+} // namespace troupe::policies::oci
