@@ -3,8 +3,13 @@
 #include <atomic>
 #include <cerrno>
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
 #include <mutex>
+#include <optional>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <system_error>
 #include <unistd.h>
@@ -22,6 +27,20 @@ constexpr std::uint64_t startup_bytes = 1 << 20;
 /// Freed together with each range, for block rounding and file system metadata.
 constexpr std::uint64_t metadata_bytes = 16 << 10;
 constexpr std::uint64_t spare_inodes_max = 32, inode_headroom = 64, critical_inodes = 24;
+/// Btrfs frees an extent only as a whole, so the reserve consists of small ones.
+constexpr std::uint64_t extent_bytes = 256 << 10;
+
+bool is_on_btrfs(int fd) {
+  struct statfs disk{};
+  return ::fstatfs(fd, &disk) == 0 && disk.f_type == BTRFS_SUPER_MAGIC;
+}
+
+/// Returns the flags of a file on Btrfs that is not overwritten in place.
+std::optional<int> copy_on_write_flags(int fd) {
+  int flags = 0;
+  if (!is_on_btrfs(fd) || ::ioctl(fd, FS_IOC_GETFLAGS, &flags) != 0 || (flags & FS_NOCOW_FL) != 0) return std::nullopt;
+  return flags;
+}
 
 struct reserve_file {
   std::mutex mutex; ///< guards all members but the atomic ones
@@ -40,6 +59,8 @@ struct reserve_file {
     if (fd >= 0) ::close(fd); // The file was deleted.
     fd = ::open((directory + "/reserve").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     open_error = fd < 0 ? errno : 0;
+    // Release 0.3.0 allocated a single extent. The flag marks a reserve that has been allocated again.
+    if (copy_on_write_flags(fd) && ::ftruncate(fd, 0) == 0) disable_copy_on_write(fd);
     struct stat found{};
     if (fd < 0 || ::fstat(fd, &found) != 0) return false;
     device = found.st_dev;
@@ -50,10 +71,14 @@ struct reserve_file {
   }
 
   void grow(std::uint64_t bytes) {
-    if (::fallocate(fd, 0, static_cast<off_t>(held), static_cast<off_t>(bytes)) == 0)
-      held += bytes;
-    else if (errno == EOPNOTSUPP)
-      wanted = target = 0;
+    for (const auto end = held + bytes; held < end;) {
+      const auto step = std::min(extent_bytes, end - held);
+      if (::fallocate(fd, 0, static_cast<off_t>(held), static_cast<off_t>(step)) != 0) {
+        if (errno == EOPNOTSUPP) wanted = target = 0;
+        return;
+      }
+      held += step;
+    }
   }
 
   bool shrink(std::uint64_t bytes) {
@@ -86,7 +111,9 @@ struct reserve_file {
     struct statvfs disk{};
     if (!open() || ::fstatvfs(fd, &disk) != 0 || disk.f_blocks == 0) return false;
     const std::uint64_t total = disk.f_blocks * disk.f_frsize;
-    const std::uint64_t available = (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+    // Btrfs has no blocks for root. Its free blocks include those that only metadata can use.
+    const std::uint64_t available =
+        (::geteuid() == 0 && !is_on_btrfs(fd) ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
     const auto headroom = std::min(headroom_max, total / 8);
     target = std::min(wanted, total / 8);
     if (held < target && available > headroom) grow(std::min(target - held, available - headroom));
@@ -169,6 +196,13 @@ void allocate_with_reserve(int fd, std::uint64_t offset, std::uint64_t bytes) {
     const auto step = std::min(step_max, end - offset);
     for (int attempts = 0; !allocate(offset, step); ++attempts)
       if (attempts == attempts_max || !release_for(fd, step + metadata_bytes)) return;
+  }
+}
+
+void disable_copy_on_write(int fd) {
+  if (const auto flags = copy_on_write_flags(fd)) {
+    const int in_place = (*flags & ~FS_COMPR_FL) | FS_NOCOW_FL;
+    ::ioctl(fd, FS_IOC_SETFLAGS, &in_place); // After a failure, the file still works while the disk has space.
   }
 }
 

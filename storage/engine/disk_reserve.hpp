@@ -38,6 +38,10 @@ public:
 /// next write reports any failure. Space is freed only as it is needed, because the workload would take the rest.
 void allocate_with_reserve(int fd, std::uint64_t offset, std::uint64_t bytes);
 
+/// Asks Btrfs to overwrite the blocks of an empty file in place. Otherwise, each write to a block that was written
+/// before needs a new block, which a full disk lacks. Btrfs keeps no checksums for such a file.
+void disable_copy_on_write(int fd);
+
 /// Gives bytes of the reserve back to the file system, and an inode if none is free. False if nothing was freed.
 bool release_from_reserve(std::uint64_t bytes);
 

@@ -26,7 +26,9 @@ private:
   class file final : public rocksdb::FSWritableFileOwnerWrapper {
   public:
     file(std::unique_ptr<rocksdb::FSWritableFile> inner, const std::string& name)
-        : FSWritableFileOwnerWrapper(std::move(inner)), fd_(::open(name.c_str(), O_WRONLY | O_CLOEXEC)) {}
+        : FSWritableFileOwnerWrapper(std::move(inner)), fd_(::open(name.c_str(), O_WRONLY | O_CLOEXEC)) {
+      disable_copy_on_write(fd_); // An append can rewrite the last block.
+    }
     ~file() override {
       if (fd_ >= 0) ::close(fd_);
     }

@@ -44,6 +44,7 @@ engine::result<std::shared_ptr<journal_file>> journal_file::create(const std::st
   if (fd < 0 && errno == ENOSPC && engine::release_from_reserve(inode_bytes))
     fd = ::open(unfinished.c_str(), flags, 0600);
   if (fd < 0) return io_error("create", unfinished);
+  engine::disable_copy_on_write(fd);
   std::shared_ptr<journal_file> self(new journal_file(unfinished, fd, bytes));
   if (!reserve(fd, bytes)) {
     auto why = io_error("reserve space for", path);
@@ -78,7 +79,11 @@ engine::result<void> journal_file::write(std::uint64_t at, std::string_view byte
   // So much is written at once that the file system's own writes do not count; long writes come seldom, or so many that
   // the disk should not get them twice.
   constexpr std::uint64_t step = 256 << 10, short_max = 64 << 10;
-  if (auto ok = put(at, bytes); !ok) return ok;
+  auto written = put(at, bytes);
+  // Even an allocated range needs new blocks on Btrfs, if a snapshot shares it or an earlier release created the file.
+  while (!written && written.error().code == engine::errc::no_space && engine::release_from_reserve(step))
+    written = put(at, bytes);
+  if (!written) return written;
   const auto end = at + bytes.size();
   if (end <= written_) return {};
   written_ = end;
@@ -178,7 +183,7 @@ engine::result<void> watermark::advance(journal_position end) {
   if (path_.empty()) return {};
   const auto line = watermark_line(end);
   const auto written =
-      file_ ? file_->write(0, line)
+      file_ ? file_->put(0, line)
             : journal_file::create(path_, line, line.size()).map([this](auto created) { file_ = std::move(created); });
   // The node reports a full disk, and must still commit deletions. The previous watermark remains a lower bound.
   return !written && written.error().code == engine::errc::no_space ? engine::result<void>() : written;

@@ -23,6 +23,8 @@ public:
   /// Short writes lead to zeros behind them: to replace what was written costs a sync nothing but the data, while for
   /// space that was only reserved the file system has to note, with each sync, what is in use by now.
   [[nodiscard]] engine::result<void> write(std::uint64_t at, std::string_view bytes);
+  /// Unlike `write`, this adds no zeros and does not use the disk reserve.
+  [[nodiscard]] engine::result<void> put(std::uint64_t at, std::string_view bytes) const;
   /// Everything written so far is durable.
   [[nodiscard]] engine::result<void> sync();
   [[nodiscard]] engine::result<std::string> read(std::uint64_t at, std::size_t bytes) const;
@@ -37,8 +39,6 @@ public:
 
 private:
   journal_file(std::string path, int fd, std::uint64_t size) : path_(std::move(path)), fd_(fd), size_(size) {}
-
-  [[nodiscard]] engine::result<void> put(std::uint64_t at, std::string_view bytes) const;
 
   std::string path_;
   int fd_;

@@ -2,11 +2,13 @@
 
 import contextlib
 import os
+import pathlib
 import subprocess
 
 import cluster
 from cluster_test import beside
-from harness import Kubectl, config_map, deployment, expect_equal, expect_in, run_command, wait_for
+from harness import Failure, Kubectl, Skipped, config_map, deployment, expect, expect_equal, expect_in, run_command, wait_for
+from long_tests import release_only
 
 RUNS = "clusters"
 
@@ -31,7 +33,36 @@ def test_a_full_disk_is_named_as_the_cause(k: Kubectl) -> None:
             full.stop()
 
 
+def mount_small_disk(kind: str, directory: str) -> None:
+    if kind == "tmpfs":
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", directory], check=True)
+        return
+    image = pathlib.Path(f"{directory}.img")
+    subprocess.run(["truncate", "--size=320M", image], check=True)
+    subprocess.run([f"mkfs.{kind}", "-q", image], stdout=subprocess.DEVNULL, check=True)
+    mounted = run_command(["mount", "-t", kind, "-o", "loop", str(image), directory])
+    if "unknown filesystem type" in mounted.stderr:
+        raise Skipped(f"the kernel lacks {kind}")
+    expect(mounted.returncode == 0, mounted.stderr)
+    with contextlib.suppress(FileNotFoundError):
+        os.rmdir(os.path.join(directory, "lost+found"))
+
+
 def test_a_node_on_a_full_disk_starts_and_serves_deletes(k: Kubectl) -> None:
+    check_full_disk(k, "tmpfs")
+
+
+def test_a_full_btrfs_disk_allows_deletes(k: Kubectl) -> None:
+    check_full_disk(k, "btrfs")
+
+
+@release_only("pressure.a_node_on_a_full_disk_starts_and_serves_deletes")
+def test_full_ext4_and_xfs_disks_allow_deletes(k: Kubectl) -> None:
+    for kind in ("ext4", "xfs"):
+        check_full_disk(k, kind)
+
+
+def check_full_disk(k: Kubectl, kind: str) -> None:
     with k.folder() as folder:
         node = cluster.Cluster(k.cluster.troupe, folder, "filled", "hollow")
         own = Kubectl(k.binary, k.minor, node, k.env["HOME"], "default")
@@ -44,7 +75,7 @@ def test_a_node_on_a_full_disk_starts_and_serves_deletes(k: Kubectl) -> None:
         def create_large(name: str) -> str:
             return own.call("create", "-f", "-", stdin=config_map(name, text=os.urandom(100_000).hex())).stderr
 
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", node.dir], check=True)
+        mount_small_disk(kind, node.dir)
         try:
             node.start()
             reserve = os.path.join(node.dir, "store/reserve")
@@ -62,6 +93,8 @@ def test_a_node_on_a_full_disk_starts_and_serves_deletes(k: Kubectl) -> None:
             own.run("delete", "configmap", "after")
             os.remove(os.path.join(node.dir, "filler"))
             wait_for("large writes to pass again", lambda: create_large("again") == "")
+        except Failure as failure:
+            raise Failure(f"on {kind}: {failure}\n{node.log_tail()}") from None
         finally:
             node.stop(purge=False)
             subprocess.run(["umount", "--lazy", node.dir], check=True)
