@@ -39,6 +39,10 @@ void read_info(const nlattr* nest, link& out) {
     if (mnl_attr_get_type(a) == IFLA_INFO_KIND) out.kind = mnl_attr_get_str(a);
     if (mnl_attr_get_type(a) == IFLA_INFO_DATA) data = a;
   });
+  if (out.kind == "bridge" && data)
+    for_attributes(data, [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == IFLA_BR_NF_CALL_IPTABLES) out.is_filtered_bridge = mnl_attr_get_u8(a) != 0;
+    });
   if (out.kind != "vxlan") return;
   out.tunnel.emplace();
   if (data) read_tunnel(data, *out.tunnel);

@@ -29,6 +29,7 @@ struct link {
   bool has_carrier = true;
   bool has_next_hops = true; ///< False for a layer-3 device such as WireGuard or TUN, which ignores a route's gateway
   bool running = false;      ///< The kernel has processed the carrier, so that packets pass.
+  bool is_filtered_bridge = false; ///< Packets between its ports pass nftables, regardless of the host's sysctl.
 };
 
 [[nodiscard]] error_or<std::vector<link>> links();

@@ -1,5 +1,7 @@
 #include "actors/proxy/network/machine.hpp"
+#include "net/cni/plugin.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/bridge_filter.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/netlink/monitor.hpp"
 #include "net/netlink/route.hpp"
@@ -165,7 +167,11 @@ error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::nfta
   }
   for (const auto family : policies::services::families_in(passage.pods))
     note(netlink::enable_forwarding(family));
-  if (auto why = net::nftables::filter_bridges(); !why.empty()) out.host.push_back({"NoBridgeFilter", std::move(why)});
+  const auto filtered = netlink::load_bridge_filter().and_then([&] {
+    return cluster.external_network ? netlink::filter_all_bridges()
+                                    : netlink::filter_bridge(net::cni::bridge_name(cluster.instance));
+  });
+  if (!filtered) out.host.push_back({"NoBridgeFilter", filtered.error().message()});
   auto opened = net::nftables::open_firewall(cluster.instance, passage, filters);
   if (!opened) {
     out.errors.push_back("accept pod traffic in the firewall: " + opened.error().message());

@@ -34,7 +34,7 @@ error_or<policy::cluster_view> view_of(const routes_config& c) {
   if (!address) return failure("invalid address of this node: \"" + c.node_ip + "\"");
   policy::cluster_view out{
       c.instance, c.cluster_id, {c.node_name, *address, pods[0]}, cluster[0], services[0], c.vxlan_port, c.direct, {},
-      c.api_port, {}, c.wireguard};
+      c.api_port, {}, c.wireguard, {}, c.external_network};
   if (pods.size() < 2 || cluster.size() < 2 || services.size() < 2) return out;
   out.secondary = {cluster[1], services[1]};
   out.self.secondary = {own_address(cluster[1]).value_or(text::ip_address()), pods[1]};

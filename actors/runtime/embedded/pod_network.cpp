@@ -1,5 +1,6 @@
 #include "actors/runtime/embedded/pod_network.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/bridge_filter.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/netlink/link.hpp"
 #include "net/nftables/masquerade.hpp"
@@ -48,10 +49,9 @@ error_or<> pod_network::prepare() {
   // Made here and not by the plugin: a bridge that it leaves half made stays broken, and a fixed hardware address
   // spares the pods a stale neighbour entry when ports come and go.
   if (auto made = netlink::make_bridge(bridge, cidrs->front().first_host(), mtu_); !made) return made;
+  if (auto done = netlink::filter_bridge(bridge); !done) return done;
   if (auto done = masquerade(true); !done) return done;
   for (const auto& cidr : *cidrs) {
-    // Else a pod that reaches its neighbour through a service address gets the answer around the address translation.
-    (void)netlink::set_sysctl(cidr.base.v6 ? "bridge/bridge-nf-call-ip6tables" : "bridge/bridge-nf-call-iptables", "1");
     (void)netlink::enable_forwarding(cidr.family());
     if (!cidr.base.v6) continue;
     // If the plugin added the gateway, the first pod would have to wait for duplicate address detection.

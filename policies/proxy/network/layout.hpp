@@ -84,6 +84,7 @@ struct cluster_view {
   std::set<ip_address> outlying = {}; ///< addresses of services that are not in `services`
   bool wireguard = false;       ///< Pod traffic must leave the node only through the WireGuard device.
   std::optional<cluster_cidrs> secondary{}; ///< Of a dual-stack cluster
+  bool external_network = false;            ///< A CNI plugin connects the pods.
 };
 
 struct tunnel {
