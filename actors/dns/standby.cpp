@@ -83,7 +83,8 @@ error_or<> start_standby(const std::string& run_dir, const service& running, con
   return {};
 }
 
-int run_standby(const std::vector<std::string>& arguments, const std::function<std::string()>& resolv_conf) {
+int run_standby(const std::vector<std::string>& arguments,
+                const std::function<std::string(const std::string&)>& resolv_conf) {
   std::optional<policies::services::dns_snapshot> records;
   if (std::ifstream file(path_of_descriptor(records_descriptor)); arguments.size() == argument_count)
     records = policies::services::read_snapshot(file);
@@ -101,7 +102,9 @@ int run_standby(const std::vector<std::string>& arguments, const std::function<s
   ::prctl(PR_SET_NAME, "troupe-dns");
 
   auto config = standby_config(arguments);
-  config.look = [resolv_conf, own = config.address] { return upstreams_of(resolv_conf(), own); };
+  config.look = [resolv_conf, own = config.address, address = arguments[dns_ip_argument]] {
+    return upstreams_of(resolv_conf(address), own);
+  };
   config.upstreams = config.look();
   auto running = service::start(config, environment::production()->random()());
   if (!running) return 1;

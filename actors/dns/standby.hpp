@@ -17,8 +17,8 @@ inline constexpr std::string_view standby_command = "dns-standby";
 [[nodiscard]] error_or<> start_standby(const std::string& run_dir, const service& running, const service_config& config,
                                        const policies::services::dns_snapshot& records);
 
-/// The main function of the standby. `resolv_conf` returns the current content of the host's file.
+/// The main function of the standby. `resolv_conf` returns the current upstream servers, given the standby's address.
 [[nodiscard]] int run_standby(const std::vector<std::string>& arguments,
-                              const std::function<std::string()>& resolv_conf);
+                              const std::function<std::string(const std::string&)>& resolv_conf);
 
 } // namespace troupe::actors::dns

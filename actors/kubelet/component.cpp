@@ -187,7 +187,10 @@ kubelet_config real_kubelet_config(const node_inputs& inputs) {
   if (host.kubelet_port != 0) config.facts.port = host.kubelet_port;
   config.dns.servers = {host.dns_address};
   config.dns.domain = host.domain;
-  config.host_dns = [] { return policies::node::parse_resolv_conf(host_resolv_conf()); };
+  config.host_dns = [](bool host_network) {
+    return policies::node::parse_resolv_conf(host_network ? text_of_file(resolver_files().usual)
+                                                          : resolv_conf_for_pods());
+  };
   config.pods_dir = pods_dir_of(host);
   if (const auto claimed = standard_directory(host.data_dir).claim(); !claimed) {
     config.private_directory_notice = fmt::format("This node keeps its kubelet files in {}, not in {}: {}",

@@ -1,6 +1,7 @@
 #include "actors/kubelet/machine.hpp"
 #include "net/process/user_namespace.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -57,11 +58,17 @@ std::string text_of_file(const std::string& path) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-std::string host_resolv_conf(const std::string& usual, const std::string& resolved) {
-  auto text = text_of_file(usual);
+std::string resolv_conf_for_pods(const resolver_files& files) {
+  auto text = text_of_file(files.usual);
   if (!policies::node::names_only_a_stub(policies::node::parse_resolv_conf(text))) return text;
-  auto behind = text_of_file(resolved);
+  auto behind = text_of_file(files.resolved);
   return behind.empty() ? text : behind;
+}
+
+std::string resolv_conf_for_host(const std::string& dns_address, const resolver_files& files) {
+  auto behind = resolv_conf_for_pods(files);
+  const bool would_loop = std::ranges::count(policies::node::parse_resolv_conf(behind).servers, dns_address) > 0;
+  return would_loop ? behind : text_of_file(files.usual);
 }
 
 policies::metrics::machine_usage machine_usage(const std::string& data_dir) {

@@ -20,9 +20,16 @@ namespace troupe::actors::kubelet {
 /// The text of a small file; empty if it cannot be read.
 [[nodiscard]] std::string text_of_file(const std::string& path);
 
-/// The text of the resolv.conf by which this machine finds names. Where the usual file names only the stub of
-/// systemd-resolved, which pods cannot reach, it is the file with the servers behind it.
-[[nodiscard]] std::string host_resolv_conf(const std::string& usual = "/etc/resolv.conf",
-                                           const std::string& resolved = "/run/systemd/resolve/resolv.conf");
+struct resolver_files {
+  std::string usual = "/etc/resolv.conf";
+  std::string resolved = "/run/systemd/resolve/resolv.conf"; ///< The default servers behind systemd-resolved's stub
+};
+
+/// Returns the resolv.conf for a pod with its own network, which cannot reach the stub of systemd-resolved.
+[[nodiscard]] std::string resolv_conf_for_pods(const resolver_files& files = {});
+
+/// Returns the resolv.conf for the host's network. Only the stub knows the domains of a VPN, so it is used unless it
+/// would send the queries back to the cluster DNS at `dns_address`.
+[[nodiscard]] std::string resolv_conf_for_host(const std::string& dns_address, const resolver_files& files = {});
 
 } // namespace troupe::actors::kubelet

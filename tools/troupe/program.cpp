@@ -195,7 +195,8 @@ int run_troupe(int argc, char** argv) {
     std::_Exit(*code); // The destructors of libraries that it has not used take as long as its requests.
   }
   if (argc > 1 && arguments[1] == actors::dns::standby_command)
-    std::_Exit(actors::dns::run_standby(arguments, [] { return actors::kubelet::host_resolv_conf(); }));
+    std::_Exit(actors::dns::run_standby(
+        arguments, [](const std::string& address) { return actors::kubelet::resolv_conf_for_host(address); }));
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};

@@ -97,7 +97,8 @@ child_list traffic_children(const cluster_config& config, const environment_ptr&
     out.push_back(cloud::address_speaker(config, directory));
   const auto placed = [config](const node_list& records) { return with_placement(config, records); };
   add_children(out, dns::make_children(
-                        config, env, directory, [] { return kubelet::host_resolv_conf(); }, placed,
+                        config, env, directory,
+                        [address = config.dns_address] { return kubelet::resolv_conf_for_host(address); }, placed,
                         kubelet::text_of_file("/etc/hosts")));
   return out;
 }

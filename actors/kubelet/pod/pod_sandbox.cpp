@@ -14,9 +14,10 @@ namespace {
 
 constexpr api::duration sandbox_backoff = std::chrono::seconds(5);
 
-node::cluster_dns current_dns(const kubelet_config& config) {
+node::cluster_dns current_dns(const pod_context& context) {
+  const auto& config = context.config();
   auto dns = config.dns;
-  if (config.host_dns) dns.host = config.host_dns();
+  if (config.host_dns) dns.host = config.host_dns(context.view().spec().host_network());
   return dns;
 }
 
@@ -52,7 +53,7 @@ bool pod_sandbox::adopt(const std::vector<runtime::sandbox_status>& sandboxes) {
   context_.record.sandbox_ready = newest->ready;
   if (newest->config.limits.cpu_shares > 0) context_.record.limits = newest->config.limits;
   context_.record.ips = policies::node::pod_ips(newest->config.host_network, newest->ips, context_.record.host_ips);
-  if (newest->ready) assign_addresses(context_, current_dns(context_.config()));
+  if (newest->ready) assign_addresses(context_, current_dns(context_));
   return true;
 }
 
@@ -74,7 +75,7 @@ task<std::string> pod_sandbox::runtime_handler() {
 }
 
 task<> pod_sandbox::run(std::string handler) {
-  const auto dns = current_dns(context_.config());
+  const auto dns = current_dns(context_);
   for (const auto& warning : node::dns_warnings(*context_.pod, dns))
     context_.event(true, "DNSConfigForming", warning);
   auto config =
