@@ -187,7 +187,7 @@ def test_every_fault_has_a_pair(_):
 
 @long_only(
     "app_chaos.each_pod_fault_has_its_effect_and_heals",
-    "app_chaos.each_pod_fault_has_its_effect_and_heals",
+    "app_chaos.faults_for_operators",
 )
 def test_weak_applications_fail_and_fixed_ones_pass(c):
     with Hosts(1) as hosts, sample_cluster(c, hosts) as m:

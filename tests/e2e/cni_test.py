@@ -253,7 +253,7 @@ def test_a_node_switches_between_networks(c):
         expect_equal(leases(hosts[0]), set())
 
 
-@long_only("cni.a_daemon_set_installs_the_network")
+@long_only("cni.a_node_switches_between_networks")
 def test_a_containerd_node_switches_between_networks(c):
     with Hosts(1) as hosts:
         (host,) = hosts
