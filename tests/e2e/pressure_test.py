@@ -68,9 +68,11 @@ def check_full_disk(k: Kubectl, kind: str) -> None:
         own = Kubectl(k.binary, k.minor, node, k.env["HOME"], "default")
 
         def fill() -> None:
-            with open(os.path.join(node.dir, "filler"), "ab", buffering=0) as filler, contextlib.suppress(OSError):
-                while True:
-                    filler.write(bytes(1 << 16))
+            for size in (1 << 16, 4096, 4096):  # A sync can free the blocks that delayed writes have reserved.
+                with open(os.path.join(node.dir, "filler"), "ab", buffering=0) as filler, contextlib.suppress(OSError):
+                    while True:
+                        filler.write(bytes(size))
+                subprocess.run(["sync", "--file-system", node.dir], check=True)
 
         def create_large(name: str) -> str:
             return own.call("create", "-f", "-", stdin=config_map(name, text=os.urandom(100_000).hex())).stderr
@@ -82,6 +84,10 @@ def check_full_disk(k: Kubectl, kind: str) -> None:
             wait_for("the reserve", lambda: os.path.exists(reserve) and os.path.getsize(reserve) > 0)
             for name in ("before", "after"):
                 expect_equal(create_large(name), "")
+            fill()
+            node.kill()
+            fill()
+            node.start()
             fill()
             wait_for("a rejection", lambda: "is full" in create_large(os.urandom(8).hex()))
             own.run("delete", "configmap", "before")

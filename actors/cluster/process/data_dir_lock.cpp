@@ -1,4 +1,5 @@
 #include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/spare_space.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -28,11 +29,15 @@ std::optional<pid_t> pid_in_lock(int lock) {
   return pid > 0 ? pid : std::nullopt;
 }
 
-error_or<> write_own_pid(int lock, const std::string& file) {
-  const auto line = std::to_string(getpid()) + "\n";
-  // Overwriting keeps the file's block, which a full disk would not give back.
-  if (pwrite(lock, line.data(), line.size(), 0) < 0 || ftruncate(lock, static_cast<off_t>(line.size())) != 0)
-    return failure(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
+error_or<> write_own_pid(int lock, const std::string& data_dir) {
+  const auto file = data_dir + "/lock", line = std::to_string(getpid()) + "\n";
+  // Overwriting keeps the file's block, which a full disk would not give back. Btrfs needs a new block even for that.
+  const auto overwrite = [&] {
+    return pwrite(lock, line.data(), line.size(), 0) >= 0 && ftruncate(lock, static_cast<off_t>(line.size())) == 0;
+  };
+  if (overwrite()) return {};
+  if (errno == ENOSPC) free_space_for_small_file(data_dir);
+  if (!overwrite()) return failure(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
   return {};
 }
 
@@ -81,7 +86,7 @@ error_or<data_dir_lock> data_dir_lock::take(const std::string& data_dir) {
                     "exit; to also stop the pods, run 'troupe down --data-dir {2}'",
                     data_dir, pid ? std::to_string(*pid) : "unknown", text::shell_word(data_dir)));
   }
-  return write_own_pid(fd, file).map([&] { return data_dir_lock(std::move(lock)); });
+  return write_own_pid(fd, data_dir).map([&] { return data_dir_lock(std::move(lock)); });
 }
 
 error_or<bool> data_dir_lock::repair(const std::string& data_dir) {
@@ -90,7 +95,7 @@ error_or<bool> data_dir_lock::repair(const std::string& data_dir) {
   if (::stat(file.c_str(), &named) == 0 && ::fstat(file_.number(), &held) == 0 && named.st_ino == held.st_ino &&
       named.st_dev == held.st_dev) {
     if (pid_in_lock(file_.number()) == getpid()) return false;
-    return write_own_pid(file_.number(), file).map([] { return true; });
+    return write_own_pid(file_.number(), data_dir).map([] { return true; });
   }
   auto taken = take(data_dir);
   if (!taken) return tl::make_unexpected(taken.error());

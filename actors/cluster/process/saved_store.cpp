@@ -3,6 +3,7 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/cluster/process/local_host.hpp"
+#include "actors/cluster/process/spare_space.hpp"
 #include "actors/cluster/process/stopped_store.hpp"
 #include "actors/cluster/process/store_drill.hpp"
 #include "actors/store/member/replica_record.hpp"
@@ -12,7 +13,6 @@
 #include "policies/store/interface/saved_state.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
 #include "storage/engine/directory.hpp"
-#include "storage/engine/disk_reserve.hpp"
 #include "storage/files/replace.hpp"
 #include <algorithm>
 #include <ctime>
@@ -109,12 +109,7 @@ struct stores_on_disk final : node_stores {
     if (const auto aside = set_stores_aside(data_dir, std::time(nullptr)); !aside.empty())
       spdlog::info("troupe: store_set_aside path={}", aside);
   }
-  void release_reserve(const std::string& data_dir) override {
-    constexpr std::uint64_t file_bytes_max = 64 << 10;
-    std::optional<storage::engine::disk_reserve> reserve;
-    if (!storage::engine::has_disk_reserve()) reserve.emplace(data_dir + "/store");
-    storage::engine::release_from_reserve(file_bytes_max);
-  }
+  void release_reserve(const std::string& data_dir) override { free_space_for_small_file(data_dir); }
 };
 
 } // namespace
