@@ -10,10 +10,13 @@ void inherit_mount_restrictions(api::json::object& spec, const mount_restriction
     const std::string source(api::string_at(mount, {"source"}));
     const auto options = api::strings_at(mount, {"options"});
     const auto has = [&](std::string_view option) { return std::ranges::count(options, option) > 0; };
-    const auto has_source = [&](const std::string& directory) { return is_at_or_above(directory, source); };
     if (!has("bind") && !has("rbind")) continue;
-    if (has("ro") && std::ranges::any_of(own_directories, has_source)) continue;
-    for (const auto& option : restrictions_of(source))
+    const auto restrictions = restrictions_of(source);
+    const auto is_own_file = [&](const std::string& directory) {
+      return is_at_or_above(directory, source) && restrictions == restrictions_of(own_directories.front());
+    };
+    if (has("ro") && std::ranges::any_of(own_directories, is_own_file)) continue;
+    for (const auto& option : restrictions)
       if (!has(option)) mount.at("options").as_array().emplace_back(option);
   }
 }

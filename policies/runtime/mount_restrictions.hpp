@@ -12,7 +12,8 @@ using mount_restrictions = std::function<std::vector<std::string>(const std::str
 /// Adds the restrictions of each bind mount's source to an OCI configuration. Otherwise, a remount clears them: runc
 /// remounts read-only volumes, and crun all.
 ///
-/// Read-only volumes below `own_directories` get none, so that scripts in ConfigMaps also run from a noexec disk.
+/// Read-only volumes below `own_directories` do not get the restrictions of the first one, the data directory, so that
+/// scripts in ConfigMaps also run from a noexec disk. Other restrictions there come from a mount, such as a subPath.
 void inherit_mount_restrictions(api::json::object& spec, const mount_restrictions& restrictions_of,
                                 const std::vector<std::string>& own_directories);
 

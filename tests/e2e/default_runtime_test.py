@@ -61,6 +61,7 @@ def test_containers_get_the_same_devices_mounts_and_limits_under_crun_and_runc(c
         for name in ("host", "own")
         for mode in ("ro", "rw")
     ]
+    mounts.append({"name": "host", "mountPath": "/part-ro", "subPath": "part", "readOnly": True})
     contexts = {
         "vpn": {"capabilities": {"add": ["NET_ADMIN"]}},
         "user": {"runAsUser": 1234, "readOnlyRootFilesystem": True, "seccompProfile": {"type": "RuntimeDefault"}},
@@ -93,8 +94,8 @@ def test_containers_get_the_same_devices_mounts_and_limits_under_crun_and_runc(c
             differences = {key for key in {*crun, *runc} if crun.get(key) != runc.get(key)}
             expect_equal({key: (crun.get(key), runc.get(key)) for key in differences if not KNOWN.fullmatch(key)}, {})
             expect_equal(set(crun.get(DEVICES, [])) - {CONSOLE}, set(runc.get(DEVICES, [])))
-            for mode in ("ro", "rw"):
-                expect_in(",".join((mode, *restricted)), crun[f"mount /host-{mode}"][0][1])
+            for path in ("/host-ro", "/host-rw", "/part-ro"):
+                expect_in(",".join((path[-2:], *restricted)), crun[f"mount {path}"][0][1])
         k.run("exec", "crun-vpn", "--", "sh", "-c", "mkdir /dev/net && mknod /dev/net/tun c 10 200 && tunctl -t vpn0")
 
 

@@ -460,7 +460,7 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto valid = oci::check_security(s.status.config, config.secure, *spec); !valid)
       return failure("the container would violate its security context", valid.error());
-    oci::inherit_mount_restrictions(*spec, restrictions_of_mount, {where_.data, where_.run, "/var/lib/kubelet"});
+    oci::inherit_mount_restrictions(*spec, restrictions_of_mount, {where_.data, "/var/lib/kubelet"});
     if (!config.secure.privileged)
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
     if (oci::is_crun(*program))
