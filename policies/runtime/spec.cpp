@@ -199,7 +199,8 @@ void allow_standard_devices(json::array& rules) {
   for (const auto* type : {"b", "c"})
     rules.push_back(json::object{{"allow", true}, {"type", type}, {"access", "m"}});
   for (const auto& [major, minor] : standard)
-    rules.push_back(json::object{{"allow", true}, {"type", "c"}, {"major", major}, {"minor", minor}, {"access", "rwm"}});
+    rules.push_back(
+        json::object{{"allow", true}, {"type", "c"}, {"major", major}, {"minor", minor}, {"access", "rwm"}});
   rules.push_back(json::object{{"allow", true}, {"type", "c"}, {"major", pseudo_terminal}, {"access", "rwm"}});
 }
 
