@@ -249,7 +249,7 @@ engine::result<void> journal::append(bool sync) {
 engine::result<void> journal::write_frame(bool sync) {
   constexpr std::size_t padding = 8;
   auto room = frame_.place() + padding;
-  if (number_ == 0 || end_ + room > files_.rbegin()->second->size())
+  if (number_ == 0 || end_ + room > files_.rbegin()->second->size() || files_.rbegin()->second->drains_reserve())
     if (auto ok = begin_file(room); !ok) return ok;
   auto& file = *files_.rbegin()->second;
   auto bytes = frame_.finish(salt_, static_cast<std::uint32_t>(synced_));

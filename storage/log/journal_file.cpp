@@ -81,8 +81,10 @@ engine::result<void> journal_file::write(std::uint64_t at, std::string_view byte
   constexpr std::uint64_t step = 256 << 10, short_max = 64 << 10;
   auto written = put(at, bytes);
   // Even an allocated range needs new blocks on Btrfs, if a snapshot shares it or an earlier release created the file.
-  while (!written && written.error().code == engine::errc::no_space && engine::release_from_reserve(step))
+  while (!written && written.error().code == engine::errc::no_space && engine::release_from_reserve(step)) {
+    drains_reserve_ = true;
     written = put(at, bytes);
+  }
   if (!written) return written;
   const auto end = at + bytes.size();
   if (end <= written_) return {};

@@ -36,6 +36,8 @@ public:
   [[nodiscard]] std::uint64_t inode() const;
   /// With its zeros.
   [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
+  /// Whether a write has needed the disk reserve, although the file's space was allocated.
+  [[nodiscard]] bool drains_reserve() const noexcept { return drains_reserve_; }
 
 private:
   journal_file(std::string path, int fd, std::uint64_t size) : path_(std::move(path)), fd_(fd), size_(size) {}
@@ -44,6 +46,7 @@ private:
   int fd_;
   std::uint64_t size_;
   std::uint64_t written_ = 0; ///< what lies before it is more than reserved
+  bool drains_reserve_ = false;
 };
 
 class journal_file;
