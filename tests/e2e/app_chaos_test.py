@@ -4,6 +4,7 @@ import contextlib
 import json
 import pathlib
 import shutil
+import subprocess
 from xml.etree import ElementTree
 
 from harness import IDLE, deployment, expect, expect_equal, expect_in, manifest, service, wait_for
@@ -16,6 +17,13 @@ NEEDS = ("node", "token")
 SAMPLE = pathlib.Path(__file__).resolve().parents[2] / "tools/sample/chaos"
 PAGE = {"name": "page", "http": "http://web/", "contains": "hello", "timeout": "500ms"}
 ROBOT = "system:serviceaccount:default:default"
+FAKE_TC = """#!/bin/sh
+case $* in
+  "qdisc add "*) echo "qdisc netem $7 root Sent 60 bytes 1 pkt (dropped 0)" >{state} ;;
+  "qdisc del "*) : >{state} ;;
+  *) cat {state} ;;
+esac
+"""
 # The API server cannot reach it, which it ignores. A call that is delayed still takes its time.
 WEBHOOK = {
     "apiVersion": "admissionregistration.k8s.io/v1",
@@ -143,6 +151,22 @@ def test_each_pod_fault_has_its_effect_and_heals(c):
         faults = [{"fault": "kill", "pods": "app=web"}, {"fault": "delete", "pods": "app=client"}]
         run_scenario(m, write_scenario(m, faults, [{**PAGE, "recoverWithin": "1m"}], run="1s"), "--cluster", "dev", status=0)
         expect_equal(m.run("kubectl", "get", "pods", "-l", "app=web", "-o", "jsonpath={..restartCount}"), "1")
+
+
+@release_only("app_chaos.each_pod_fault_has_its_effect_and_heals")
+def test_a_delay_is_undone(c):
+    """A script stands in for tc, because some kernels lack netem."""
+    fake, qdisc, real = pathlib.Path(c.home, "fake-tc"), pathlib.Path(c.home, "qdisc"), shutil.which("tc")
+    fake.write_text(FAKE_TC.format(state=qdisc))
+    fake.chmod(0o755)
+    subprocess.run(["mount", "--bind", fake, real], check=True)  # This module has its own mount namespace.
+    try:
+        with web_cluster(c) as m:
+            file = write_scenario(m, [{"fault": "delay", "pods": "app=web", "by": "1s", "for": "1s"}], [PAGE], run="1s")
+            run_scenario(m, file, "--cluster", "dev", status=0)
+            expect_equal(qdisc.read_text(), "")
+    finally:
+        subprocess.run(["umount", "--lazy", real], check=True)
 
 
 def test_node_faults_have_their_effect_and_heal(c):

@@ -131,10 +131,9 @@ std::string qdisc_handle(const std::string& tag) {
   return fmt::format("{:x}:", 0x1000 + std::hash<std::string>()(tag) % 0x7000);
 }
 
-std::string run_tc(const std::vector<std::string>& arguments) {
+std::string run_tc(std::initializer_list<text::command_line::word> arguments) {
   text::command_line command{"tc"};
-  for (const auto& each : arguments)
-    command.add({each});
+  command.add(arguments);
   auto done = net::process::run({.argv = std::move(command)});
   if (done.err.find("kind is unknown") != std::string::npos)
     throw command_error("the kernel lacks the module sch_netem");
