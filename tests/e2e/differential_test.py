@@ -74,7 +74,8 @@ def mounts(process):
         before, after = (part.split() for part in line.split(" - "))
         propagation = sorted(tag.split(":")[0] for tag in before[6:])
         size = [option for option in after[-1].split(",") if option.startswith("size=")]
-        facts = [after[0], before[5], *propagation, *size]
+        # Known difference: containerd clears nosuid and nodev when it mounts a memory volume read-only.
+        facts = [after[0], before[5].replace("ro,nosuid,nodev,noatime", "ro,noatime"), *propagation, *size]
         if before[4] in ("/etc/hostname", "/etc/resolv.conf"):  # Each runtime keeps these on a file system of its choice.
             facts = [before[5][:2], *propagation]
         out.setdefault(f"mount {before[4]}", []).append(facts)

@@ -27,7 +27,9 @@ def answer(from_host, to, port=8000):
 
 
 def tables():
-    return cluster.lines_of("nft", "list", "tables") + cluster.lines_of("ip", "-o", "link") + cluster.lines_of("ip", "netns")
+    lines = cluster.lines_of("nft", "list", "tables") + cluster.lines_of("ip", "-o", "link") + cluster.lines_of("ip", "netns")
+    # The integration tests run at the same time, and give their own tables, bridges and namespaces these names.
+    return [line for line in lines if not any(name in line for name in ("troupe-", "troupe_", " tr-"))]
 
 
 def test_each_host_is_its_own(c):
