@@ -19,29 +19,12 @@ std::string cell_text(view cell) {
   return printable(end == text.npos ? text : text.substr(0, end) + "...");
 }
 
-/// "web-9" comes before "web-10", and digits before other characters.
-bool naturally_before(std::string_view a, std::string_view b) {
-  const auto digits = [](std::string_view text) { return text.substr(0, text.find_first_not_of("0123456789")); };
-  const auto value = [](std::string_view run) { return run.substr(std::min(run.find_first_not_of('0'), run.size())); };
-  while (!a.empty() && !b.empty()) {
-    const auto left = digits(a), right = digits(b);
-    if (left.empty() != right.empty()) return right.empty();
-    if (left.empty() && a[0] != b[0]) return a[0] < b[0];
-    if (left != right)
-      return std::tuple(value(left).size(), value(left), left.size()) <
-             std::tuple(value(right).size(), value(right), right.size());
-    a.remove_prefix(std::max<std::size_t>(left.size(), 1));
-    b.remove_prefix(std::max<std::size_t>(left.size(), 1));
-  }
-  return a.size() < b.size();
-}
-
 bool sorts_before(view a, view b) {
   if (!a || !b) return !a && b;
   if (a.value().is_number() && b.value().is_number())
     return a.value().to_number<double>() < b.value().to_number<double>();
   const auto left = api::quantity::parse(a.text()), right = api::quantity::parse(b.text());
-  return left && right ? *left < *right : naturally_before(a.text(), b.text());
+  return left && right ? *left < *right : a.text() < b.text();
 }
 
 } // namespace

@@ -20,7 +20,7 @@ struct table_options {
 [[nodiscard]] json::value plain_table(const std::vector<view>& objects, api::time_point now);
 /// `columns` is "NAME:.metadata.name,NODE:.spec.nodeName".
 [[nodiscard]] std::string custom_column_lines(const std::vector<view>& objects, std::string_view columns, bool headers);
-/// The places of the objects in the order of a field: numbers and quantities by value, names naturally.
+/// The places of the objects in the order of a field: numbers and quantities by value, other text by bytes.
 [[nodiscard]] std::vector<std::size_t> order_by(const std::vector<view>& objects, std::string_view path);
 /// "3m20s" since an RFC 3339 time, or "<unknown>".
 [[nodiscard]] std::string age_of(view time, api::time_point now);

@@ -14,9 +14,9 @@ TEST(KubectlTableOutput, CellsStayOnTheirLine) {
   EXPECT_EQ(table_lines(table, {.headers = false, .wide = true}), "a\t1\tone...\n");
 }
 
-TEST(KubectlTableOutput, SortsNamesNaturallyAndQuantitiesByValue) {
+TEST(KubectlTableOutput, SortsNamesByBytesAndQuantitiesByValue) {
   const auto objects = parse_json(R"([{"name":"a10","size":"1Gi"},{"name":"a9","size":"200Mi"},{"name":"b"}])");
-  EXPECT_EQ(order_by(view(objects).items(), ".name"), (std::vector<std::size_t>{1, 0, 2}));
+  EXPECT_EQ(order_by(view(objects).items(), ".name"), (std::vector<std::size_t>{0, 1, 2}));
   EXPECT_EQ(order_by(view(objects).items(), "{.size}"), (std::vector<std::size_t>{2, 1, 0}));
   EXPECT_THROW(std::ignore = order_by(view(objects).items(), "none"), failure);
   EXPECT_EQ(custom_column_lines({view(objects).item(2)}, "N:name,S:.size", true), "N\tS\nb\t<none>\n");
