@@ -1,4 +1,5 @@
 """One node on a host of its own: power failures, kills and pauses. What was acknowledged is there, and pods run again."""
+import json
 import pathlib
 import time
 
@@ -85,8 +86,14 @@ def test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_
             patterns = "cluster.json", "kubeconfig", "pki/*.crt", "pki/*.key", "pki/version"
             return {str(path): path.read_bytes() for pattern in patterns for path in data.glob(pattern)}
 
+        def has_saved_placement(host):
+            # A new node saves this shortly after it is ready. It makes the copy only when that write is complete.
+            copy = pathlib.Path(host.data, "recovery-cluster.json")
+            return copy.exists() and json.loads(copy.read_text())["generation"] > 0
+
         def power_cycle(*victims):
             for host in victims:
+                wait_for(f"{host.name} to save its placement", lambda host=host: has_saved_placement(host))
                 before = saved_files(host)
                 host.crash()
                 # The comparison precedes the start, which would repair some losses.
