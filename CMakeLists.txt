@@ -45,9 +45,9 @@ set(grpc_clients net/cri net/csi net/devices net/etcd)
 set(net_adapters net/cni net/haproxy net/policy_table net/registry net/user_files)
 troupe_library(hot_net SOURCES ${hot_net} SEPARATE net/asio/asio.cpp LINKS net)
 troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adapters}
-  SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp
-  LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::NGHTTP2 ZLIB::ZLIB mnl netfilter_conntrack files
-        troupe_on_demand)
+  SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp net/firewall/xtables.cpp
+  LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::NGHTTP2 ZLIB::ZLIB mnl nftnl netfilter_conntrack
+        files troupe_on_demand)
 # These use policies, which the thread sanitizer's tests then need not build.
 troupe_library(net_adapters API COLD SOURCES ${net_adapters} LINKS net policies)
 troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)

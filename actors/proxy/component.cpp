@@ -73,8 +73,9 @@ pod_routes_actor::behavior_type keep_pod_routes(pod_routes_state::self_pointer s
                                                 const directory::directory_actor& directory) {
   auto& s = self->state;
   s.start_routes = [=] { return network::spawn_routes(*self, env, directory, routes); };
-  s.start_cleanup = [self, env, instance = routes.instance] {
-    return spawn_cleanup(*self, *env, "routes", [instance] { return network::purge(instance); });
+  s.start_cleanup = [self, env, routes] {
+    return spawn_cleanup(*self, *env, "routes",
+                         [routes] { return network::purge(routes.instance, routes.cluster_cidr); });
   };
   self->set_exit_handler([&s](const caf::exit_msg& message) { s.exited(message); });
   dependencies(self, directory).subscribe(roles::membership);
@@ -96,6 +97,17 @@ namespace {
 
 using policies::cluster::component;
 
+struct firewall_options {
+  settings::joined_list edits; ///< Unset on a node that 0.3.0 or an earlier release has created
+};
+
+net::firewall::edit_scope edit_scope_of(const process_config& host) {
+  using enum net::firewall::edit_scope;
+  // Those releases edited every firewall, and the node's pod network may depend on that after each reboot.
+  const auto name = host.options.get<firewall_options>().edits.value_or("all");
+  return name == "none" ? none : name == "all" ? all : recognized;
+}
+
 network::routes_config routes_config_of(const process_config& host) {
   auto routes = host.options.get<network::routes_config>();
   routes.instance = host.instance;
@@ -106,6 +118,7 @@ network::routes_config routes_config_of(const process_config& host) {
   routes.cluster_cidr = host.cluster_cidr;
   routes.service_cidr = host.service_cidr;
   routes.direct = host.network != "vxlan";
+  routes.firewall_edits = edit_scope_of(host);
   routes.wireguard = host.uses_wireguard();
   return routes;
 }
@@ -232,6 +245,20 @@ void declare_settings(settings::table& table) {
       .check(validate_trusted_proxies);
   table.add("ingress-deny-external-names", "", &router.denies_external_names,
             "Keep Ingresses from reaching other namespaces and hosts through ExternalName Services or auth-url");
+  table.section(settings::help_group::network, settings::scope::host);
+  table
+      .add("firewall-edits", "SCOPE", &table.edit<firewall_options>().edits,
+           "Host firewalls that Troupe opens for pod traffic: recognized (the default: ufw, firewalld and Docker), all "
+           "or none")
+      .check([](const std::string& scope) {
+        return settings::require(scope == "recognized" || scope == "all" || scope == "none",
+                                 scope + " is not one of recognized, all and none");
+      })
+      .persist(settings::persistence::saved, "firewallEdits");
+}
+
+void apply_new_node_defaults(process_config& host) {
+  if (auto& edits = host.options.edit<firewall_options>().edits; !edits) edits = "recognized";
 }
 
 child_list make_children(const process_config& host, const environment_ptr& env,

@@ -4,6 +4,8 @@
 namespace troupe::actors::proxy {
 
 void declare_settings(settings::table& table);
+/// Saves the defaults that differ from the behavior of earlier releases, so that only new nodes get them.
+void apply_new_node_defaults(process_config& host);
 
 /// Returns the Service proxy and the ingress router if the host runs them, and otherwise children that clean up after
 /// them. These children follow the placement.

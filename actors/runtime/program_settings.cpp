@@ -8,7 +8,7 @@ void declare_program_settings(settings::table& table) {
   table.section(settings::help_group::node, settings::scope::host);
   table
       .add("prefer-programs", "SOURCE", &table.edit<program_options>().preferred,
-           "Where a release looks first for runc, nft, HAProxy and its other programs: bundled (the default) or host")
+           "Where a release looks first for runc, HAProxy and its other programs: bundled (the default) or host")
       .check([](const std::string& source) {
         return settings::require(source == "bundled" || source == "host", source + " is neither bundled nor host");
       })

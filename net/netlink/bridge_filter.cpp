@@ -40,6 +40,12 @@ error_or<> load_bridge_filter() {
   return {};
 }
 
+error_or<> find_bridge_filter() {
+  if (is_bridge_filter_loaded()) return {};
+  const auto found = process::run({.argv = {"modprobe", "--dry-run", "br_netfilter"}});
+  return found.ok() ? error_or<>() : failure(found.err);
+}
+
 error_or<> filter_bridge(const std::string& name) {
   // The kernel announces even a change without an effect, which would start the next reconciliation.
   const auto found = find_link(name);

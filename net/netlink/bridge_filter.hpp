@@ -11,6 +11,9 @@ namespace troupe::net::netlink {
 /// Loads the kernel module br_netfilter, without an effect on any bridge. The error names the fix.
 [[nodiscard]] error_or<> load_bridge_filter();
 
+/// Succeeds if that module is loaded or installed. It loads nothing.
+[[nodiscard]] error_or<> find_bridge_filter();
+
 /// Filters one bridge, if it exists.
 [[nodiscard]] error_or<> filter_bridge(const std::string& name);
 

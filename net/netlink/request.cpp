@@ -23,8 +23,9 @@ int give_attribute(const nlattr* attribute, void* data) {
 
 } // namespace
 
-int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message) {
-  const std::unique_ptr<mnl_socket, int (*)(mnl_socket*)> s(mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC),
+int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message, int protocol,
+             const bool* is_enough) {
+  const std::unique_ptr<mnl_socket, int (*)(mnl_socket*)> s(mnl_socket_open2(protocol, SOCK_CLOEXEC),
                                                             mnl_socket_close);
   if (!s || mnl_socket_bind(s.get(), 0, MNL_SOCKET_AUTOPID) < 0) return errno;
   auto port = mnl_socket_get_portid(s.get());
@@ -36,7 +37,7 @@ int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_me
     auto state = mnl_cb_run(in.data(), static_cast<std::size_t>(n), 1, port, give_message,
                             const_cast<std::function<void(const nlmsghdr*)>*>(&on_message));
     if (state < 0) return errno;
-    if (state == 0) return 0;
+    if (state == 0 || (is_enough && *is_enough)) return 0;
   }
 }
 

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <tl/expected.hpp>
 
-/// Of this folder only: one request to the kernel's rtnetlink and its answers.
+/// One netlink request to the kernel, and its responses.
 namespace troupe::net::netlink {
 
 /// A message with its fixed header `Body` (ifinfomsg, rtmsg, …). Attributes are added to `header`, which points into
@@ -32,7 +32,9 @@ template <class Body> struct request {
 };
 
 /// Sends a request and reads until its acknowledgement or the end of its dump. 0, or the error's number.
-[[nodiscard]] int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message = {});
+/// The handler can end a dump early by setting `*is_enough`.
+[[nodiscard]] int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message = {},
+                           int protocol = NETLINK_ROUTE, const bool* is_enough = nullptr);
 
 /// Runs a dump whose handler fills `out`. The kernel interrupts a dump if the list changes, so this starts it again.
 [[nodiscard]] int dump_into(auto& out, nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message) {

@@ -1,36 +1,52 @@
 #include "net/nftables/affinity.hpp"
-#include "policies/text/address.hpp"
-#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <optional>
-#include <sstream>
-#include <vector>
 
 namespace troupe::net::nftables {
 
 namespace {
 
-struct entry {
-  std::string key;
-  lost_endpoint leads_to;
-};
+/// Reads an element of an `affinity_map`.
+lost_endpoint route_of(const element& client, bool udp) {
+  const auto port = [](const value& part) { return static_cast<std::uint16_t>(part.number); };
+  return {
+      udp, client.key.at(1).address(), port(client.key.at(2)), {client.data.at(0).address(), port(client.data.at(1))}};
+}
 
-/// "10.0.0.1 . 10.96.0.9 . 80 timeout 3h expires 2h59m : 10.244.0.5 . 8080"
-std::optional<entry> read_entry(const std::string& text) {
-  std::istringstream in(text);
-  std::vector<std::string> words;
-  for (std::string w; in >> w;)
-    words.push_back(w);
-  auto colon = std::find(words.begin(), words.end(), ":");
-  if (words.size() < 5 || words.end() - colon != 4) return std::nullopt;
-  auto to = policies::services::parse_address(words[2]), was = policies::services::parse_address(colon[1]);
-  auto to_port = text::parse_integer<std::uint16_t>(words[4]), was_port = text::parse_integer<std::uint16_t>(colon[3]);
-  if (!to || !was || !to_port || !was_port) return std::nullopt;
-  return entry{fmt::format("{} . {} . {}", words[0], words[2], words[4]), {false, *to, *to_port, {*was, *was_port}}};
+add_set dynamic_map(std::string name, operands key, operands data) {
+  return {.name = std::move(name),
+          .key = std::move(key),
+          .data = std::move(data),
+          .has_timeouts = true,
+          .is_dynamic = true};
 }
 
 } // namespace
+
+add_set affinity_map(bool udp) {
+  auto out = dynamic_map(per_protocol("aff", udp), {field::ip_saddr, field::ip_daddr, port_field(udp)},
+                         {field::ip_daddr, port_field(udp)});
+  out.size = 262144;
+  return out;
+}
+
+std::string learn_chain_name(bool udp, std::uint32_t seconds) {
+  return fmt::format("{}_{}", per_protocol("learn", udp), seconds);
+}
+
+transaction learn_chain(const std::string& table, bool udp, std::uint32_t seconds) {
+  const auto clients = affinity_map(udp);
+  // An entry that is there keeps its endpoint and lives on.
+  const update_set remember{clients.name,
+                            {field::ip_saddr, field::original_ip_daddr, field::original_dport},
+                            {field::ip_daddr, field::dport},
+                            std::chrono::seconds(seconds)};
+  // With a single protocol, `nft list` would omit this match, and its output would not load again.
+  const match has_ports{field::l4proto, {interval(proto_tcp), interval(proto_udp)}};
+  table_writer out({table_family::ip, table});
+  out.chain(learn_chain_name(udp, seconds), {}, {{has_ports, remember}});
+  return out.take();
+}
 
 std::set<lost_endpoint> lost_endpoints(const change& c) {
   std::set<lost_endpoint> out;
@@ -45,80 +61,62 @@ std::set<lost_endpoint> lost_endpoints(const change& c) {
   return out;
 }
 
-std::vector<std::string_view> listed_elements(std::string_view listing) {
-  constexpr std::string_view begin = "elements = {";
-  const auto at = listing.find(begin);
-  if (at == std::string_view::npos) return {};
-  listing.remove_prefix(at + begin.size());
-  auto out = text::split(listing.substr(0, listing.find('}')), ',');
-  for (auto& element : out)
-    element = text::trim(element);
-  return out;
-}
-
-std::string list_affinity(std::string_view table, bool udp) {
-  return fmt::format("list map ip {} aff_{}", table, udp ? "udp" : "tcp");
-}
-
-std::string forget_affinity(std::string_view table, bool udp, std::string_view listing,
+transaction forget_affinity(const std::string& table, bool udp, const std::vector<element>& clients,
                             const std::set<lost_endpoint>& lost) {
-  std::string keys;
-  for (const auto element : listed_elements(listing)) {
-    auto found = read_entry(std::string(element));
-    if (!found) continue;
-    auto exact = found->leads_to;
-    exact.udp = udp;
+  delete_elements forgotten{affinity_map(udp).name, {}};
+  for (const auto& client : clients) {
+    const auto exact = route_of(client, udp);
     auto any = exact;
     any.address = {};
-    if (lost.contains(exact) || lost.contains(any)) keys += (keys.empty() ? "" : ", ") + found->key;
+    if (lost.contains(exact) || lost.contains(any)) forgotten.elements.push_back(client);
   }
-  if (keys.empty()) return {};
-  return fmt::format("delete element ip {} aff_{} {{ {} }}\n", table, udp ? "udp" : "tcp", keys);
+  if (forgotten.elements.empty()) return {};
+  return {{{{table_family::ip, table}, std::move(forgotten)}}};
 }
-
-namespace {
-
-constexpr std::string_view create_commands =
-    "add map ip6 {0} to_{1} {{ type ipv6_addr : ipv6_addr; flags dynamic, timeout; }}\n"
-    "add map ip6 {0} port_{1} {{ type ipv6_addr : inet_service; flags dynamic, timeout; }}\n"
-    "add chain ip6 {0} learn_{1}\n"
-    "add rule ip6 {0} learn_{1} meta l4proto {2} update @to_{1} {{ ip6 saddr timeout {3}s : ip6 daddr }} "
-    "update @port_{1} {{ ip6 saddr timeout {3}s : {2} dport }}\n"
-    "add chain ip6 {0} recall_{1}\n"
-    "add rule ip6 {0} recall_{1} meta l4proto {2} dnat to ip6 saddr map @to_{1} : ip6 saddr map @port_{1}\n";
-
-} // namespace
 
 std::string client_maps::name() const {
   return fmt::format("{}_{:x}_{}_{}", owner.udp ? "udp" : "tcp", owner.address.number(), owner.port, seconds);
 }
 
-std::string client_maps::create(std::string_view table) const {
-  return fmt::format(create_commands, table, name(), owner.udp ? "udp" : "tcp", seconds);
+add_set client_maps::addresses() const { return dynamic_map("to_" + name(), {field::ip6_saddr}, {field::ip6_daddr}); }
+
+add_set client_maps::ports() const {
+  return dynamic_map("port_" + name(), {field::ip6_saddr}, {port_field(owner.udp)});
 }
 
-std::string client_maps::destroy(std::string_view table) const {
-  std::string out;
-  for (const auto* chain : {"learn", "recall"})
-    out += fmt::format("flush chain ip6 {0} {1}_{2}\ndelete chain ip6 {0} {1}_{2}\n", table, chain, name());
-  return out + fmt::format("delete map ip6 {0} to_{1}\ndelete map ip6 {0} port_{1}\n", table, name());
-}
-
-std::string client_maps::list(std::string_view table) const {
-  return fmt::format("list map ip6 {} to_{}", table, name());
-}
-
-std::string client_maps::forget(std::string_view table, std::string_view listing,
-                                const std::set<ip_address>& lost) const {
-  std::vector<std::string_view> clients;
-  // An element looks like "fd00::1 timeout 3h expires 2h59m : fd00:10:244::5".
-  for (const auto element : listed_elements(listing)) {
-    const auto endpoint = text::parse_strict_ip(element.substr(element.rfind(' ') + 1));
-    if (endpoint && lost.contains(*endpoint)) clients.push_back(element.substr(0, element.find(' ')));
+transaction client_maps::create(const std::string& table) const {
+  table_writer out({table_family::ip6, table});
+  statements learn{is_protocol(owner.udp)};
+  for (const auto& map : {addresses(), ports()}) {
+    out.add(map);
+    learn.emplace_back(update_set{map.name, map.key, map.data, std::chrono::seconds(seconds)});
   }
-  if (clients.empty()) return {};
-  return fmt::format("delete element ip6 {0} to_{1} {{ {2} }}\ndelete element ip6 {0} port_{1} {{ {2} }}\n", table,
-                     name(), text::join(clients, ", "));
+  const destination_nat recall{ip_family::ipv6, {field::ip6_saddr}, addresses().name, ports().name};
+  out.chain("learn_" + name(), {}, {learn});
+  out.chain("recall_" + name(), {}, {{is_protocol(owner.udp), recall}});
+  return out.take();
+}
+
+transaction client_maps::destroy(const std::string& table) const {
+  table_writer out({table_family::ip6, table});
+  for (const auto* prefix : {"learn_", "recall_"}) {
+    out.add(flush_chain{prefix + name()});
+    out.add(delete_chain{prefix + name()});
+  }
+  for (const auto& map : {addresses(), ports()})
+    out.add(delete_set{map.name});
+  return out.take();
+}
+
+transaction client_maps::forget(const std::string& table, const std::vector<element>& clients,
+                                const std::set<ip_address>& lost) const {
+  auto forgotten = clients;
+  std::erase_if(forgotten, [&](const element& client) { return !lost.contains(client.data.at(0).address()); });
+  if (forgotten.empty()) return {};
+  table_writer out({table_family::ip6, table});
+  for (const auto& map : {addresses(), ports()})
+    out.add(delete_elements{map.name, forgotten});
+  return out.take();
 }
 
 std::set<client_maps> client_maps_of(const std::map<frontend, balance>& frontends) {
@@ -147,12 +145,6 @@ std::map<client_maps, std::set<ip_address>> lost_addresses(const change& c) {
 
 namespace {
 
-std::vector<std::string_view> elements_of_map(std::string_view listing, const std::string& name) {
-  const auto at = listing.find("map " + name + " {");
-  if (at == std::string_view::npos) return {};
-  return listed_elements(listing.substr(at, listing.find('}', at) - at));
-}
-
 /// Returns null unless the frontend is sticky and has an endpoint at `address`, for clients inside or outside.
 const endpoint* sticky_endpoint(const std::map<frontend, balance>& frontends, frontend front,
                                 const ip_address& address) {
@@ -168,34 +160,32 @@ const endpoint* sticky_endpoint(const std::map<frontend, balance>& frontends, fr
 
 } // namespace
 
-std::string restore_affinity(std::string_view table, std::string_view listing,
+transaction restore_affinity(const table_id& table, const client_reader& read,
                              const std::map<frontend, balance>& frontends) {
-  std::map<std::string, std::vector<std::string>> kept;
+  if (std::ranges::none_of(frontends, [](const auto& each) { return each.second.sticky_seconds > 0; })) return {};
+  std::map<std::string, std::vector<element>> kept;
   for (const bool udp : {false, true}) {
-    const std::string name = udp ? "aff_udp" : "aff_tcp";
-    for (const auto element : elements_of_map(listing, name)) {
-      const auto found = read_entry(std::string(element));
-      if (!found) continue;
-      frontend front{udp, false, found->leads_to.address, found->leads_to.port};
+    if (table.family != table_family::ip) break;
+    const auto map = affinity_map(udp);
+    for (const auto& client : read(map)) {
+      const auto route = route_of(client, udp);
+      frontend front{udp, false, route.address, route.port};
       if (!frontends.contains(front)) front.address = ip_address::any(ip_family::ipv4); // It may be a node port.
-      const auto* target = sticky_endpoint(frontends, front, found->leads_to.was.address);
-      if (target && *target == found->leads_to.was) kept[fmt::format("ip {} {}", table, name)].emplace_back(element);
+      const auto* target = sticky_endpoint(frontends, front, route.was.address);
+      if (target && *target == route.was) kept[map.name].push_back(client);
     }
   }
   for (const auto& maps : client_maps_of(frontends))
-    for (const auto element : elements_of_map(listing, "to_" + maps.name())) {
-      const auto value_at = element.rfind(' ') + 1;
-      const auto address = text::parse_strict_ip(element.substr(value_at));
-      const auto* target = address ? sticky_endpoint(frontends, maps.owner, *address) : nullptr;
+    for (const auto& client : read(maps.addresses())) {
+      const auto* target = sticky_endpoint(frontends, maps.owner, client.data.at(0).address());
       if (!target) continue;
-      kept[fmt::format("ip6 {} to_{}", table, maps.name())].emplace_back(element);
-      kept[fmt::format("ip6 {} port_{}", table, maps.name())].push_back(
-          fmt::format("{}{}", element.substr(0, value_at), target->port));
+      kept[maps.addresses().name].push_back(client);
+      kept[maps.ports().name].emplace_back(client).data = {value::port(target->port)};
     }
-  std::string out;
-  for (const auto& [name, clients] : kept)
-    out += fmt::format("add element {} {{ {} }}\n", name, text::join(clients, ", "));
-  return out;
+  table_writer out(table);
+  for (auto& [name, clients] : kept)
+    out.add(add_elements{name, std::move(clients)});
+  return out.take();
 }
 
 } // namespace troupe::net::nftables

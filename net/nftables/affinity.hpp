@@ -1,12 +1,18 @@
 #pragma once
 #include "net/nftables/ruleset.hpp"
 #include <compare>
+#include <functional>
 #include <set>
 #include <string>
-#include <string_view>
 
-/// What is to be forgotten of the IPv4 clients of sticky frontends.
+/// Session affinity: the kernel remembers the endpoint of each client of a sticky frontend.
 namespace troupe::net::nftables {
+
+/// Returns the IPv4 map from a client, and the address and port that it connected to, to its endpoint.
+[[nodiscard]] add_set affinity_map(bool udp);
+/// The chain that remembers an IPv4 client's endpoint for so many seconds, such as "learn_tcp_10800".
+[[nodiscard]] std::string learn_chain_name(bool udp, std::uint32_t seconds);
+[[nodiscard]] transaction learn_chain(const std::string& table, bool udp, std::uint32_t seconds);
 
 /// An endpoint that a sticky frontend no longer has. Address 0: of a node port, whatever address the client asked.
 struct lost_endpoint {
@@ -19,14 +25,8 @@ struct lost_endpoint {
 
 [[nodiscard]] std::set<lost_endpoint> lost_endpoints(const change& c);
 
-/// Returns the elements in the output of `list map`.
-[[nodiscard]] std::vector<std::string_view> listed_elements(std::string_view listing);
-
-/// Prints the memory of one protocol.
-[[nodiscard]] std::string list_affinity(std::string_view table, bool udp);
-
-/// Commands that forget those entries of a listing that lead to lost endpoints; empty if there are none.
-[[nodiscard]] std::string forget_affinity(std::string_view table, bool udp, std::string_view listing,
+/// Deletes those `clients` of an `affinity_map` that use a lost endpoint.
+[[nodiscard]] transaction forget_affinity(const std::string& table, bool udp, const std::vector<element>& clients,
                                           const std::set<lost_endpoint>& lost);
 
 // Session affinity for IPv6. nft 1.0.6 aborts on a rule that updates a map whose key or value exceeds 16 bytes, so the
@@ -38,12 +38,12 @@ struct client_maps {
   std::uint32_t seconds = 0;
 
   [[nodiscard]] std::string name() const;
-  /// These return nft commands.
-  [[nodiscard]] std::string create(std::string_view table) const;
-  [[nodiscard]] std::string destroy(std::string_view table) const;
-  [[nodiscard]] std::string list(std::string_view table) const;
-  /// Removes the clients in the output of `list` that use one of the `lost` endpoints. Empty if there are none.
-  [[nodiscard]] std::string forget(std::string_view table, std::string_view listing,
+  [[nodiscard]] add_set addresses() const;
+  [[nodiscard]] add_set ports() const;
+  [[nodiscard]] transaction create(const std::string& table) const;
+  [[nodiscard]] transaction destroy(const std::string& table) const;
+  /// Deletes those `clients` of the map `addresses` that use one of the `lost` endpoints.
+  [[nodiscard]] transaction forget(const std::string& table, const std::vector<element>& clients,
                                    const std::set<ip_address>& lost) const;
   auto operator<=>(const client_maps&) const = default;
 };
@@ -54,9 +54,12 @@ struct client_maps {
 /// Returns the addresses of the endpoints that a change takes from each frontend which keeps its maps.
 [[nodiscard]] std::map<client_maps, std::set<ip_address>> lost_addresses(const change& c);
 
-/// Returns commands that add the clients in the output of `list table` to a new table with these frontends, which are
-/// of one family. Clients keep their expiry. They are dropped if their frontend or endpoint is gone.
-[[nodiscard]] std::string restore_affinity(std::string_view table, std::string_view listing,
+/// Returns the elements that a map has in the table that is about to be replaced.
+using client_reader = std::function<std::vector<element>(const add_set& map)>;
+
+/// Adds the clients of an old table to a new table with these frontends, which are of one family. Clients keep their
+/// expiry. They are dropped if their frontend or endpoint is gone.
+[[nodiscard]] transaction restore_affinity(const table_id& table, const client_reader& read,
                                            const std::map<frontend, balance>& frontends);
 
 } // namespace troupe::net::nftables

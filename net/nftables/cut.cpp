@@ -1,48 +1,66 @@
 #include "net/nftables/cut.hpp"
-#include "net/nftables/ruleset.hpp"
-#include "policies/text/strings.hpp"
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::net::nftables {
 
 namespace {
 
-std::string table(std::string_view instance, std::uint64_t number) {
-  return fmt::format("troupe-{}-cut-{}", instance, number);
+std::string cut_prefix(std::string_view instance) { return fmt::format("troupe-{}-cut-", instance); }
+
+table_id cut_table(std::string_view instance, std::uint64_t number) {
+  return {table_family::inet, cut_prefix(instance) + std::to_string(number)};
 }
 
 } // namespace
 
-std::string mend(std::string_view instance, std::uint64_t number) {
-  return fmt::format("add table inet {0}\ndelete table inet {0}\n", table(instance, number));
-}
+transaction mend(std::string_view instance, std::uint64_t number) { return no_table(cut_table(instance, number)); }
 
-std::string mend_all(std::string_view instance, std::string_view tables) {
-  const auto ours = fmt::format(" troupe-{}-cut-", instance);
-  std::string out;
-  for (const auto line : text::split(tables, '\n'))
-    if (line.starts_with("table ") && line.find(ours) != line.npos) out += fmt::format("add {0}\ndelete {0}\n", line);
+transaction mend_all(std::string_view instance, const std::vector<table_id>& tables) {
+  transaction out;
+  for (const auto& table : tables)
+    if (table.name.starts_with(cut_prefix(instance))) out += no_table(table);
   return out;
 }
 
-std::string cut(std::string_view instance, std::uint64_t number, const std::vector<std::string>& others, ways lost,
-                std::chrono::milliseconds time, std::uint32_t percent) {
-  std::map<ip_family, std::vector<std::string>> elements;
-  for (auto& o : others) elements[text::family_of(o)].push_back(fmt::format("{} timeout {}ms", o, time.count()));
-  const auto drop = percent < 100 ? fmt::format("numgen random mod 100 < {} drop", percent) : std::string("drop");
-  auto out = mend(instance, number) + fmt::format("table inet {} {{\n", table(instance, number));
-  // Before the filter follows connections: they must not learn of what is lost.
-  for (const auto& [family, list] : elements) {
-    const auto ip = keyword_of(family);
-    out += fmt::format("  set gone_{0} {{ type {1}; flags interval, timeout; elements = {{ {2} }}; }}\n"
-                       "  chain sent_{0} {{ type filter hook output priority raw; {0} daddr @gone_{0} {3}; }}\n"
-                       "  chain passed_{0} {{ type filter hook forward priority filter; {0} daddr @gone_{0} {3}; }}\n",
-                       ip, address_type_of(family), text::join(list, ", "), drop);
-    if (lost == ways::both)
-      out += fmt::format("  chain came_{0} {{ type filter hook prerouting priority raw; {0} saddr @gone_{0} {1}; }}\n",
-                         ip, drop);
+void add_expiring_set(table_writer& out, const std::string& name, ip_family family, std::vector<interval> addresses,
+                      std::chrono::milliseconds time) {
+  out.add(add_set{.name = name, .key = {daddr(family)}, .has_intervals = true, .has_timeouts = true});
+  add_elements members{name, {}};
+  for (const auto& range : merged(std::move(addresses)))
+    members.elements.emplace_back(element::range(family, range)).timeout = time;
+  out.add(std::move(members));
+}
+
+match share_of_packets(std::uint32_t percent) {
+  return percent < 100 ? is_not(operand::random(100), {percent, 99}) : is(operand::random(100), {0, 99});
+}
+
+error_or<transaction> cut(std::string_view instance, std::uint64_t number, const std::vector<std::string>& others,
+                          ways lost, std::chrono::milliseconds time, std::uint32_t percent) {
+  std::map<ip_family, std::vector<interval>> addresses;
+  for (const auto& each : others) {
+    if (!text::parse_ip(each) && !text::parse_cidr(each))
+      return failure(fmt::format("\"{}\" is not an IP address or a CIDR", each));
+    addresses[text::family_of(each)].push_back(addresses_of(each));
   }
-  return out + "}\n";
+  table_writer out(cut_table(instance, number));
+  out.recreate();
+  for (const auto& [family, ranges] : addresses) {
+    const std::string suffix = family == ip_family::ipv6 ? "_ip6" : "_ip";
+    const auto drop = [&](const char* chain, attachment base, field peer) {
+      statements body{lookup{{peer}, "gone" + suffix}};
+      if (percent < 100) body.emplace_back(share_of_packets(percent));
+      body.emplace_back(verdict::drop());
+      out.chain(chain + suffix, base, {body});
+    };
+    add_expiring_set(out, "gone" + suffix, family, ranges, time);
+    // Before the filter follows connections: they must not learn of what is lost.
+    drop("sent", {hook::output, priority_raw}, daddr(family));
+    drop("passed", {hook::forward}, daddr(family));
+    if (lost == ways::both) drop("came", {hook::prerouting, priority_raw}, saddr(family));
+  }
+  return out.take();
 }
 
 } // namespace troupe::net::nftables

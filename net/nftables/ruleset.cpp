@@ -1,4 +1,5 @@
 #include "net/nftables/ruleset.hpp"
+#include "net/nftables/affinity.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -7,109 +8,139 @@ namespace troupe::net::nftables {
 
 namespace {
 
-/// `numgen` in the key of a map type-checks only with `typeof`, and only with one transport protocol per map.
-constexpr std::string_view maps_of_protocol = R"(
-  map svc_{proto} {{ type {addr} . inet_service : verdict; }}
-  map in_{proto} {{ type {addr} . inet_service : verdict; }}
-  map np_{proto} {{ type inet_service : verdict; }}
-  map inp_{proto} {{ type inet_service : verdict; }}
-  map no_{proto} {{ type {addr} . inet_service : verdict; }}
-  map nonp_{proto} {{ type inet_service : verdict; }}
-  map st_{proto} {{ type {addr} . inet_service : verdict; }}
-  map nst_{proto} {{ type inet_service : verdict; }}
-  set guarded_{proto} {{ type {addr} . inet_service; }}
-  set allowed_{proto} {{ type {addr} . inet_service . {addr}; flags interval; }}
-  map ep_{proto} {{ typeof {ip} daddr . {proto} dport . numgen random mod 65536 : {ip} daddr . {proto} dport; }}
-  map npep_{proto} {{ typeof {proto} dport . numgen random mod 65536 : {ip} daddr . {proto} dport; }})";
+constexpr std::uint32_t masquerade_mark = 0x4000;
 
-constexpr std::string_view ipv4_affinity_of_protocol = R"(
-  map aff_{proto} {{ type {addr} . {addr} . inet_service : {addr} . inet_service; size 262144;
-    flags dynamic, timeout; }})";
+/// Writes the parts of the Service table that do not depend on Services.
+class service_table_builder {
+public:
+  explicit service_table_builder(const table_config& config)
+      : config_(config), family_(config.family()), source_(saddr(family_)), destination_(daddr(family_)),
+        pods_(addresses_of(config.cluster_cidr)), out_(config.id()) {}
 
-constexpr std::string_view ipv6_affinity_of_protocol = R"(
-  map rc_{proto} {{ type {addr} . inet_service : verdict; }}
-  map nrc_{proto} {{ type inet_service : verdict; }})";
+  transaction build() {
+    out_.recreate();
+    for (const bool udp : {false, true})
+      add_maps(udp);
+    out_.add(add_set{"hairpin", {source_, destination_}});
+    out_.add(add_set{.name = "vips", .key = {destination_}, .has_intervals = true});
+    out_.add(add_elements{"vips", {element::range(family_, addresses_of(config_.service_cidr))}});
+    add_translation();
+    add_affinity();
+    add_refusals();
+    return out_.take();
+  }
 
-constexpr std::string_view inside_of_protocol = R"(
-  chain inside_{proto} {{
-    {ip} daddr . {proto} dport vmap @in_{proto}
-    fib daddr type local {proto} dport vmap @inp_{proto}
-  }})";
+private:
+  [[nodiscard]] bool is_ipv6() const { return family_ == ip_family::ipv6; }
+  [[nodiscard]] operands address_and_port(bool udp) const { return {destination_, port_field(udp)}; }
+  static match is_local(field address_type) { return is(address_type, route_local); }
 
-constexpr std::string_view guard_of_protocol = R"(
-    {ip} daddr . {proto} dport @guarded_{proto} {ip} daddr . {proto} dport . {ip} saddr != @allowed_{proto} drop)";
+  void add_maps(bool udp) {
+    const auto port = port_field(udp);
+    const auto add_verdicts = [&](std::string_view by_address, std::string_view by_node_port) {
+      out_.add(add_set{.name = per_protocol(by_address, udp), .key = address_and_port(udp), .has_verdicts = true});
+      out_.add(add_set{.name = per_protocol(by_node_port, udp), .key = {port}, .has_verdicts = true});
+    };
+    add_verdicts("svc", "np");
+    add_verdicts("in", "inp");
+    add_verdicts("no", "nonp");
+    add_verdicts("st", "nst");
+    out_.add(add_set{per_protocol("guarded", udp), address_and_port(udp)});
+    out_.add(
+        add_set{.name = per_protocol("allowed", udp), .key = {destination_, port, source_}, .has_intervals = true});
+    const auto slot = operand::random(2 * inside_slots);
+    out_.add(add_set{per_protocol("ep", udp), {destination_, port, slot}, address_and_port(udp)});
+    out_.add(add_set{per_protocol("npep", udp), {port, slot}, address_and_port(udp)});
+    if (is_ipv6())
+      add_verdicts("rc", "nrc");
+    else
+      out_.add(affinity_map(udp));
+  }
 
-constexpr std::string_view lookup_of_protocol = R"(
-    {ip} daddr . {proto} dport vmap @svc_{proto}
-    meta l4proto {proto} fib daddr type local {proto} dport vmap @np_{proto})";
+  /// Starts a chain that ignores the node's own ports, and ::1, where a translated connection would hang.
+  void add_skipping_chain(const std::string& name) {
+    out_.chain(name);
+    std::set<std::uint16_t> ports(config_.own_ports.begin(), config_.own_ports.end());
+    ports.erase(0);
+    if (!ports.empty())
+      out_.rule(name, {match{field::tcp_dport, std::vector<interval>(ports.begin(), ports.end())},
+                       is_local(field::daddr_type), verdict::leave()});
+    if (is_ipv6()) out_.rule(name, {is(destination_, addresses_of("::1")), verdict::leave()});
+  }
 
-constexpr std::string_view learn_of_protocol = R"(
-    meta l4proto {proto} ct original {ip} daddr . ct original proto-dst vmap @st_{proto}
-    meta l4proto {proto} ct original proto-dst vmap @nst_{proto})";
+  void add_lookups(const std::string& chain, bool udp, std::string_view by_address, std::string_view by_node_port) {
+    out_.rule(chain, {verdict_map{address_and_port(udp), per_protocol(by_address, udp)}});
+    out_.rule(chain, {is_protocol(udp), is_local(field::daddr_type),
+                      verdict_map{{port_field(udp)}, per_protocol(by_node_port, udp)}});
+  }
 
-constexpr std::string_view refusals_of_protocol = R"(
-    {ip} daddr . {proto} dport vmap @no_{proto}
-    meta l4proto {proto} fib daddr type local {proto} dport vmap @nonp_{proto})";
+  void add_translation() {
+    out_.chain("inside");
+    for (const bool udp : {false, true}) {
+      const auto name = per_protocol("inside", udp);
+      out_.chain(name);
+      add_lookups(name, udp, "in", "inp");
+      out_.rule("inside", {is_protocol(udp), verdict::go_to(name)});
+    }
+    add_skipping_chain(entry_chain);
+    for (const bool udp : {false, true})
+      out_.rule(entry_chain, {lookup{address_and_port(udp), per_protocol("guarded", udp)},
+                              lookup{{destination_, port_field(udp), source_}, per_protocol("allowed", udp), true},
+                              verdict::drop()});
+    out_.rule(entry_chain, {is_not(source_, pods_), lookup{{destination_}, "vips"}, change_mark{masquerade_mark}});
+    out_.rule(entry_chain, {is(source_, pods_), verdict::jump("inside")});
+    out_.rule(entry_chain, {is_not(source_, pods_), is_local(field::saddr_type), verdict::jump("inside")});
+    for (const bool udp : {false, true})
+      add_lookups(entry_chain, udp, "svc", "np");
+    // Services go before hostPort rules, which match every local address and so also that of the cluster DNS.
+    out_.chain("pre", attachment{hook::prerouting, priority_dnat - 1, true}, {{verdict::jump(entry_chain)}});
+    out_.chain("out", attachment{hook::output, priority_dnat - 1, true}, {{verdict::jump(entry_chain)}});
+    const match is_marked{field::mark, {interval(masquerade_mark)}, false, masquerade_mark};
+    out_.chain("post", attachment{hook::postrouting, priority_snat, true},
+               {{is_marked, change_mark{masquerade_mark, true}, source_nat{true}},
+                {lookup{{source_, destination_}, "hairpin"}, source_nat{}}});
+  }
 
-/// Services go before hostPort rules, which match every local address and so also that of the cluster DNS. TCP clients
-/// are refused by a reset: of an ICMP error that comes while the kernel still is in `connect` it takes no notice, and
-/// tries again a second later. The address of the cluster's DNS is inside the Service CIDR and is local to the node.
-/// Filter chains see every packet, so they test its state first. NAT chains see only the first packet of a connection.
-constexpr std::string_view table_layout = R"(table {ip} {table} {{{maps}
-  set hairpin {{ type {addr} . {addr}; }}
-  set vips {{ type {addr}; flags interval; elements = {{ {services} }}; }}
-  chain refuse {{ meta l4proto tcp reject with tcp reset; reject; }}{inside}
-  chain inside {{
-    meta l4proto tcp goto inside_tcp
-    meta l4proto udp goto inside_udp
-  }}
-  chain services {{{skip}{guards}
-    {ip} saddr != {pods} {ip} daddr @vips meta mark set meta mark or 0x4000
-    {ip} saddr {pods} jump inside
-    {ip} saddr != {pods} fib saddr type local jump inside{lookups}
-  }}
-  chain refusals {{{skip}{refusals}
-    {ip} daddr @vips fib daddr type != local goto refuse
-  }}
-  chain learn {{{learn}
-  }}
-  chain pre {{ type nat hook prerouting priority dstnat - 1; jump services; }}
-  chain out {{ type nat hook output priority -101; jump services; }}
-  chain post {{ type nat hook postrouting priority srcnat;
-    meta mark and 0x4000 == 0x4000 meta mark set meta mark xor 0x4000 masquerade fully-random
-    {ip} saddr . {ip} daddr @hairpin masquerade
-  }}
-  chain learn_in {{ type nat hook input priority -10; ct status dnat jump learn; }}
-  chain learn_post {{ type nat hook postrouting priority srcnat - 10; ct status dnat jump learn; }}
-  chain rej_in {{ type filter hook input priority filter;{loopback}
-    ct state new jump refusals
-  }}
-  chain rej_forward {{ type filter hook forward priority filter; ct state new jump refusals; }}
-  chain rej_out {{ type filter hook output priority filter; ct state new jump refusals; }}
-}}
-)";
+  void add_affinity() {
+    out_.chain("learn");
+    for (const bool udp : {false, true}) {
+      out_.rule("learn", {is_protocol(udp),
+                          verdict_map{{original_daddr(family_), field::original_dport}, per_protocol("st", udp)}});
+      out_.rule("learn", {is_protocol(udp), verdict_map{{field::original_dport}, per_protocol("nst", udp)}});
+    }
+    const statements learn{has_any(field::ct_status, status_dnat), verdict::jump("learn")};
+    out_.chain("learn_in", attachment{hook::input, -10, true}, {learn});
+    out_.chain("learn_post", attachment{hook::postrouting, priority_snat - 10, true}, {learn});
+  }
 
-/// Node ports on 127.0.0.1 need route_localnet, which by itself would let neighbours send to loopback addresses.
-constexpr std::string_view guard_ipv4_loopback = R"(
-    ip daddr 127.0.0.0/8 ip saddr != 127.0.0.0/8 iifname != "lo" ct state { new, invalid } drop)";
-/// IPv6 has no such setting, so a translated connection to ::1 would hang.
-constexpr std::string_view skip_ipv6_loopback = "\n    ip6 daddr ::1 return";
+  void add_refusals() {
+    // The kernel ignores an ICMP error that arrives during `connect`, and tries again a second later.
+    out_.chain("refuse", {}, {{is_protocol(false), reject{true}}, {reject{}}});
+    add_skipping_chain("refusals");
+    for (const bool udp : {false, true})
+      add_lookups("refusals", udp, "no", "nonp");
+    // The address of the cluster's DNS is inside the Service CIDR, and is local to the node.
+    out_.rule("refusals",
+              {lookup{{destination_}, "vips"}, is_not(field::daddr_type, route_local), verdict::go_to("refuse")});
+    // Filter chains see every packet, so they test its state first. NAT chains see only the first of a connection.
+    const statements refuse_new{has_any(field::ct_state, state_new), verdict::jump("refusals")};
+    out_.chain("rej_in", attachment{hook::input});
+    // Node ports on 127.0.0.1 need route_localnet, which by itself would let neighbors send to loopback addresses.
+    if (const auto loopback = addresses_of("127.0.0.0/8"); !is_ipv6())
+      out_.rule("rej_in",
+                {is(destination_, loopback), is_not(source_, loopback), is_not(field::iifname, interface_number("lo")),
+                 has_any(field::ct_state, state_new | state_invalid), verdict::drop()});
+    out_.rule("rej_in", refuse_new);
+    out_.chain("rej_forward", attachment{hook::forward}, {refuse_new});
+    out_.chain("rej_out", attachment{hook::output}, {refuse_new});
+  }
 
-std::string for_both(std::string_view text, ip_family family) {
-  std::string out;
-  for (const auto* proto : {"tcp", "udp"})
-    out += fmt::format(fmt::runtime(text), fmt::arg("proto", proto), fmt::arg("ip", keyword_of(family)),
-                       fmt::arg("addr", address_type_of(family)));
-  return out;
-}
-
-/// A rule that leaves the chain for packets to the node's own ports.
-std::string skip_own_ports(const table_config& c) {
-  std::set<std::uint16_t> ports(c.own_ports.begin(), c.own_ports.end());
-  ports.erase(0);
-  if (ports.empty()) return {};
-  return fmt::format("\n    tcp dport {{ {} }} fib daddr type local return", fmt::join(ports, ", "));
-}
+  const table_config& config_;
+  ip_family family_;
+  field source_, destination_;
+  interval pods_;
+  table_writer out_;
+};
 
 } // namespace
 
@@ -119,72 +150,32 @@ std::string table_name(std::string_view instance) {
   return out;
 }
 
-std::string no_table(std::string_view table, ip_family family) {
-  // Deleting fails where there is nothing to delete.
-  return fmt::format("add table {0} {1}\ndelete table {0} {1}\n", keyword_of(family), table);
-}
+std::string per_protocol(std::string_view name, bool udp) { return fmt::format("{}_{}", name, udp ? "udp" : "tcp"); }
 
-bool has_rule(std::string_view listing, std::string_view table, std::string_view text, ip_family family) {
-  auto begin = listing.find(fmt::format("table {} {} {{", keyword_of(family), table));
-  if (begin == listing.npos) return false;
-  auto content = listing.substr(begin, listing.find("\n}", begin) - begin);
-  return content.find(text) != content.npos;
-}
-
-std::string fresh_table(const table_config& c) {
-  using fmt::arg;
-  const auto family = c.family();
-  const bool v6 = family == ip_family::ipv6;
-  const auto both = [family](std::string_view text) { return for_both(text, family); };
-  return no_table(c.table, family) +
-         fmt::format(
-             fmt::runtime(table_layout), arg("ip", keyword_of(family)), arg("addr", address_type_of(family)),
-             arg("table", c.table), arg("pods", c.cluster_cidr), arg("services", c.service_cidr),
-             arg("maps", both(maps_of_protocol) + both(v6 ? ipv6_affinity_of_protocol : ipv4_affinity_of_protocol)),
-             arg("inside", both(inside_of_protocol)), arg("guards", both(guard_of_protocol)),
-             arg("lookups", both(lookup_of_protocol)), arg("refusals", both(refusals_of_protocol)),
-             arg("learn", both(learn_of_protocol)), arg("loopback", v6 ? "" : guard_ipv4_loopback),
-             arg("skip", skip_own_ports(c).append(v6 ? skip_ipv6_loopback : "")));
-}
+transaction fresh_table(const table_config& config) { return service_table_builder(config).build(); }
 
 std::string chain_name(const frontend& kind, const balance& to) {
   return fmt::format("{}{}{}{}{}_{}", kind.udp ? "udp" : "tcp", kind.is_node_port() ? "n" : "", kind.inside ? "i" : "",
                      to.sticky_seconds > 0 ? "s" : "", to.masquerade ? "m" : "", to.endpoints.size());
 }
 
-std::string learn_chain_name(bool udp, std::uint32_t seconds) {
-  return fmt::format("learn_{}_{}", udp ? "udp" : "tcp", seconds);
-}
-
-std::string add_learn_chain(std::string_view table, bool udp, std::uint32_t seconds) {
-  auto name = learn_chain_name(udp, seconds);
-  // An entry that is there keeps its endpoint and lives on.
-  return fmt::format(
-      "add chain ip {0} {1}\nadd rule ip {0} {1} meta l4proto {2} update @aff_{2} {{ ip saddr . ct original "
-      "ip daddr . ct original proto-dst timeout {3}s : ip daddr . {2} dport }}\n",
-      table, name, udp ? "udp" : "tcp", seconds);
-}
-
-std::string add_chain(std::string_view table, const frontend& kind, const balance& to) {
-  const auto ip = keyword_of(kind.address.family());
-  const auto chain = fmt::format("{} {} {}", ip, table, chain_name(kind, to));
-  const std::string_view proto = kind.udp ? "udp" : "tcp";
-  const auto key = kind.is_node_port() ? fmt::format("{} dport", proto) : fmt::format("{} daddr . {} dport", ip, proto);
-  // A rule inside the braces of a new chain would not see maps that exist.
-  auto out = fmt::format("add chain {}\n", chain);
-  if (to.masquerade)
-    out += fmt::format("add rule {} {}meta mark set meta mark or 0x4000\n", chain,
-                       kind.inside ? "fib saddr type local " : "");
-  if (to.sticky_seconds > 0 && kind.address.v6)
-    out += fmt::format("add rule {} {} vmap @{}_{}\n", chain, key, kind.is_node_port() ? "nrc" : "rc", proto);
-  else if (to.sticky_seconds > 0)
-    out += fmt::format("add rule {0} dnat ip to ip saddr . ip daddr . {1} dport map @aff_{1}\n", chain, proto);
-  // Two rules of one address, one of them for clients inside, share a map: the inner one has the upper half of the
-  // slots.
-  out +=
-      fmt::format("add rule {} dnat {} to {} . numgen random mod {}{} map @{}_{}\n", chain, ip, key,
-                  to.endpoints.size(), kind.inside ? " offset 32768" : "", kind.is_node_port() ? "npep" : "ep", proto);
-  return out;
+transaction balancing_chain(const std::string& table, const frontend& kind, const balance& to) {
+  const auto family = kind.address.family();
+  const auto name = chain_name(kind, to);
+  auto key = kind.is_node_port() ? operands{port_field(kind.udp)} : operands{daddr(family), port_field(kind.udp)};
+  table_writer out({table_family_of(family), table});
+  out.chain(name);
+  if (to.masquerade && kind.inside) out.rule(name, {is(field::saddr_type, route_local), change_mark{masquerade_mark}});
+  if (to.masquerade && !kind.inside) out.rule(name, {change_mark{masquerade_mark}});
+  if (to.sticky_seconds > 0 && kind.address.v6) {
+    out.rule(name, {verdict_map{key, per_protocol(kind.is_node_port() ? "nrc" : "rc", kind.udp)}});
+  } else if (to.sticky_seconds > 0) {
+    const auto clients = affinity_map(kind.udp);
+    out.rule(name, {destination_nat{family, clients.key, clients.name}});
+  }
+  key.push_back(operand::random(static_cast<std::uint32_t>(to.endpoints.size()), kind.inside ? inside_slots : 0));
+  out.rule(name, {destination_nat{family, key, per_protocol(kind.is_node_port() ? "npep" : "ep", kind.udp)}});
+  return out.take();
 }
 
 } // namespace troupe::net::nftables

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/text/ip.hpp"
+#include "net/nftables/transaction.hpp"
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -9,17 +9,6 @@
 #include <vector>
 
 namespace troupe::net::nftables {
-
-using text::ip_address;
-using text::ip_family;
-
-/// Returns the word that names both the family of a table and the header in a match.
-[[nodiscard]] constexpr std::string_view keyword_of(ip_family f) noexcept {
-  return f == ip_family::ipv6 ? "ip6" : "ip";
-}
-[[nodiscard]] constexpr std::string_view address_type_of(ip_family f) noexcept {
-  return f == ip_family::ipv6 ? "ipv6_addr" : "ipv4_addr";
-}
 
 // Balancing of services in the kernel. One table an instance with a fixed set of chains; all state is elements of
 // named maps, so that a change costs what changes and not what is there.
@@ -41,6 +30,7 @@ struct table_config {
   std::vector<std::uint16_t> own_ports{}; ///< TCP ports that no rule captures on any address of this node
 
   [[nodiscard]] ip_family family() const noexcept { return text::family_of(service_cidr); }
+  [[nodiscard]] table_id id() const { return {table_family_of(family()), table}; }
 };
 
 /// "troupe_" and the instance with '_' for '-'.
@@ -78,18 +68,20 @@ struct change {
   std::vector<ip_address> outlying_removed{}, outlying_added{}; ///< treated as if they were in `service_cidr`
 };
 
+/// The chain that every new connection passes. If it has no rules, another program has flushed the table.
+inline constexpr const char* entry_chain = "services";
+/// Two frontends of one address share a map of endpoints. The one for clients inside uses the slots from this one on.
+inline constexpr std::uint32_t inside_slots = 32768;
+
+/// Appends "_tcp" or "_udp". The key of a map can have the port of only one protocol.
+[[nodiscard]] std::string per_protocol(std::string_view name, bool udp);
+[[nodiscard]] inline field port_field(bool udp) { return udp ? field::udp_dport : field::tcp_dport; }
+[[nodiscard]] inline match is_protocol(bool udp) { return is(field::l4proto, udp ? proto_udp : proto_tcp); }
+
 /// Commands that make the table with its maps and fixed chains, in place of whatever has its name.
-[[nodiscard]] std::string fresh_table(const table_config& config);
-/// Commands that remove the table; fine if there is none.
-[[nodiscard]] std::string no_table(std::string_view table, ip_family family = ip_family::ipv4);
-/// Whether a table has a rule with this text, by a listing of all rules.
-[[nodiscard]] bool has_rule(std::string_view listing, std::string_view table, std::string_view text,
-                            ip_family family = ip_family::ipv4);
-/// Commands that add the chain of this name ("tcp3", "nptcpsm2"), as `script` uses it.
-[[nodiscard]] std::string add_chain(std::string_view table, const frontend& kind, const balance& to);
-/// The chain that remembers an IPv4 client's endpoint for so many seconds, as `script` uses it: "learn_tcp_10800".
-[[nodiscard]] std::string learn_chain_name(bool udp, std::uint32_t seconds);
-[[nodiscard]] std::string add_learn_chain(std::string_view table, bool udp, std::uint32_t seconds);
+[[nodiscard]] transaction fresh_table(const table_config& config);
+/// Commands that add the chain that `chain_name` names.
+[[nodiscard]] transaction balancing_chain(const std::string& table, const frontend& kind, const balance& to);
 /// A name for each way to balance: protocol, "n" for node ports, "i" inside, "s" sticky, "m" masquerade, count.
 [[nodiscard]] std::string chain_name(const frontend& kind, const balance& to);
 

@@ -14,10 +14,10 @@ public:
 
   /// One transaction: elements that go, chains that are missing, elements that come. Elements that stay are not
   /// touched. Empty if there is nothing to do.
-  [[nodiscard]] std::string apply(const change& c);
+  [[nodiscard]] transaction apply(const change& c);
   /// Transactions that make the table anew with this content, each with at most `elements_max` elements: the memory of
-  /// the kernel's and the library's side grows with the size of one.
-  [[nodiscard]] std::vector<std::string> replace(const change& all, std::size_t elements_max = 2000);
+  /// the kernel and of this process grows with the size of one.
+  [[nodiscard]] std::vector<transaction> replace(const change& all, std::size_t elements_max = 2000);
 
 private:
   table_config config_;

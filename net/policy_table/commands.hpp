@@ -1,4 +1,5 @@
 #pragma once
+#include "net/nftables/transaction.hpp"
 #include "policies/proxy/interface/ruleset.hpp"
 #include <string>
 #include <string_view>
@@ -24,15 +25,12 @@ struct table_config {
   std::uint16_t log_group = 0;
 };
 
-[[nodiscard]] std::string table_name(std::string_view instance);
+[[nodiscard]] nftables::table_id table_of(std::string_view instance);
 
-/// Commands that carry out a change, to be run as one transaction.
-[[nodiscard]] std::string commands(const table_config& config, const policies::network_policy::change& what);
-/// Commands that remove the table; fine if there is none.
-[[nodiscard]] std::string no_table(std::string_view instance);
+/// Commands that carry out a change.
+[[nodiscard]] nftables::transaction commands(const table_config& config, const policies::network_policy::change& what);
 
-/// Whether the table has as many rules as the layout needs, by `nftables::client::list_rules`.
-[[nodiscard]] bool is_complete(const table_config& config, const policies::network_policy::layout& wanted,
-                               std::string_view listing);
+/// Returns how many rules the complete table has.
+[[nodiscard]] std::size_t rule_count(const table_config& config, const policies::network_policy::layout& wanted);
 
 } // namespace troupe::net::policy_table

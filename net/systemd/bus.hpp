@@ -30,6 +30,9 @@ struct unref {
 using bus_ptr = std::unique_ptr<sd_bus, unref>;
 using message_ptr = std::unique_ptr<sd_bus_message, unref>;
 
+/// Loads the library, and connects to the system bus.
+[[nodiscard]] error_or<bus_ptr> connect_to_bus();
+
 inline constexpr auto* manager_service = "org.freedesktop.systemd1";
 inline constexpr auto* manager_path = "/org/freedesktop/systemd1";
 inline constexpr auto* manager_interface = "org.freedesktop.systemd1.Manager";

@@ -12,14 +12,6 @@ using property_map = std::map<std::string, std::uint64_t>;
 
 constexpr std::chrono::seconds job_timeout{30};
 
-error_or<bus_ptr> connect_to_bus() {
-  if (auto loaded = load_library(); !loaded) return failure(loaded.error());
-  sd_bus* bus = nullptr;
-  if (const int code = sd_bus_open_system(&bus); code < 0)
-    return failure(fmt::format("cannot connect to the system bus: {}; install and start dbus", std::strerror(-code)));
-  return bus_ptr(bus);
-}
-
 /// systemd deletes the object of a job when the job has ended.
 error_or<> await_job(sd_bus* bus, sd_bus_message* reply) {
   const char* job = nullptr;

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/diagnostics/doctor/pod_traffic.hpp"
 #include "tools/client/api_client.hpp"
 
@@ -10,6 +11,8 @@ namespace rules = policies::doctor;
 
 /// If `is_member` is false, `node` has the settings that a new node on this host would get. Leaves nothing on the host.
 [[nodiscard]] rules::findings examine_host(const actors::cluster::cluster_config& node, bool is_member);
+/// Tries the kernel features that a node uses, in a temporary network namespace.
+[[nodiscard]] rules::kernel_facts probe_kernel(bool uses_ipv6);
 /// Reports which programs and CA certificates a node uses. `node_pid` is unset if it is not running.
 [[nodiscard]] rules::findings examine_programs(std::optional<int> node_pid);
 /// The checks of this host that apply to the local cluster in `directory`. They do not need root.

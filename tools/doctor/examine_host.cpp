@@ -17,7 +17,6 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/proxy/interface/overlay.hpp"
-#include "policies/text/gzip.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
@@ -29,7 +28,6 @@
 #include <poll.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
-#include <sys/utsname.h>
 #include <sys/wait.h>
 
 namespace troupe::tools::doctor {
@@ -86,18 +84,6 @@ using actors::cluster::cluster_config;
 using actors::cluster::component;
 using actors::cluster::runtime_kind;
 using rules::verdict;
-
-rules::kernel_facts read_kernel() {
-  utsname system{};
-  ::uname(&system);
-  const std::string release = system.release, modules = "/lib/modules/" + release;
-  const auto read = [](const std::string& path) { return files::read(path).value_or(""); };
-  const auto loaded = files::names("/sys/module");
-  return {release,
-          text::gunzip(read("/proc/config.gz"), text_file_max).value_or(read("/boot/config-" + release)),
-          read(modules + "/modules.builtin") + read(modules + "/modules.dep"),
-          {loaded.begin(), loaded.end()}};
-}
 
 rules::findings examine_cgroups() {
   const auto v2_list = files::read("/sys/fs/cgroup/cgroup.controllers");
@@ -267,7 +253,9 @@ rules::finding examine_node(const cluster_config& node, bool is_member, bool is_
 } // namespace
 
 rules::findings examine_local_cluster_host(const std::string& directory) {
-  auto out = rules::check_kernel(read_kernel());
+  auto out = rules::check_kernel(probe_kernel(false));
+  // Only root can probe the kernel, but any user can have a local cluster.
+  std::erase_if(out, [](const rules::finding& each) { return each.status == verdict::skipped; });
   rules::append(out, rules::check_disk(measure_disk(directory)));
   return out;
 }
@@ -277,7 +265,7 @@ rules::findings examine_host(const cluster_config& node, bool is_member) {
   actors::runtime::apply_program_settings(node);
   rules::findings out{examine_node(node, is_member, is_running)};
   if (node.worker && node.container_runtime().kind != runtime_kind::hollow) {
-    rules::append(out, rules::check_kernel(read_kernel()));
+    rules::append(out, rules::check_kernel(probe_kernel(node.uses_ipv6())));
     rules::append(out, examine_cgroups());
     rules::append(out, examine_runtime(node));
     if (!node.disables(component::network)) rules::append(out, rules::check_network(read_network(node, is_member)));

@@ -1,6 +1,4 @@
 #include "tools/local_cluster/machine_route.hpp"
-#include "net/netlink/namespace.hpp"
-#include "net/nftables/client.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/ip.hpp"
 #include "tools/chaos/live/layout.hpp"
@@ -65,11 +63,8 @@ void machine_route::refresh() try {
   const auto addresses = machine_addresses();
   if (std::ranges::count(addresses, target_) > 0) return;
   if (const auto target = addresses.empty() ? std::string() : addresses.front(); target != target_) {
-    error_or<std::string> result;
-    unwrap(net::netlink::in_network("/run/netns/" + bridge_, [&] {
-      result = net::nftables::client().run(machine_rules(target, spec_.registries));
-    }));
-    if (!result) throw command_error(result.error());
+    // This namespace has no other tables, so no other version of nft can interfere.
+    run_or_throw({"ip", "netns", "exec", bridge_, "nft", machine_rules(target, spec_.registries)});
     target_ = target;
   }
   if (target_.empty()) throw command_error("it has no IPv4 address outside 127.0.0.0/8 and 10.77.0.0/16");

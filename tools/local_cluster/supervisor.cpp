@@ -7,6 +7,7 @@
 #include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/chaos/app/fault_rules.hpp"
 #include "tools/chaos/app/run_clock.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/local_cluster/fault_records.hpp"
@@ -87,11 +88,11 @@ using chaos::app::now_ms;
 /// Requests of HTTP checks that started on a node get this long to finish before the node fails.
 constexpr std::int64_t probe_move_ms = 1000;
 
-error_or<std::string> run_nft(const cluster_spec& spec, std::int64_t number, const std::string& commands) {
-  error_or<std::string> result;
-  unwrap(
-      net::netlink::in_network("/run/netns/" + chaos::live::namespace_of(spec.name, static_cast<std::uint64_t>(number)),
-                               [&] { result = net::nftables::client().run(commands); }));
+/// Returns the result of `work`, which runs in the node's network namespace.
+template <class Work> auto in_node_network(const cluster_spec& spec, std::int64_t number, Work work) {
+  decltype(work()) result;
+  const auto path = "/run/netns/" + chaos::live::namespace_of(spec.name, static_cast<std::uint64_t>(number));
+  unwrap(net::netlink::in_network(path, [&] { result = work(); }));
   return result;
 }
 
@@ -214,9 +215,8 @@ void node_faults::update_node(std::int64_t number) {
 void node_faults::update_partition(entry& fault, std::int64_t number) const {
   if ((fault.state == phase::active) == fault.filtering.contains(number)) return;
   if (fault.state != phase::active) {
-    const auto listing = run_nft(spec_, number, fmt::format("list table inet {}\n", fault.table));
-    unwrap(run_nft(spec_, number, fmt::format("add table inet {0}\ndelete table inet {0}\n", fault.table)));
-    fault.status.packets += policies::chaos::app::counted_packets(listing.value_or(""));
+    fault.status.packets +=
+        unwrap(in_node_network(spec_, number, [&] { return chaos::app::remove_fault_table(fault.table); }));
     fault.filtering.erase(number);
     return;
   }
@@ -224,7 +224,8 @@ void node_faults::update_partition(entry& fault, std::int64_t number) const {
   for (std::int64_t other = 1; other <= std::ssize(nodes_); ++other)
     if (fault.request.nodes.contains(other) != fault.request.nodes.contains(number))
       other_side.push_back(chaos::live::hardware_address(static_cast<std::uint64_t>(other)));
-  unwrap(run_nft(spec_, number, policies::chaos::app::node_partition_rules(other_side, fault.table)));
+  const auto rules = chaos::app::node_partition_rules(other_side, fault.table);
+  unwrap(in_node_network(spec_, number, [&] { return net::nftables::commit(rules); }));
   fault.filtering.insert(number);
 }
 

@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/proxy/component.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/json.hpp"
 #include "policies/cluster/file_repair.hpp"
@@ -279,6 +280,7 @@ error_or<cluster_config> prepare_node(cluster_config c, node_host& host) {
   if (host.disk().exists(fs::path(c.data_dir) / "cluster.json")) return c; // The node already has its name.
   if (auto valid = policies::joining::validate_node_name(c.node_name); !valid)
     return failure(valid.error());
+  proxy::apply_new_node_defaults(c);
   return c;
 }
 

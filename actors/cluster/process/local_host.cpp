@@ -177,7 +177,7 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
     left.push_back(std::move(more));
   for (auto& more : actors::network_policy::purge(config.instance))
     left.push_back(std::move(more));
-  for (auto& more : actors::network::purge(config.instance))
+  for (auto& more : actors::network::purge(config.instance, config.cluster_cidr))
     left.push_back(std::move(more));
   return left;
 }

@@ -3,6 +3,7 @@
 #include "actors/runtime/interface/living.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/cut.hpp"
+#include "net/nftables/listing.hpp"
 #include "net/process/companion.hpp"
 #include "net/process/process.hpp"
 #include "policies/text/strings.hpp"
@@ -44,11 +45,9 @@ error_or<> hold(const std::vector<std::string>& helper, milliseconds time) {
   return {};
 }
 
-error_or<> change_rules(const std::string& commands) {
+error_or<> change_rules(const nftables::transaction& commands) {
   if (!nftables::permitted()) return failure("the node cannot program nftables because it does not run as root");
-  auto done = nftables::client().run(commands);
-  if (!done) return failure(done.error());
-  return {};
+  return nftables::commit(commands);
 }
 
 error_or<> kill_container(const std::string& instance, random_source& chance) {
@@ -75,9 +74,8 @@ environment_ptr with_wrong_clock(const environment_ptr& real, const std::shared_
 
 means real_means(std::string instance, const std::vector<std::string>& command) {
   if (nftables::permitted()) {
-    nftables::client kernel;
-    auto result = kernel.run("list tables");
-    if (result) result = kernel.run(nftables::mend_all(instance, *result));
+    const auto result = nftables::list_tables().and_then(
+        [&](const auto& tables) { return nftables::commit(nftables::mend_all(instance, tables)); });
     if (!result) spdlog::warn("chaos: rules_not_removed why=\"{}\"", result.error());
   }
   means out;
@@ -87,8 +85,8 @@ means real_means(std::string instance, const std::vector<std::string>& command) 
   out.undo_abandoned = [=] { return undo_abandoned_faults(instance, command); };
   out.cut = [instance](std::uint64_t number, const std::vector<std::string>& others, bool both, milliseconds time,
                        std::uint32_t percent) {
-    return change_rules(
-        nftables::cut(instance, number, others, both ? nftables::ways::both : nftables::ways::out, time, percent));
+    return nftables::cut(instance, number, others, both ? nftables::ways::both : nftables::ways::out, time, percent)
+        .and_then(change_rules);
   };
   out.mend = [instance](std::uint64_t number) { return change_rules(nftables::mend(instance, number)); };
   out.kill_container = [instance](random_source& chance) { return kill_container(instance, chance); };

@@ -3,6 +3,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/kubelet/device_plugins.hpp"
+#include "actors/kubelet/interface/policy_gate.hpp"
 #include "actors/kubelet/interface/sandbox_hook.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/container_image.hpp"
@@ -115,6 +116,23 @@ task<> run_sandbox_hook(pod_context& context) {
   if (!failure.empty()) context.event(true, "FaultNotInjected", failure);
 }
 
+/// Static pods are exempt, because they must start without an API server.
+task<> await_network_policies(pod_context& context) {
+  const auto& config = context.config();
+  if (!config.hooks || context.view().spec().host_network() || node::is_static(context.view())) co_return;
+  std::string failure;
+  try {
+    const directory::client hooks(context.self->core(), config.hooks, config.call_timeout);
+    const auto role = roles::policy_gate_of(config.facts.name);
+    const sandbox_hook_client gate(context.self->core(), co_await hooks.find(role), config.call_timeout);
+    const auto request = sandbox_hook_request(context);
+    failure = co_await gate.created(request);
+  } catch (const request_error& error) {
+    failure = "cannot check its NetworkPolicies: " + user_text(error.cause());
+  }
+  if (!failure.empty()) throw pod_sandbox::creation_failed(failure);
+}
+
 constexpr const char* config_error = "CreateContainerConfigError";
 
 /// One attempt to start the sandbox or a container. The pod may be replaced by a newer version at every `co_await`, so
@@ -152,6 +170,7 @@ private:
       co_await services_.volumes.mount();
       co_await services_.resource_claims.prepare();
       const auto handler = co_await services_.sandbox.runtime_handler();
+      co_await await_network_policies(context_);
       cancellable_ = false; // The pod must learn the ID to remove the sandbox.
       context_.count_start();
       co_await services_.sandbox.run(handler);

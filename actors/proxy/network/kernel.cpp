@@ -5,11 +5,13 @@
 
 namespace troupe::actors::network {
 
-kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self) {
+kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self,
+                                   net::firewall::edit_scope firewall_edits) {
   tell_state(self, [] { return api::json::object{}; });
   const auto cache = std::make_shared<machine_cache>();
-  return {[self, cache](write_atom, const kernel_job& job) -> caf::result<kernel_report> {
-    auto done = reconcile(*job.cluster, self->state.filters, cache.get());
+  const auto firewall = std::make_shared<net::firewall::reconciler>(firewall_edits);
+  return {[cache, firewall](write_atom, const kernel_job& job) -> caf::result<kernel_report> {
+    auto done = reconcile(*job.cluster, *firewall, cache.get());
     if (!done) return make_error(errc::unavailable, done.error().message());
     return std::move(*done);
   }};
@@ -22,7 +24,7 @@ kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_a
 
 kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const routes_config& config) {
   if (config.hollow) return parent.spawn(hollow_kernel);
-  return spawn_blocking(parent, env, kernel);
+  return spawn_blocking(parent, env, kernel, config.firewall_edits);
 }
 
 } // namespace troupe::actors::network

@@ -2,17 +2,16 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/proxy/network/messages.hpp"
-#include "net/nftables/firewall.hpp"
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::actors::network {
 
 struct kernel_state {
   static inline const char* name = "routes_kernel";
-  net::nftables::firewall_memory filters;
 };
 /// Programs the kernel of the calling thread's network namespace. Must be spawned with `spawn_blocking`.
-kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self);
+kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self,
+                                   net::firewall::edit_scope firewall_edits);
 
 struct hollow_kernel_state {
   static inline const char* name = "routes_hollow_kernel";

@@ -5,7 +5,6 @@
 #include "net/netlink/forwarding.hpp"
 #include "net/netlink/monitor.hpp"
 #include "net/netlink/route.hpp"
-#include "net/nftables/firewall.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -89,6 +88,24 @@ error_or<> put(const netlink::route& r, const std::string& device) {
   return netlink::put_route(r);
 }
 
+net::firewall::cluster_traffic traffic_of(const policy::cluster_view& cluster, const policy::machine_view& machine,
+                                          const policy::layout& wanted) {
+  net::firewall::cluster_traffic out{{}, net::cni::bridge_name(cluster.instance), "", cluster.api_port};
+  for (const auto& each : machine.interfaces)
+    if (std::ranges::count(each.addresses, cluster.self.address, &policy::interface_address::address) > 0)
+      out.uplink = each.name;
+  const auto add = [&](const policy::cluster_cidrs& cidrs, const policy::node_stack& own) {
+    auto& added = out.families.emplace_back(net::firewall::family_traffic{to_text(cidrs.pods), to_text(cidrs.services),
+                                                                          own.pods.first_host().plus(1), own.address});
+    for (const auto& route : wanted.routes)
+      if (route.device == out.uplink && !route.via.unspecified() && route.via.family() == added.family())
+        added.peer = route.via;
+  };
+  add({cluster.cluster, cluster.services}, {cluster.self.address, cluster.self.pods});
+  if (cluster.secondary && cluster.self.secondary) add(*cluster.secondary, *cluster.self.secondary);
+  return out;
+}
+
 } // namespace
 
 error_or<machine_state> read_machine(const std::string& instance) {
@@ -148,7 +165,7 @@ error_or<machine_state> machine_cache::read(const std::string& instance) {
   return state;
 }
 
-error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::nftables::firewall_memory& filters,
+error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::firewall::reconciler& firewall,
                                   machine_cache* cache) {
   auto state = cache ? cache->read(cluster.instance) : read_machine(cluster.instance);
   if (!state) return tl::unexpected(state.error());
@@ -160,24 +177,21 @@ error_or<kernel_report> reconcile(const policy::cluster_view& cluster, net::nfta
   auto note = [&](const error_or<>& done) {
     if (!done) out.errors.push_back(done.error().message());
   };
-  net::nftables::passage passage{to_text(cluster.cluster), to_text(cluster.services), cluster.api_port};
-  if (cluster.secondary) {
-    passage.pods += "," + to_text(cluster.secondary->pods);
-    passage.services += "," + to_text(cluster.secondary->services);
-  }
-  for (const auto family : policies::services::families_in(passage.pods))
-    note(netlink::enable_forwarding(family));
+  const auto traffic = traffic_of(cluster, state->machine, plan.wanted);
+  for (const auto& each : traffic.families)
+    note(netlink::enable_forwarding(each.family()));
   const auto filtered = netlink::load_bridge_filter().and_then([&] {
     return cluster.external_network ? netlink::filter_all_bridges()
                                     : netlink::filter_bridge(net::cni::bridge_name(cluster.instance));
   });
   if (!filtered) out.host.push_back({"NoBridgeFilter", filtered.error().message()});
-  auto opened = net::nftables::open_firewall(cluster.instance, passage, filters);
+  auto opened = firewall.run(cluster.instance, traffic);
   if (!opened) {
     out.errors.push_back("accept pod traffic in the firewall: " + opened.error().message());
   } else {
     out.steps += opened->changed;
-    for (auto& why : opened->closed) out.host.push_back({"FirewallClosed", std::move(why)});
+    for (auto& why : opened->blocked) out.host.push_back({"FirewallClosed", std::move(why)});
+    for (auto& why : opened->not_applied) out.host.push_back({"OutgoingRuleNotApplied", std::move(why)});
   }
   for (auto& step : policy::steps_between(state->present, plan.wanted)) {
     note(carry_out(step, cluster.instance));
@@ -203,7 +217,7 @@ std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip, s
   return state->present.device ? std::min(mtu, state->present.device->mtu) : mtu;
 }
 
-std::vector<std::string> purge(const std::string& instance) {
+std::vector<std::string> purge(const std::string& instance, std::string_view cluster_cidr) {
   auto state = read_machine(instance);
   if (!state) return {"routes to other nodes: " + state.error().message()};
   std::vector<std::string> left;
@@ -212,8 +226,10 @@ std::vector<std::string> purge(const std::string& instance) {
   for (auto& step : policies::network::steps_between(state->present, {}))
     if (auto done = carry_out(step, instance); !done)
       left.push_back("route to another node: " + done.error().message());
-  net::nftables::firewall_memory nothing;
-  if (auto done = net::nftables::open_firewall(instance, {}, nothing); !done)
+  net::firewall::cluster_traffic traffic{{}, net::cni::bridge_name(instance)};
+  for (const auto& pods : policy::parse_subnets(cluster_cidr))
+    traffic.families.push_back({.pods = to_text(pods)});
+  if (auto done = net::firewall::withdraw(instance, traffic); !done)
     left.push_back("firewall rules that accept pod traffic: " + done.error().message());
   return left;
 }

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/proxy/network/messages.hpp"
-#include "net/nftables/firewall.hpp"
+#include "net/firewall/firewall.hpp"
 #include "net/process/fd.hpp"
 #include "policies/proxy/network/layout.hpp"
 #include "policies/text/error.hpp"
@@ -35,7 +35,7 @@ private:
 /// Reads, plans, and carries out what differs. Also switches forwarding on, and has
 /// packets of pods pass the packet filters.
 [[nodiscard]] error_or<kernel_report> reconcile(const policies::network::cluster_view& cluster,
-                                                net::nftables::firewall_memory& filters,
+                                                net::firewall::reconciler& firewall,
                                                 machine_cache* cache = nullptr);
 
 /// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not
@@ -46,6 +46,6 @@ private:
 
 /// Removes what a stopped instance has left in the kernel: its routes to other nodes and its tunnels. Blocks; fine
 /// if nothing is there. What could not be removed, one sentence each.
-[[nodiscard]] std::vector<std::string> purge(const std::string& instance);
+[[nodiscard]] std::vector<std::string> purge(const std::string& instance, std::string_view cluster_cidr);
 
 } // namespace troupe::actors::network

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
+#include "net/firewall/edit_scope.hpp"
 #include "policies/proxy/network/layout.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/timespan.hpp>
@@ -51,6 +52,7 @@ struct routes_config {
   bool direct = true;       ///< false: no direct routes, for networks that let only their own addresses pass
   bool external_network = false; ///< A CNI plugin routes to the pods of other nodes.
   bool wireguard = false;   ///< The WireGuard actor routes to the pods of other nodes.
+  net::firewall::edit_scope firewall_edits = net::firewall::edit_scope::recognized;
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(20); ///< changes that come within it are one job
   caf::timespan reconcile = std::chrono::seconds(5);    ///< how often the kernel is compared with the plan

@@ -9,8 +9,11 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
+#include "policies/framework/health/problems/firewall_closed.hpp"
+#include "policies/framework/health/problems/outgoing_rule_not_applied.hpp"
 #include "policies/framework/health/problems/routes_not_written.hpp"
 #include "policies/text/error.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -116,6 +119,12 @@ void routes_state::done(const kernel_report& r) {
   all.insert(all.end(), r.problems.begin(), r.problems.end());
   tell(std::move(all));
   health::reporter(*self).set(health::routes_not_written, config.node_name, r.errors.empty() ? "" : r.errors.front());
+  for (const auto* kind : {&health::firewall_closed, &health::outgoing_rule_not_applied}) {
+    std::vector<std::string> causes;
+    for (const auto& each : r.host)
+      if (each.reason == kind->reason) causes.push_back(each.message);
+    health::reporter(*self).set(*kind, config.node_name, text::join(causes, "; "));
+  }
   auto host = r.host;
   // A single failed step is usually a race with another program, and the retry repairs it.
   if (!r.errors.empty() && loop.is_retrying()) host.push_back({health::routes_not_written.reason, r.errors.front()});

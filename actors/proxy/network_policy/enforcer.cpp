@@ -8,6 +8,7 @@
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "actors/proxy/network_policy/start_gate.hpp"
 #include "actors/proxy/sync_loop.hpp"
 #include "policies/framework/health/problems/network_policies_not_enforced.hpp"
 #include "policies/proxy/interface/peer.hpp"
@@ -55,6 +56,7 @@ struct enforcer_state {
   events::node_condition unavailable{"NetworkPolicyUnavailable"};
   kernel_actor kernel; ///< null while there is no table
   model::planner plan;
+  start_gate gate{self->core(), plan.objects(model::input::policies)};
   std::set<model::input> synced;
   std::set<api::object_key> limited; ///< as last reported
   events::reminder reminder;
@@ -77,6 +79,7 @@ void enforcer_state::changed(const informer::update& u) {
   if (what == model::input::policies)
     for (auto& c : u.changes)
       if (c.after) report_skipped(*c.after);
+  if (what == model::input::policies) gate.policies_changed();
   synced.insert(what);
   if (known && !kernel && plan.objects(model::input::policies).empty()) return;
   dirty = true;
@@ -119,7 +122,8 @@ void enforcer_state::write() {
   dirty = false;
   auto change = std::make_shared<const model::change>(plan.take(!known));
   report_limited();
-  if (change->empty()) return;
+  gate.write_started();
+  if (change->empty()) return gate.write_succeeded();
   if (!kernel) {
     kernel = config.make_kernel(*self);
     self->link_to(kernel);
@@ -144,6 +148,8 @@ void enforcer_state::answered(bool was_write, bool there) {
   loop.end_job();
   known = was_write || there;
   if (!known) spdlog::warn("network_policy: table_lost");
+  if (!known) gate.table_lost("");
+  if (was_write) gate.write_succeeded();
   if (was_write) unavailable.clear();
   if (was_write) health::reporter(*self).set(health::network_policies_not_enforced, config.node_name, "");
   if (was_write && !there) {
@@ -165,6 +171,7 @@ void enforcer_state::failed(const caf::error& e) {
                      "NotEnforced", "node " + config.node_name + " cannot apply the policy's rules: " + text_of(e));
     }
   }
+  gate.table_lost(known ? "" : text_of(e));
   known ? loop.end_job() : loop.end_job_with_backoff();
   spdlog::error("network_policy: table_failed error=\"{}\"", text_of(e));
   health::reporter(*self).set(health::network_policies_not_enforced, config.node_name, text_of(e));
@@ -191,9 +198,11 @@ enforcer_actor::behavior_type enforcer(enforcer_state::self_pointer self, const 
   self->state.unavailable.bind(needs);
   for (auto& [type, what] : followed_types())
     needs.follow(type.text(), what == model::input::own_pods ? self->state.config.node_name : std::string());
+  directory::offer(directory, roles::policy_gate_of(self->state.config.node_name), self);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](make_atom, const std::string& pod) -> caf::result<std::string> { return self->state.gate.hold(pod); },
   };
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/kubelet/interface/policy_gate.hpp"
 #include "actors/proxy/network_policy/kernel.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
@@ -8,8 +9,8 @@
 
 namespace troupe::actors::network_policy {
 
-/// Follows NetworkPolicies, their peers, Namespaces and the Pods of this node.
-using enforcer_actor = informer::follower_actor;
+/// Follows NetworkPolicies, their peers, Namespaces and the Pods of this node. Provides `roles::policy_gate_of`.
+using enforcer_actor = informer::follower_actor::extend_with<kubelet::sandbox_hook_actor>;
 
 struct enforcer_config {
   std::string node_name;

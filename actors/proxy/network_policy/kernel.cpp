@@ -6,6 +6,7 @@
 #include "actors/framework/pod_failures/recorder.hpp"
 #include "net/netlink/packet_log.hpp"
 #include "net/nftables/client.hpp"
+#include "net/nftables/listing.hpp"
 #include "net/policy_table/commands.hpp"
 #include "policies/framework/health/problems/network_policies_not_checked.hpp"
 #include "policies/text/error.hpp"
@@ -29,10 +30,8 @@ struct kernel_state {
     return net::netlink::packet_log::start(record).map([this](auto started) { drop_log = std::move(started); });
   }
 
-  error_or<> run(const policies::network_policy::change& what) {
-    const auto done = client->run(net::policy_table::commands(config, what));
-    if (!done) return tl::unexpected(done.error().message().substr(0, done.error().message().find('\n')));
-    return {};
+  error_or<> run(const policies::network_policy::change& what) const {
+    return net::nftables::commit(net::policy_table::commands(config, what));
   }
 
   /// A kernel that lacks the modules for logging must still enforce the policies.
@@ -51,7 +50,6 @@ struct kernel_state {
 
   caf::result<bool> write(caf::local_actor& self, const policies::network_policy::change& what) {
     if (what.after->idle() && !net::nftables::permitted()) return false;
-    if (!client) client = std::make_unique<net::nftables::client>();
     auto before = net::nftables::generation();
     if (const auto done = what.before || what.after->idle() ? run(what) : create_table(self, what); !done)
       return make_error(errc::unavailable, "nftables: " + done.error().message());
@@ -65,17 +63,16 @@ struct kernel_state {
   bool check(caf::local_actor& self) {
     auto now = net::nftables::generation();
     if (!written || (now != 0 && now == generation)) return true;
-    auto listing = client->list_rules();
+    const auto rules = net::nftables::count_rules(net::policy_table::table_of(config.instance));
     health::reporter(self).set(health::network_policies_not_checked, config.instance,
-                               listing ? "" : listing.error().message());
-    if (!listing) return true;
-    bool complete = net::policy_table::is_complete(config, *written, *listing);
+                               rules ? "" : rules.error().message());
+    if (!rules) return true;
+    const bool complete = *rules == net::policy_table::rule_count(config, *written);
     generation = complete ? now : 0;
     return complete;
   }
 
   net::policy_table::table_config config;
-  std::unique_ptr<net::nftables::client> client; ///< made on the actor's thread
   std::unique_ptr<net::netlink::packet_log> drop_log;
   std::shared_ptr<const policies::network_policy::layout> written;
   std::uint32_t generation = 0; ///< of the packet filter when the table was known to be complete; 0: never
@@ -85,7 +82,7 @@ kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* s
                                    net::policy_table::table_config config) {
   self->state.config = std::move(config);
   tell_state(self, [self] {
-    return api::json::object{{"table", net::policy_table::table_name(self->state.config.instance)}};
+    return api::json::object{{"table", net::policy_table::table_of(self->state.config.instance).name}};
   });
   return {[self](write_atom, const kernel_job& job) { return self->state.write(*self, *job.what); },
           [self](status_atom) { return self->state.check(*self); }};
@@ -100,7 +97,7 @@ kernel_maker real_kernel(environment_ptr env, const net::policy_table::table_con
 }
 
 std::vector<std::string> purge(const std::string& instance) {
-  if (auto done = net::nftables::client().run(net::policy_table::no_table(instance)); !done)
+  if (auto done = net::nftables::commit(no_table(net::policy_table::table_of(instance))); !done)
     return {"nftables table for NetworkPolicies: " + done.error().message()};
   return {};
 }

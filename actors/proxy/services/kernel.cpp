@@ -9,8 +9,8 @@
 #include "net/nftables/affinity.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/conntrack.hpp"
+#include "net/nftables/listing.hpp"
 #include "net/nftables/purge.hpp"
-#include "net/process/process.hpp"
 #include "policies/framework/health/problems/service_rules_not_checked.hpp"
 #include "policies/framework/health/problems/stale_connections.hpp"
 #include "policies/text/address.hpp"
@@ -52,14 +52,13 @@ void raise_conntrack_limits() {
 }
 
 /// Returns the commands that carry session affinity over from the table that is about to be replaced.
-std::string saved_affinity(net::nftables::client& nft, std::string_view table, text::ip_family family,
-                           const net::nftables::change& all) {
-  if (std::ranges::none_of(all.added, [](const auto& each) { return each.second.sticky_seconds > 0; })) return {};
-  const auto listing = nft.run(fmt::format("list table {} {}", net::nftables::keyword_of(family), table));
-  if (listing) return net::nftables::restore_affinity(table, *listing, all.added);
-  // This is normal after a reboot, when there is no table.
-  spdlog::debug("proxy: affinity_not_listed error=\"{}\"", listing.error().message());
-  return {};
+net::nftables::transaction saved_affinity(const net::nftables::table_id& table, const net::nftables::change& all) {
+  const auto read = [&](const net::nftables::add_set& map) {
+    auto clients = net::nftables::list_elements(table, map);
+    if (!clients) spdlog::warn("proxy: affinity_not_listed error=\"{}\"", clients.error().message());
+    return std::move(clients).value_or(std::vector<net::nftables::element>());
+  };
+  return net::nftables::restore_affinity(table, read, all.added);
 }
 
 /// How many seconds the flows to a former DNS endpoint get to go idle. A draining server responds for longer.
@@ -69,20 +68,21 @@ constexpr int fade_seconds = 4;
 
 /// A client whose endpoint is gone gets another one with its next connection.
 void kernel_state::forget_clients(const net::nftables::change& c) {
-  const auto forget = [this](const std::string& list, const auto& commands_for) {
-    const auto done = client->run(list).and_then([&](const std::string& listing) {
-      const auto commands = commands_for(listing);
-      return commands.empty() ? error_or<std::string>() : client->run(commands);
+  namespace nft = net::nftables;
+  const auto forget = [this](nft::table_family family, const nft::add_set& map, const auto& commands_for) {
+    const auto done = nft::list_elements({family, table}, map).and_then([&](const std::vector<nft::element>& clients) {
+      return nft::commit(commands_for(clients));
     });
     if (!done) health::reporter(*self).record(health::stale_connections, "session affinity", done.error().message());
   };
-  const auto lost = net::nftables::lost_endpoints(c);
+  const auto lost = nft::lost_endpoints(c);
   for (const bool udp : {false, true})
     if (std::ranges::any_of(lost, [udp](auto& l) { return l.udp == udp; }))
-      forget(net::nftables::list_affinity(table, udp),
-             [&](auto& listing) { return net::nftables::forget_affinity(table, udp, listing, lost); });
-  for (const auto& each : net::nftables::lost_addresses(c))
-    forget(each.first.list(table), [&](auto& listing) { return each.first.forget(table, listing, each.second); });
+      forget(nft::table_family::ip, nft::affinity_map(udp),
+             [&](auto& clients) { return nft::forget_affinity(table, udp, clients, lost); });
+  for (const auto& each : nft::lost_addresses(c))
+    forget(nft::table_family::ip6, each.first.addresses(),
+           [&](auto& clients) { return each.first.forget(table, clients, each.second); });
 }
 
 /// Deleting the conntrack entry of a query would lose its response. Returns the other flows.
@@ -113,22 +113,21 @@ void kernel_state::fade() {
 caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
   tracing::set_work(tracing::category::outside);
   tracing::set_detail("nftables");
-  if (!client) {
-    client = std::make_unique<net::nftables::client>();
+  if (!std::exchange(has_written, true))
     for (const auto& each : writers) prepare_machine(each.first);
-  }
   for (auto& [family, writer] : writers) {
     const auto part = net::nftables::part_of(*job.what, family);
-    auto affinity = job.replace ? saved_affinity(*client, table, family, part) : std::string();
+    auto affinity = job.replace ? saved_affinity({net::nftables::table_family_of(family), table}, part)
+                                : net::nftables::transaction();
     for (const auto& script : job.replace ? writer.replace(part) : std::vector{writer.apply(part)}) {
       if (script.empty()) continue;
       // The transaction that recreates the maps also fills them, so no client is balanced again in between.
       if (!affinity.empty()) {
-        const auto restored = client->run(script + std::exchange(affinity, {}));
+        const auto restored = commit(script + std::exchange(affinity, {}));
         if (restored) continue;
         spdlog::warn("proxy: affinity_not_restored error=\"{}\"", restored.error().message());
       }
-      if (auto done = job.replace ? client->run(script) : client->update(script); !done)
+      if (auto done = job.replace ? commit(script) : commit_update(script); !done)
         return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
   }
@@ -147,13 +146,15 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
 bool kernel_state::check() {
   namespace nft = net::nftables;
   auto now = nft::generation();
-  if (!client || (now != 0 && now == generation)) return true;
-  auto listing = client->list_rules();
-  health::reporter(*self).set(health::service_rules_not_checked, table, listing ? "" : listing.error().message());
-  if (!listing) return true;
-  const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, *client, *listing, config);
-  const bool there = std::ranges::all_of(
-      writers, [&](auto& each) { return nft::has_rule(*listing, table, "jump services", each.first); });
+  if (!has_written || (now != 0 && now == generation)) return true;
+  bool there = true;
+  for (const auto& each : writers) {
+    const auto chains = nft::count_rules_by_chain({nft::table_family_of(each.first), table});
+    health::reporter(*self).set(health::service_rules_not_checked, table, chains ? "" : chains.error().message());
+    if (!chains) return true;
+    there = there && chains->contains(nft::entry_chain) && chains->contains("pre");
+  }
+  const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, config);
   generation = masquerades && there ? now : 0;
   return there;
 }
@@ -167,7 +168,7 @@ kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config
                                 net::nftables::table_config{self->state.table, item_for(family, config.service_cidr),
                                                             item_for(family, config.cluster_cidr), config.own_ports});
   tell_state(self, [self] {
-    return api::json::object{{"table", self->state.table}, {"used", bool(self->state.client)}};
+    return api::json::object{{"table", self->state.table}, {"used", self->state.has_written}};
   });
   return {[self](write_atom, const kernel_job& job) { return self->state.write(job); },
           [self](status_atom) { return self->state.check(); }};
@@ -185,28 +186,30 @@ kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, cons
 
 std::vector<std::string> remove_rules(const std::string& instance) {
   namespace nft = net::nftables;
-  if (!nft::permitted() || net::process::find_program("nft").empty()) return {};
-  const auto table = nft::table_name(instance);
-  nft::client client;
-  auto listing = client.list_rules();
-  std::string commands;
-  for (const auto family : {text::ip_family::ipv4, text::ip_family::ipv6})
-    if (listing && nft::has_rule(*listing, table, "chain", family)) commands += nft::no_table(table, family);
-  if (listing && commands.empty()) return {};
-  const bool had_ipv4 = listing && nft::has_rule(*listing, table, "chain");
-  if (listing) listing = client.run(commands);
-  if (listing) listing = client.list_rules();
-  if (!listing) return {"nftables table: " + listing.error().message()};
-  spdlog::info("proxy: table_removed table={}", table);
+  if (!nft::permitted()) return {};
+  const auto name = nft::table_name(instance);
+  const auto tables = nft::list_tables();
+  if (!tables) return {"nftables table: " + tables.error().message()};
+  nft::transaction removal;
+  for (const auto& table : *tables)
+    if (table.name == name) removal += nft::no_table(table);
+  if (removal.empty()) return {};
+  if (const auto done = nft::commit(removal); !done) return {"nftables table: " + done.error().message()};
+  spdlog::info("proxy: table_removed table={}", name);
   // The setting is unsafe without the rule that guards it. Other instances and kube-proxy have their own such rule.
-  if (had_ipv4 && listing->find("ip saddr != 127.0.0.0/8") == std::string::npos &&
-      listing->find("KUBE-FIREWALL") == std::string::npos)
-    (void)net::netlink::set_sysctl(route_localnet, "0");
+  const auto has_guard = [&](const nft::table_id& table) {
+    if (table.family != nft::table_family::ip || table.name == name) return false;
+    if (table.name != "filter") return table.name.starts_with(nft::table_name(""));
+    const auto chains = nft::count_rules_by_chain(table);
+    return chains && chains->contains("KUBE-FIREWALL");
+  };
+  const bool had_ipv4 = std::ranges::count(*tables, nft::table_id{nft::table_family::ip, name}) > 0;
+  if (had_ipv4 && std::ranges::none_of(*tables, has_guard)) (void)net::netlink::set_sysctl(route_localnet, "0");
   return {};
 }
 
 std::vector<std::string> purge(const std::string& instance, const std::string& dns_address) {
-  std::vector<std::string> left;
+  auto left = remove_rules(instance);
   if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error().message());
   if (auto address = policies::services::parse_address(dns_address))
     if (auto done = net::dns::release_loopback_address(*address, 0); !done)

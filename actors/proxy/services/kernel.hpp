@@ -2,7 +2,6 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/proxy/services/messages.hpp"
-#include "net/nftables/client.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "net/nftables/script.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -26,7 +25,7 @@ struct kernel_state {
   proxy_config config;
   std::string table;
   std::uint32_t generation = 0; ///< of the packet filter when both tables were seen; 0: never
-  std::unique_ptr<net::nftables::client> client; ///< made on the actor's thread, at its first job
+  bool has_written = false;
   std::map<text::ip_family, net::nftables::script_writer> writers;
   std::map<net::nftables::udp_flow, int> fading; ///< Flows to former DNS endpoints, and their remaining seconds
 };

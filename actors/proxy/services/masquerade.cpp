@@ -5,10 +5,7 @@
 #include "net/cni/plugin.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/masquerade.hpp"
-#include "net/nftables/ruleset.hpp"
 #include "policies/framework/health/problems/masquerading_failed.hpp"
-#include "policies/text/address.hpp"
-#include <algorithm>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::proxy {
@@ -26,10 +23,7 @@ void check_masquerade(stateful<masquerade_state, task_actor::base>* self, const 
   self->after("check", config.check, [self, config] { check_masquerade(self, config); });
   const auto now = nft::generation();
   if (now != 0 && now == self->state.generation) return;
-  nft::client client;
-  const auto listing = client.list_rules();
-  if (!listing) health::reporter(*self).set(health::masquerading_failed, config.pod_cidr, listing.error().message());
-  self->state.generation = listing && keep_masquerade(*self, client, *listing, config) ? now : 0;
+  self->state.generation = keep_masquerade(*self, config) ? now : 0;
 }
 
 task_actor::behavior_type masquerade(stateful<masquerade_state, task_actor::base>* self, const proxy_config& config) {
@@ -42,15 +36,13 @@ task_actor::behavior_type masquerade(stateful<masquerade_state, task_actor::base
 
 } // namespace
 
-bool keep_masquerade(caf::local_actor& self, nft::client& client, std::string_view listing,
-                     const proxy_config& config) {
-  const auto has_table = [&](text::ip_family family) { return nft::has_masquerade(listing, config.instance, family); };
-  if (std::ranges::all_of(policies::services::families_in(config.pod_cidr), has_table)) {
+bool keep_masquerade(caf::local_actor& self, const proxy_config& config) {
+  if (nft::has_masquerade(config.instance, config.pod_cidr).value_or(false)) {
     health::reporter(self).set(health::masquerading_failed, config.pod_cidr, "");
     return true;
   }
-  const auto done = client.run(nft::masquerade(config.instance, net::cni::bridge_name(config.instance), config.pod_cidr,
-                                               {config.cluster_cidr, config.service_cidr}));
+  const auto done = nft::commit(nft::masquerade(config.instance, net::cni::bridge_name(config.instance),
+                                                config.pod_cidr, {config.cluster_cidr, config.service_cidr}));
   if (done) spdlog::info("proxy: masquerading_written pods={}", config.pod_cidr);
   health::reporter(self).set(health::masquerading_failed, config.pod_cidr, done ? "" : done.error().message());
   return false;

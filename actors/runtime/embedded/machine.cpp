@@ -197,7 +197,7 @@ std::vector<std::string> purge(const embedded_config& config, bool images) {
 namespace {
 
 void check_programs(const embedded_config& config, std::vector<condition>& out) {
-  for (auto [program, package] : {std::pair{"runc", "runc"}, {"conmon", "conmon"}, {"nft", "nftables"}})
+  for (auto [program, package] : {std::pair{"runc", "runc"}, {"conmon", "conmon"}})
     if (net::process::find_program(program).empty())
       out.push_back({"MissingProgram", fmt::format("{} is not installed (Debian package {})", program, package), true});
   if (config.external_network) return;

@@ -3,8 +3,8 @@
 #include "net/netlink/bridge_filter.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/netlink/link.hpp"
+#include "net/nftables/client.hpp"
 #include "net/nftables/masquerade.hpp"
-#include "net/process/process.hpp"
 #include "policies/proxy/interface/overlay.hpp"
 #include <algorithm>
 
@@ -33,11 +33,10 @@ error_or<> pod_network::set_cidr(const std::string& cidr) {
 
 /// Pods keep their own address towards the cluster and get the node's towards the world.
 error_or<> pod_network::masquerade(bool on) const {
-  auto script = on ? net::nftables::masquerade(instance_, cni::bridge_name(instance_), cidr_, cluster_cidrs_)
-                   : net::nftables::no_masquerade(instance_, cidr_);
-  auto done = net::process::run({.argv = {"nft", "-f", "-"}, .input = script});
-  if (!done.ok()) return failure("nft: " + done.err);
-  return {};
+  return net::nftables::commit(
+             on ? net::nftables::masquerade(instance_, cni::bridge_name(instance_), cidr_, cluster_cidrs_)
+                : net::nftables::no_masquerade(instance_, cidr_))
+      .map_error([](const error& cause) { return error("nftables", cause); });
 }
 
 error_or<> pod_network::prepare() {

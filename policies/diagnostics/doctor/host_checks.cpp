@@ -1,34 +1,11 @@
 #include "policies/diagnostics/doctor/host_checks.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/strings.hpp"
-#include <array>
 #include <fmt/format.h>
 
 namespace troupe::policies::doctor {
 
 namespace {
-
-struct kernel_feature {
-  std::string_view module, option, purpose;
-  verdict if_missing = verdict::failed;
-};
-constexpr std::array<kernel_feature, 8> kernel_features{{
-    {"overlay", "OVERLAY_FS", "container file systems"},
-    {"veth", "VETH", "the pod network"},
-    {"bridge", "BRIDGE", "the pod network"},
-    {"br_netfilter", "BRIDGE_NETFILTER", "Services with endpoints on the same node"},
-    {"nf_tables", "NF_TABLES", "Services and network policies"},
-    {"nf_conntrack", "NF_CONNTRACK", "Services and network policies"},
-    {"nft_nat", "NFT_NAT", "Services"},
-    {"vxlan", "VXLAN", "pod traffic between subnets", verdict::warning},
-}};
-
-/// "=m" in the configuration is not enough, because the module may not be installed.
-bool has_feature(const kernel_facts& kernel, const kernel_feature& feature) {
-  return kernel.loaded.contains(std::string(feature.module)) ||
-         kernel.module_index.find(fmt::format("/{}.ko", feature.module)) != std::string::npos ||
-         kernel.config.find(fmt::format("\nCONFIG_{}=y", feature.option)) != std::string::npos;
-}
 
 std::pair<int, int> kernel_version(std::string_view release) {
   const auto next_number = [&] {
@@ -61,14 +38,16 @@ findings check_kernel(const kernel_facts& kernel) {
     out.push_back({"kernel", verdict::failed,
                    fmt::format("Linux {} lacks system calls that Troupe uses", kernel.release),
                    "Install Linux 5.9 or later."});
-  const bool is_known = !kernel.config.empty() || !kernel.module_index.empty();
-  for (const auto& feature : kernel_features) {
-    if (has_feature(kernel, feature)) continue;
-    out.push_back(
-        {"kernel", is_known ? feature.if_missing : verdict::skipped,
-         fmt::format("The module {}, which is needed for {}, {}", feature.module, feature.purpose,
-                     is_known ? "is missing" : "is not loaded, and the list of modules is unreadable"),
-         fmt::format("Install the modules of Linux {}, or a kernel with CONFIG_{}.", kernel.release, feature.option)});
+  if (!kernel.was_probed)
+    out.push_back({"kernel", verdict::skipped, "The kernel's features were not tested", "Run the command as root."});
+  for (const auto& feature : kernel.missing) {
+    const auto name = feature.module.empty() ? "A kernel feature" : "The module " + feature.module;
+    out.push_back({"kernel", feature.is_required ? verdict::failed : verdict::warning,
+                   fmt::format("{}, which is needed for {}, is missing", name, feature.purpose),
+                   fmt::format("Install the modules of Linux {}, or a kernel that has it. In a container, load it on "
+                               "the host.",
+                               kernel.release),
+                   feature.error});
   }
   return or_passed(std::move(out), "kernel", fmt::format("Linux {} has the required modules", kernel.release));
 }

@@ -6,11 +6,15 @@
 
 namespace troupe::policies::doctor {
 
+struct kernel_feature {
+  std::string module; ///< Empty if it is unknown
+  std::string purpose, error;
+  bool is_required = true;
+};
 struct kernel_facts {
-  std::string release;          ///< As `uname -r` prints it
-  std::string config;           ///< The kernel's build configuration, if it is readable
-  std::string module_index;     ///< The content of modules.builtin and modules.dep
-  std::set<std::string> loaded; ///< The entries of /sys/module
+  std::string release;     ///< As `uname -r` prints it
+  bool was_probed = false; ///< Trying the features needs root.
+  std::vector<kernel_feature> missing{};
 };
 [[nodiscard]] findings check_kernel(const kernel_facts& kernel);
 

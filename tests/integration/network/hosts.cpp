@@ -162,8 +162,8 @@ policies::network::cluster_view hosts::view(char node) const {
 actors::network::kernel_report hosts::reconcile(const policies::network::cluster_view& v) {
   actors::network::kernel_report out;
   in(v.self.name, [&] {
-    net::nftables::firewall_memory nothing;
-    auto done = actors::network::reconcile(v, nothing);
+    net::firewall::reconciler firewall(firewall_edits);
+    auto done = actors::network::reconcile(v, firewall);
     ASSERT_TRUE(done) << done.error();
     EXPECT_EQ(done->errors, std::vector<std::string>{});
     out = *done;
@@ -176,14 +176,13 @@ actors::network::kernel_report hosts::reconcile(char node) { return reconcile(vi
 void hosts::filter(char node, const net::nftables::change& services) {
   auto v = view(node);
   in(v.self.name, [&] {
-    net::nftables::client kernel;
     auto table = net::nftables::table_name(v.instance);
     net::nftables::script_writer writer({table, to_text(v.services), to_text(v.cluster)});
     auto scripts = writer.replace(services);
     scripts.push_back(net::nftables::masquerade(v.instance, "pods", to_text(v.self.pods),
                                                 {to_text(v.cluster), to_text(v.services)}));
     for (auto& s : scripts) {
-      auto done = kernel.run(s);
+      auto done = commit(s);
       ASSERT_TRUE(done) << done.error();
     }
   });

@@ -39,6 +39,7 @@ public:
   /// What is in a node's kernel, to compare before and after.
   std::string kernel_of(const std::string& where);
 
+  net::firewall::edit_scope firewall_edits = net::firewall::edit_scope::all;
   std::string prefix;
   std::vector<int> servers;
   std::vector<policies::network::node> nodes;

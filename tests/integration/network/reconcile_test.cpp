@@ -89,7 +89,7 @@ TEST_F(hosts, forwarded_packets_pass_where_another_program_drops_them_by_default
   EXPECT_EQ(ask("pa", "192.0.2.9"), "x<192.0.2.1") << "out of the cluster, too";
   auto shown = run("a", "iptables -S FORWARD");
   EXPECT_NE(shown.find("-A FORWARD -s 10.244.0.0/16"), std::string::npos) << "others understand the rules: " << shown;
-  in("a", [] { EXPECT_EQ(actors::network::purge("x"), std::vector<std::string>{}); });
+  in("a", [] { EXPECT_EQ(actors::network::purge("x", "10.244.0.0/16"), std::vector<std::string>{}); });
   EXPECT_EQ(kernel_of("a"), before);
   EXPECT_EQ(ask("pa", "192.0.2.9"), "silent");
 }
@@ -122,6 +122,32 @@ TEST_F(hosts, pods_reach_services_and_the_api_server_of_a_host_with_a_firewall) 
   }
 }
 
+TEST_F(hosts, restrictions_of_the_hosts_outgoing_traffic_hold_for_pods) {
+  const std::string iptables = " -A OUTPUT ! -o wg0 -m mark ! --mark 51820 -m addrtype ! --dst-type LOCAL -j REJECT";
+  const std::string kill_switches[] = {
+      "iptables" + iptables, "iptables-legacy" + iptables,
+      "nft 'table inet vpn { chain out { type filter hook output priority 0; policy drop; oifname wg0 accept; }; }'",
+      // The restriction sees the address after masquerading.
+      "nft 'table ip vpn { chain out { type filter hook output priority 0; ip saddr 192.0.2.1 drop; }; }'"};
+  serve("x");
+  serve("pb");
+  filter('b');
+  reconcile('b');
+  for (const auto& kill_switch : kill_switches) {
+    run("a", "nft flush ruleset; iptables-legacy -F");
+    filter('a');
+    reconcile('a');
+    ASSERT_EQ(ask("pa", "192.0.2.9"), "x<192.0.2.1");
+    ASSERT_EQ(run("a", kill_switch), "");
+    reconcile('a');
+    EXPECT_EQ(ask("pa", "192.0.2.9"), "silent") << kill_switch;
+    EXPECT_EQ(ask("pa", "10.244.2.5"), "pb<10.244.1.5") << kill_switch;
+  }
+  run("a", "nft insert rule ip vpn out ip daddr 192.0.2.9 accept");
+  reconcile('a');
+  EXPECT_EQ(ask("pa", "192.0.2.9"), "x<192.0.2.1") << "an exception holds for pods too";
+}
+
 TEST_F(hosts, purge_leaves_what_was_there_before_and_what_is_anothers) {
   run("a", "ip route add 10.244.3.0/24 via 192.0.2.254 metric 30000; ip route add 10.9.0.0/16 via 192.0.2.2 proto 116");
   auto before = kernel_of("a");
@@ -135,13 +161,13 @@ TEST_F(hosts, purge_leaves_what_was_there_before_and_what_is_anothers) {
   auto both = kernel_of("a");
   EXPECT_NE(both.find("tr-y-v"), std::string::npos);
   in("a", [] {
-    EXPECT_EQ(actors::network::purge("x"), std::vector<std::string>{});
-    EXPECT_EQ(actors::network::purge("x"), std::vector<std::string>{}) << "twice is fine";
+    EXPECT_EQ(actors::network::purge("x", "10.244.0.0/16"), std::vector<std::string>{});
+    EXPECT_EQ(actors::network::purge("x", "10.244.0.0/16"), std::vector<std::string>{}) << "twice is fine";
   });
   auto after = kernel_of("a");
   EXPECT_EQ(after.find("tr-x-v"), std::string::npos) << after;
   EXPECT_NE(after.find("10.243.2.0/24 via 10.243.2.1 dev tr-y-v"), std::string::npos) << after;
-  in("a", [] { EXPECT_EQ(actors::network::purge("y"), std::vector<std::string>{}); });
+  in("a", [] { EXPECT_EQ(actors::network::purge("y", "10.244.0.0/16"), std::vector<std::string>{}); });
   EXPECT_EQ(kernel_of("a"), before);
 }
 

@@ -94,17 +94,15 @@ void network::SetUp() {
   enter(node);
   ::close(node);
   config = {net::nftables::table_name("a-b"), "10.96.0.0/16", "10.244.0.0/16"};
-  kernel = std::make_unique<net::nftables::client>();
   writer = std::make_unique<net::nftables::script_writer>(config);
   for (auto& script : writer->replace({})) {
-    auto done = kernel->run(script);
+    auto done = commit(script);
     ASSERT_TRUE(done) << done.error();
   }
 }
 
 void network::TearDown() {
   if (prefix.empty()) return;
-  kernel.reset();
   for (auto pid : servers) {
     ::kill(pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);
@@ -152,7 +150,7 @@ std::string network::answers(const std::string& where, const std::string& addres
 }
 
 void network::apply(const net::nftables::change& c) {
-  auto done = kernel->run(writer->apply(c));
+  auto done = commit(writer->apply(c));
   ASSERT_TRUE(done) << done.error();
 }
 

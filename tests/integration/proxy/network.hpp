@@ -30,7 +30,6 @@ public:
   std::vector<int> servers;
   int home = -1;
   net::nftables::table_config config;
-  std::unique_ptr<net::nftables::client> kernel;
   std::unique_ptr<net::nftables::script_writer> writer;
 
 private:

@@ -1,6 +1,7 @@
 #include "actors/dns/service.hpp"
 #include "actors/proxy/services/kernel.hpp"
 #include "net/nftables/affinity.hpp"
+#include "net/nftables/listing.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "network.hpp"
 #include "policies/dns/dns_answer.hpp"
@@ -57,9 +58,9 @@ TEST_F(network, affinity_outlives_a_change_of_the_endpoints_and_ends_with_the_cl
   EXPECT_EQ(answers("client", "192.0.2.1", 30080), "5<10.244.0.1");
   nft::change less{more.added, {{web, to({p6}, 60)}, {node_port, to({p6}, 60, true)}}, {}, {}};
   apply(less);
-  auto listing = kernel->run(nft::list_affinity(config.table, false));
+  auto listing = list_elements(config.id(), nft::affinity_map(false));
   ASSERT_TRUE(listing) << listing.error();
-  auto done = kernel->run(nft::forget_affinity(config.table, false, *listing, nft::lost_endpoints(less)));
+  auto done = commit(nft::forget_affinity(config.table, false, *listing, nft::lost_endpoints(less)));
   ASSERT_TRUE(done) << done.error();
   EXPECT_EQ(answers("client", "10.96.0.9", 80), "6<10.244.0.1");
   EXPECT_EQ(answers("client", "192.0.2.1", 30080), "6<10.244.0.1");
@@ -72,7 +73,7 @@ TEST_F(network, affinity_ends_when_the_client_was_silent_for_long_enough) {
   bool gone = false;
   for (int tries = 0; tries < 600 && !gone; ++tries) {
     ::poll(nullptr, 0, 50);
-    gone = kernel->run(nft::list_affinity(config.table, false)).value_or("").find("elements") == std::string::npos;
+    gone = list_elements(config.id(), nft::affinity_map(false)).value().empty();
   }
   EXPECT_TRUE(gone);
 }
@@ -84,7 +85,7 @@ TEST_F(network, a_client_without_an_affinity_entry_gets_any_endpoint) {
   const auto first = ask("client", "10.96.0.9", 80);
   auto next = first;
   for (int tries = 0; tries < 40 && next == first; ++tries) {
-    ASSERT_TRUE(kernel->run("flush map ip " + config.table + " aff_tcp"));
+    ASSERT_EQ(run("node", "nft flush map ip " + config.table + " aff_tcp"), "");
     next = ask("client", "10.96.0.9", 80);
   }
   EXPECT_EQ(std::min(first, next) + " " + std::max(first, next), "5<10.244.0.1 6<10.244.0.1");
@@ -179,7 +180,7 @@ TEST_F(network, no_rule_captures_a_port_of_the_node_itself_on_any_of_its_address
   const nft::frontend on_cluster_ip{false, false, vip, 30080};
   const nft::change all{{}, {{node_port, to({p5}, 0, true)}, {on_bridge, to({p5})}, {on_cluster_ip, to({p5})}}, {}, {}};
   for (auto& script : nft::script_writer(config).replace(all))
-    ASSERT_TRUE(kernel->run(script));
+    ASSERT_TRUE(commit(script));
   EXPECT_EQ(ask("client", "192.0.2.1", 30080), "refused");
   EXPECT_EQ(ask("client", "10.244.0.1", 30080), "refused");
   EXPECT_EQ(ask("client", "10.96.0.9", 30080), "5<10.244.0.1");
@@ -190,7 +191,7 @@ TEST_F(network, ten_thousand_elements_are_written_in_pieces) {
   for (std::uint32_t i = 0; i < 3000; ++i)
     all.added.emplace(nft::frontend{(i & 1) != 0, false, 0x0a600100 + i, 80}, to({p5, p6}));
   for (auto& script : writer->replace(all)) {
-    auto done = kernel->run(script);
+    auto done = commit(script);
     ASSERT_TRUE(done) << done.error();
   }
 }

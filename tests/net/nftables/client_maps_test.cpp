@@ -1,5 +1,6 @@
 #include "net/nftables/affinity.hpp"
 #include "net/nftables/script.hpp"
+#include "net/nftables/syntax.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::nftables {
@@ -18,16 +19,17 @@ struct client_maps_test : testing::Test {
 TEST_F(client_maps_test, exist_as_long_as_the_frontend_is_sticky) {
   script_writer writer({"t", "fd00::/112", "fd01::/56"});
   const balance both{{one, two}, 60}, first{{one}, 60};
-  EXPECT_NE(writer.apply({{}, {{web, both}}, {}, {}}).find(maps.create("t")), std::string::npos);
-  EXPECT_EQ(writer.apply({{{web, both}}, {{web, first}}, {}, {}}).find(maps.name()), std::string::npos);
-  EXPECT_TRUE(writer.apply({{{web, first}}, {}, {}, {}}).ends_with(maps.destroy("t")));
+  EXPECT_NE(to_text(writer.apply({{}, {{web, both}}, {}, {}})).find(to_text(maps.create("t"))), std::string::npos);
+  EXPECT_EQ(to_text(writer.apply({{{web, both}}, {{web, first}}, {}, {}})).find(maps.name()), std::string::npos);
+  EXPECT_TRUE(to_text(writer.apply({{{web, first}}, {}, {}, {}})).ends_with(to_text(maps.destroy("t"))));
 }
 
 TEST_F(client_maps_test, forget_only_the_clients_of_lost_endpoints) {
   const auto lost = lost_addresses({{{web, {{one, two}, 60}}}, {{web, {{one}, 60}}}, {}, {}});
   ASSERT_EQ(lost.size(), 1U);
-  const auto listing = "elements = { fd00::a timeout 1m expires 9s : fd00::11,\n\t fd00::b expires 9s : fd00::12 }";
-  const auto commands = maps.forget("t", listing, lost.at(maps));
+  const std::vector<element> clients{{{value::of(in_fd00(0xa))}, {value::of(one.address)}},
+                                     {{value::of(in_fd00(0xb))}, {value::of(two.address)}}};
+  const auto commands = to_text(maps.forget("t", clients, lost.at(maps)));
   EXPECT_TRUE(commands.starts_with("delete element ip6 t to_" + maps.name() + " { fd00::b }\n")) << commands;
   EXPECT_TRUE(lost_addresses({{{web, {{one}, 60}}}, {}, {}, {}}).empty()) << "the maps are deleted as a whole";
 }

@@ -1,33 +1,32 @@
 #include "net/nftables/masquerade.hpp"
-#include <gtest/gtest.h>
+#include "tests/support/nftables.hpp"
 
 namespace troupe::net::nftables {
 namespace {
 
 TEST(masquerade, spares_the_whole_cluster_and_groups) {
-  const auto script = masquerade("a-b", "br0", "10.244.1.0/24", {"10.244.0.0/16", "10.96.0.0/16"});
-  EXPECT_EQ(script.substr(0, script.find("  chain tunnel_input")),
-            "add table ip troupe-a-b-pods\ndelete table ip troupe-a-b-pods\n"
-            "table ip troupe-a-b-pods {\n"
-            "  set inside { type ipv4_addr; flags interval; auto-merge; elements = { 10.244.1.0/24, 10.244.0.0/16, "
-            "10.96.0.0/16 }; }\n"
-            "  chain post {\n    type nat hook postrouting priority srcnat;\n"
-            "    ip saddr 10.244.1.0/24 ip daddr != @inside ip daddr != 224.0.0.0/4 masquerade\n  }\n");
+  const auto script = to_text(masquerade("a-b", "br0", "10.244.1.0/24", {"10.244.0.0/16", "10.96.0.0/16"}));
+  EXPECT_NE(script.find("inside { 10.96.0.0/16, 10.244.0.0/16 }"), std::string::npos) << script;
+  EXPECT_NE(script.find("add rule ip troupe-a-b-pods post ip saddr 10.244.1.0/24 ip daddr != @inside ip daddr != "
+                        "224.0.0.0/4 masquerade\n"),
+            std::string::npos)
+      << script;
 }
 
-TEST(masquerade, names_each_range_once) {
-  EXPECT_NE(masquerade("a", "br0", "10.244.0.0/16", {"10.244.0.0/16"}).find("elements = { 10.244.0.0/16 };"),
-            std::string::npos);
-}
-
-TEST(masquerade, a_table_without_the_tunnel_guard_is_replaced) {
-  const auto script = masquerade("a", "br0", "10.244.1.0/24", {"10.244.0.0/16"});
-  EXPECT_TRUE(has_masquerade(script, "a", text::ip_family::ipv4));
-  EXPECT_FALSE(has_masquerade(script.substr(0, script.find("  chain tunnel_input")), "a", text::ip_family::ipv4));
+TEST(masquerade, a_flushed_table_or_one_without_the_tunnel_guard_is_replaced) {
+  tests::in_scratch_network([] {
+    for (const std::string harm : {"flush chain ip troupe-a-pods tunnel_forward", "flush table ip troupe-a-pods"}) {
+      tests::expect_commit(masquerade("a", "br0", "10.244.1.0/24", {"10.244.0.0/16"}));
+      EXPECT_EQ(has_masquerade("a", "10.244.1.0/24"), true);
+      tests::run_nft(harm + "\n");
+      EXPECT_EQ(has_masquerade("a", "10.244.1.0/24"), false) << harm;
+    }
+  });
 }
 
 TEST(masquerade, is_removed_whether_it_is_there_or_not) {
-  EXPECT_EQ(no_masquerade("a", "10.244.0.0/16"), "add table ip troupe-a-pods\ndelete table ip troupe-a-pods\n");
+  EXPECT_EQ(to_text(no_masquerade("a", "10.244.0.0/16")),
+            "add table ip troupe-a-pods\ndelete table ip troupe-a-pods\n");
 }
 
 } // namespace

@@ -1,4 +1,6 @@
 #include "net/nftables/ruleset.hpp"
+#include "net/nftables/affinity.hpp"
+#include "net/nftables/syntax.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::nftables {
@@ -10,13 +12,14 @@ TEST(ruleset_test, table_names_are_words) {
 }
 
 TEST(ruleset_test, services_precede_host_ports) {
-  const auto table = fresh_table({"t", "10.96.0.0/16", "10.244.0.0/16"});
-  for (const auto* hook : {"prerouting priority dstnat - 1; jump services", "output priority -101; jump services"})
+  const auto table = to_text(fresh_table({"t", "10.96.0.0/16", "10.244.0.0/16"}));
+  for (const auto* hook : {"prerouting priority -101; }\nadd rule ip t pre jump services",
+                           "output priority -101; }\nadd rule ip t out jump services"})
     EXPECT_NE(table.find(hook), std::string::npos) << hook;
 }
 
 TEST(ruleset_test, established_connections_skip_all_lookups) {
-  const auto table = fresh_table({"t", "10.96.0.0/16", "10.244.0.0/16"});
+  const auto table = to_text(fresh_table({"t", "10.96.0.0/16", "10.244.0.0/16"}));
   int filter_chains = 0;
   for (auto at = table.find("type filter"); at != std::string::npos; at = table.find("type filter", at + 1)) {
     const auto before_jump = table.substr(at, table.find("jump", at) - at);
@@ -25,14 +28,6 @@ TEST(ruleset_test, established_connections_skip_all_lookups) {
     ++filter_chains;
   }
   EXPECT_EQ(filter_chains, 3);
-}
-
-TEST(ruleset_test, a_flushed_table_has_its_chains_and_no_rules) {
-  const std::string listing = "table ip a {\n\tchain pre {\n\t\ttype nat hook prerouting priority dstnat; policy "
-                              "accept;\n\t}\n}\ntable ip b {\n\tchain pre {\n\t\tjump services # handle 3\n\t}\n}\n";
-  EXPECT_FALSE(has_rule(listing, "a", "jump services"));
-  EXPECT_TRUE(has_rule(listing, "b", "jump services"));
-  EXPECT_FALSE(has_rule(listing, "c", "jump services"));
 }
 
 TEST(ruleset_test, each_way_to_balance_has_its_own_chain) {
@@ -69,22 +64,22 @@ TEST(ruleset_test, each_way_to_balance_has_its_own_chain) {
   };
   for (auto& r : rows) {
     EXPECT_EQ(chain_name(r.kind, r.to), r.name);
-    EXPECT_EQ(add_chain("t", r.kind, r.to), r.text);
+    EXPECT_EQ(to_text(balancing_chain("t", r.kind, r.to)), r.text);
   }
 }
 
 TEST(ruleset_test, a_chain_remembers_endpoints_for_a_time) {
   EXPECT_EQ(
-      add_learn_chain("t", true, 10800),
+      to_text(learn_chain("t", true, 10800)),
       "add chain ip t learn_udp_10800\n"
-      "add rule ip t learn_udp_10800 meta l4proto udp update @aff_udp { ip saddr . ct original ip daddr . ct original "
-      "proto-dst timeout 10800s : ip daddr . udp dport }\n");
+      "add rule ip t learn_udp_10800 meta l4proto { tcp, udp } update @aff_udp { ip saddr . ct original ip daddr . "
+      "ct original proto-dst timeout 10800s : ip daddr . th dport }\n");
 }
 
 TEST(ruleset_test, a_fresh_table_replaces_what_has_its_name) {
-  auto text = fresh_table({"troupe_x", "10.96.0.0/16", "10.244.0.0/16"});
-  EXPECT_EQ(text.rfind("add table ip troupe_x\ndelete table ip troupe_x\ntable ip troupe_x {", 0), 0u) << text;
-  EXPECT_NE(text.find("set vips { type ipv4_addr; flags interval; elements = { 10.96.0.0/16 }; }"), std::string::npos);
+  auto text = to_text(fresh_table({"troupe_x", "10.96.0.0/16", "10.244.0.0/16"}));
+  EXPECT_EQ(text.rfind("add table ip troupe_x\ndelete table ip troupe_x\nadd table ip troupe_x\n", 0), 0u) << text;
+  EXPECT_NE(text.find("vips { 10.96.0.0/16 }"), std::string::npos);
   EXPECT_NE(text.find("ip saddr 10.244.0.0/16 jump inside"), std::string::npos);
 }
 

@@ -36,6 +36,7 @@ std::string sample_value(const actors::settings::setting& row) {
       {"disable", "dns"},
       {"enable-admission-plugins", "DenyServiceExternalIPs"},
       {"eviction-hard", "none"},
+      {"firewall-edits", "none"},
       {"ingress-trusted-proxies", "192.0.2.0/24"},
       {"kube-apiserver-arg", "enable-admission-plugins=DenyServiceExternalIPs"},
       {"load-balancer-pool", "192.0.2.240-192.0.2.250"},

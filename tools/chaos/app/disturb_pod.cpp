@@ -9,6 +9,7 @@
 #include "policies/diagnostics/chaos/app/order.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/chaos/app/fault_rules.hpp"
 #include "tools/options/text_file.hpp"
 #include <array>
 #include <atomic>
@@ -150,10 +151,7 @@ std::int64_t restore_network(const order& fault, const std::string& tag) {
     run_tc({"qdisc", "del", "dev", "eth0", "root"});
     return counted_packets(listing);
   }
-  net::nftables::client kernel;
-  const auto listing = kernel.run(fmt::format("list table inet {}\n", table_name(tag)));
-  unwrap(kernel.run(fmt::format("add table inet {0}\ndelete table inet {0}\n", table_name(tag))));
-  return counted_packets(listing.value_or(""));
+  return unwrap(remove_fault_table(table_name(tag)));
 }
 
 undo disturb_network(const order& fault, const std::string& tag) {
@@ -162,7 +160,7 @@ undo disturb_network(const order& fault, const std::string& tag) {
     run_tc({"qdisc", "add", "dev", "eth0", "root", "handle", qdisc_handle(tag), "netem", "delay",
             fmt::format("{}ms", fault.amount)});
   else
-    unwrap(net::nftables::client().run(network_rules(fault, table_name(tag))));
+    unwrap(net::nftables::commit(network_rules(fault, table_name(tag))));
   return [=] { return restore_network(fault, tag); };
 }
 

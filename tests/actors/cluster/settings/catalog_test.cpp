@@ -65,6 +65,7 @@ TEST(stored_rows, every_host_row_is_bound_to_components_or_affects_only_its_host
                                          "kube-reserved",
                                          "hollow-nodes",
                                          "prefer-programs",
+                                         "firewall-edits",
                                          "runtime",
                                          "cni-conf-dir",
                                          "cni-bin-dir",

@@ -81,6 +81,29 @@ TEST_F(enforcer_test, a_table_that_is_lost_or_refused_is_written_whole) {
   EXPECT_FALSE(jobs[2].before);
 }
 
+TEST_F(enforcer_test, a_selected_pod_starts_only_when_its_policy_is_enforced) {
+  const auto response_for = [this](const char* ns, const std::function<void()>& meanwhile) {
+    const auto response = std::make_shared<std::string>("none");
+    own(sys.spawn([this, ns, response](caf::event_based_actor* kubelet) {
+      kubelet
+          ->request(caf::actor_cast<caf::actor>(enforcer), caf::infinite, make_atom::value,
+                    fmt::format(R"({{"namespace": "{}", "labels": {{}}}})", ns))
+          .then([response](const std::string& text) { *response = text; });
+    }));
+    pass(1ms);
+    meanwhile();
+    return *response;
+  };
+  EXPECT_EQ(response_for("a", [this] { pass(6s); }), "the node has not received the NetworkPolicies yet");
+  broken = true;
+  EXPECT_EQ(response_for("a", [this] { update(model::policies_type, true, {{{}, policy}}); }).substr(0, 44),
+            "the node cannot enforce the NetworkPolicy p:");
+  EXPECT_EQ(response_for("b", [] {}), "") << "no policy selects it";
+  broken = false;
+  pass(10s);
+  EXPECT_EQ(response_for("a", [] {}), "");
+}
+
 TEST_F(enforcer_test, a_warning_is_repeated_before_its_event_expires) {
   api::json::array peers, ports;
   for (int i = 1; i <= 101; ++i) {

@@ -7,22 +7,15 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(doctor_host, a_module_can_be_loaded_installed_or_built_in) {
-  kernel_facts kernel{"6.1.0-18-amd64",
-                      "#\nCONFIG_VETH=y\nCONFIG_VXLAN=m\n",
-                      "kernel/fs/overlayfs/overlay.ko.xz:\n",
-                      {"bridge", "br_netfilter", "nf_tables", "nf_conntrack", "nft_nat"}};
-  EXPECT_EQ(verdicts(check_kernel(kernel)), "kernel=warning");
-  kernel.loaded.insert("vxlan");
-  EXPECT_EQ(verdicts(check_kernel(kernel)), "kernel=passed");
-  for (const auto& [release, result] : {std::pair{"5.4.0", "failed"}, {"5.10", "passed"}, {"4.19.1", "failed"}}) {
+  kernel_facts kernel{"6.1.0", true};
+  for (const auto& [release, result] : {std::pair{"5.4.0", "failed"}, {"4.19.1", "failed"}, {"5.10", "passed"}}) {
     kernel.release = release;
     EXPECT_EQ(verdicts(check_kernel(kernel)), std::string("kernel=") + result) << release;
   }
-  kernel.release = "6.1";
-  kernel.module_index.clear();
-  EXPECT_EQ(verdicts(check_kernel(kernel)), "kernel=failed");
-  kernel.config.clear();
-  EXPECT_EQ(verdicts(check_kernel(kernel)), "kernel=skipped kernel=skipped");
+  kernel.missing = {{"nft_numgen", "Services", "No such file"}, {"vxlan", "subnets", "Not supported", false}};
+  EXPECT_EQ(verdicts(check_kernel(kernel)), "kernel=failed kernel=warning");
+  EXPECT_EQ(check_kernel(kernel)[0].message, "The module nft_numgen, which is needed for Services, is missing");
+  EXPECT_EQ(verdicts(check_kernel({"6.1.0", false})), "kernel=skipped");
 }
 
 TEST(doctor_host, pods_need_three_cgroup_controllers) {

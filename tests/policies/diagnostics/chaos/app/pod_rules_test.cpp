@@ -11,16 +11,7 @@ TEST(pod_rules, a_process_is_in_the_pod_whose_files_its_container_has) {
       << "a process of the node";
 }
 
-TEST(pod_rules, a_partition_from_peers_expires_and_spares_other_traffic) {
-  const auto rules =
-      network_rules({.type = fault_type::partition, .for_ms = 500, .addresses = {"10.0.0.2", "10.0.0.2"}}, "t");
-  EXPECT_THAT(rules, testing::HasSubstr("timeout 500ms; elements = { 10.0.0.2 }"));
-  EXPECT_THAT(rules, testing::HasSubstr("iif != lo ip saddr @peers_ip counter drop"));
-  EXPECT_THAT(rules, testing::Not(testing::HasSubstr("ip6")));
-}
-
 TEST(pod_rules, only_counted_packets_are_evidence) {
-  EXPECT_EQ(counted_packets("\tcounter packets 3 bytes 180 drop\n\tcounter packets 4 bytes 9 drop\n"), 7);
   EXPECT_EQ(counted_packets("qdisc netem 7001: root\n Sent 420 bytes 5 pkt (dropped 1, overlimits 0)\n"), 5);
   EXPECT_EQ(evidence_of(fault_type::loss, 7).value(), "7 packets dropped");
   for (const auto& each : fault_table()) {

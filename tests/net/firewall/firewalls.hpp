@@ -1,10 +1,11 @@
 #pragma once
-#include "net/nftables/filter.hpp"
+#include "net/firewall/traffic.hpp"
 
 /// What "nft -a list table" shows of filters that others make, without what does not matter to pods.
-namespace troupe::net::nftables {
+namespace troupe::net::firewall {
 
-inline const passage usual_pods{"10.244.0.0/16", "10.96.0.0/16", 6443};
+inline const cluster_traffic usual_traffic{
+    {{"10.244.0.0/16", "10.96.0.0/16", 0x0af40102, 0xc0000201}}, "tr-x", "eth0", 6443};
 
 /// Of ufw on Debian 12, enabled with SSH allowed.
 inline constexpr const char* ufw_table = R"(table ip filter { # handle 1
@@ -143,4 +144,4 @@ inline constexpr const char* firewalld_table = R"(table inet firewalld { # handl
 }
 )";
 
-} // namespace troupe::net::nftables
+} // namespace troupe::net::firewall

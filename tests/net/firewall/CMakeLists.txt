@@ -1,0 +1,1 @@
+troupe_test(net_firewall_test LINKS net)
