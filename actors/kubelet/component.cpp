@@ -18,6 +18,7 @@
 #include "policies/api/release.hpp"
 #include "policies/api/services/serving_hosts.hpp"
 #include "policies/kubelet/pod/admission.hpp"
+#include "policies/kubelet/pod/host_resolver.hpp"
 #include "policies/proxy/interface/overlay.hpp"
 #include "policies/text/strings.hpp"
 #include <cstdlib>
@@ -187,9 +188,12 @@ kubelet_config real_kubelet_config(const node_inputs& inputs) {
   if (host.kubelet_port != 0) config.facts.port = host.kubelet_port;
   config.dns.servers = {host.dns_address};
   config.dns.domain = host.domain;
-  config.host_dns = [](bool host_network) {
-    return policies::node::parse_resolv_conf(host_network ? text_of_file(resolver_files().usual)
-                                                          : resolv_conf_for_pods());
+  const bool serves_dns =
+      host.runs(policies::cluster::component::dns) && host.runs(policies::cluster::component::proxy);
+  config.host_dns = [cluster_dns = serves_dns ? host.dns_address : ""](corev1::pod pod) {
+    using policies::node::parse_resolv_conf;
+    return policies::node::host_resolver_for(pod, {parse_resolv_conf(text_of_file(resolver_files().usual)),
+                                                   parse_resolv_conf(resolv_conf_for_pods()), cluster_dns});
   };
   config.pods_dir = pods_dir_of(host);
   if (const auto claimed = standard_directory(host.data_dir).claim(); !claimed) {

@@ -34,7 +34,7 @@ namespace troupe::actors::kubelet {
 struct kubelet_config {
   policies::node::node_facts facts;
   policies::node::cluster_dns dns;
-  std::function<policies::oci::dns_config(bool host_network)> host_dns; ///< `dns.host` as it is now; null: it stays
+  std::function<policies::oci::dns_config(corev1::pod)> host_dns; ///< The current `dns.host` for a pod; may be null
   policies::node::node_abilities abilities;
   std::string pods_dir;                ///< "<data dir>/pods"
   std::string private_directory_notice; ///< Says why the node does not use /var/lib/kubelet. Empty if it does.

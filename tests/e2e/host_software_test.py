@@ -7,7 +7,7 @@ import subprocess
 import threading
 
 from fleet import Fleet
-from harness import Skipped, expect, expect_equal, expect_in, pod, service, wait_for
+from harness import Skipped, expect, expect_equal, expect_not_in, pod, service, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -67,14 +67,18 @@ def test_pods_resolve_the_split_dns_of_systemd_resolved(c):
         host.write_etc("resolv.conf", "nameserver 127.0.0.53\n")
         shell(host, f"mkdir -p /run/systemd/resolve; echo {router} >/run/systemd/resolve/resolv.conf").check_returncode()
         k = start_node(c, hosts)
-        k.apply(pod("usual"), pod("on-host", spec={"hostNetwork": True}), pod("direct", spec={"dnsPolicy": "Default"}))
-        k.ready("usual", "on-host", "direct")
-        for name in ("usual", "on-host"):
+        direct = {"dnsPolicy": "Default"}
+        k.apply(pod("usual"), pod("on-host", spec={"hostNetwork": True}), pod("direct", spec=direct))
+        k.apply(pod("name-server", spec=direct, ports=[{"containerPort": 53, "protocol": "UDP"}]))
+        k.ready("usual", "on-host", "direct", "name-server")
+        for name in ("usual", "on-host", "direct"):
             wait_for(
                 f"the lookup in {name}",
                 lambda name=name: "192.0.2.99" in k.call("exec", name, "--", "nslookup", "-type=a", "nas.vpn.test.").stdout,
+                30,
             )
-        expect_in(router, k.run("exec", "direct", "--", "cat", "/etc/resolv.conf"))
+        expect_not_in("cluster.local", k.run("exec", "direct", "--", "cat", "/etc/resolv.conf"))
+        expect_equal(k.run("exec", "name-server", "--", "cat", "/etc/resolv.conf"), f"{router}\n")
 
 
 def test_guests_on_a_bridge_of_the_host_keep_their_network(c):

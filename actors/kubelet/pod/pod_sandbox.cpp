@@ -17,7 +17,7 @@ constexpr api::duration sandbox_backoff = std::chrono::seconds(5);
 node::cluster_dns current_dns(const pod_context& context) {
   const auto& config = context.config();
   auto dns = config.dns;
-  if (config.host_dns) dns.host = config.host_dns(context.view().spec().host_network());
+  if (config.host_dns) dns.host = config.host_dns(context.view());
   return dns;
 }
 
