@@ -3,6 +3,7 @@
 #include "actors/runtime/embedded/conmon.hpp"
 #include "actors/runtime/embedded/exec.hpp"
 #include "actors/runtime/embedded/log_rotation.hpp"
+#include "actors/runtime/embedded/overlay_probe.hpp"
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -15,10 +16,8 @@
 #include <csignal>
 #include <fmt/format.h>
 #include <future>
-#include <linux/magic.h>
 #include <spdlog/spdlog.h>
 #include <sys/resource.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -257,16 +256,8 @@ std::vector<condition> probe_machine(const embedded_config& config) {
     out.push_back({"NoCgroupDelegation",
                    "no cgroup is delegated to this user namespace: limits are not enforced, and usage is not measured",
                    false});
-  // The nearest directory that exists: the data directory itself may be still to be made.
-  auto path = config.data_dir;
-  while (path.size() > 1 && !files::exists(path)) path.erase(std::max<std::size_t>(path.rfind('/'), 1));
-  struct statfs s {};
-  if (::statfs(path.c_str(), &s) == 0 && s.f_type == OVERLAYFS_SUPER_MAGIC)
-    out.push_back({"OverlayOnOverlay",
-                   fmt::format("{} is on an overlay file system, which cannot hold the writable layers of containers: "
-                               "choose another --data-dir",
-                               config.data_dir),
-                   true});
+  if (::geteuid() == 0)
+    if (auto unsuitable = probe_overlays(layout(config).layers())) out.push_back(std::move(*unsuitable));
   return out;
 }
 
