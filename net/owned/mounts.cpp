@@ -190,37 +190,78 @@ bool has_option(const bind_mount& wanted, std::string_view option) {
 bool apply_options(int mounted, const bind_mount& wanted) {
   const auto path = path_of_descriptor(mounted);
   const bool is_slave = has_option(wanted, "rslave") || has_option(wanted, "slave");
-  if (::mount(nullptr, path.c_str(), nullptr, MS_REC | (is_slave ? MS_SLAVE : MS_PRIVATE), nullptr) != 0) return false;
+  if (!has_option(wanted, "rshared") &&
+      ::mount(nullptr, path.c_str(), nullptr, MS_REC | (is_slave ? MS_SLAVE : MS_PRIVATE), nullptr) != 0)
+    return false;
   if (mount_attr read_only{.attr_set = MOUNT_ATTR_RDONLY}; has_option(wanted, "rro"))
     if (::mount_setattr(mounted, "", AT_EMPTY_PATH | AT_RECURSIVE, &read_only, sizeof read_only) != 0) return false;
 
   unsigned long flags = 0;
-  for (const auto& [name, flag] :
-       {std::pair("ro", MS_RDONLY), {"nosuid", MS_NOSUID}, {"nodev", MS_NODEV}, {"noexec", MS_NOEXEC}})
+  for (const auto& [name, flag] : {std::pair("ro", MS_RDONLY),
+                                   {"nosuid", MS_NOSUID},
+                                   {"nodev", MS_NODEV},
+                                   {"noexec", MS_NOEXEC},
+                                   {"nosymfollow", MS_NOSYMFOLLOW}})
     if (has_option(wanted, name)) flags |= flag;
   if (flags == 0) return true;
-  // A remount clears the flags that it does not repeat. These ST_ constants equal their MS_ counterparts.
+  // As in an OCI runtime, the remount clears the flags that the options lack. A user namespace does not allow that for
+  // the flags that it has inherited. These ST_ constants equal their MS_ counterparts.
   struct statvfs current{};
   if (::fstatvfs(mounted, &current) != 0) return false;
-  flags |= current.f_flag & (ST_RDONLY | ST_NOSUID | ST_NODEV | ST_NOEXEC);
-  return ::mount(nullptr, path.c_str(), nullptr, MS_BIND | MS_REMOUNT | flags, nullptr) == 0;
+  const auto remount = [&](unsigned long kept) {
+    return ::mount(nullptr, path.c_str(), nullptr, MS_BIND | MS_REMOUNT | flags | (current.f_flag & kept), nullptr) ==
+           0;
+  };
+  return remount(ST_RDONLY) || (errno == EPERM && remount(ST_RDONLY | ST_NOSUID | ST_NODEV | ST_NOEXEC));
 }
 
-error_or<> attach(const std::string& root, const bind_mount& wanted) {
+bool is_shared_mount(int descriptor) {
+  struct statx status{};
+  if (::statx(descriptor, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &status) != 0) return false;
+  const auto id = fmt::format("{} ", status.stx_mnt_id);
+  std::ifstream table("/proc/thread-self/mountinfo");
+  for (std::string line; std::getline(table, line);)
+    if (line.starts_with(id)) return line.find(" shared:") < line.find(" - ");
+  return false;
+}
+
+bool is_root_of_mount(int descriptor) {
+  struct statx status{};
+  return ::statx(descriptor, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &status) == 0 &&
+         (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+constexpr unsigned between_descriptors = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
+
+/// Attaches a mount below the shared mount `parent`, which leaves its peers for that moment. Linux 5.15 can do this.
+bool attach_without_propagation(int mount, int target, int parent) {
+  const fd peer(::open_tree(parent, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH));
+  return peer && ::mount(nullptr, path_of_descriptor(parent).c_str(), nullptr, MS_PRIVATE, nullptr) == 0 &&
+         ::move_mount(mount, "", target, "", between_descriptors) == 0 &&
+         ::move_mount(peer.number(), "", parent, "", between_descriptors | MOVE_MOUNT_SET_GROUP) == 0;
+}
+
+error_or<> attach(const std::string& root, const bind_mount& wanted, bool has_shared_mounts) {
   const unsigned depth = has_option(wanted, "rbind") ? AT_RECURSIVE : 0;
   const fd copy(::open_tree(AT_FDCWD, wanted.source.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | depth));
   struct stat source{};
   if (!copy || ::fstat(copy.number(), &source) != 0) return system_failure("open", wanted.source);
 
   fd target(::open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  fd parent; // The root of the mount that contains the target
   const auto names = text::split(wanted.path, '/');
-  for (std::size_t i = 0; target && i < names.size(); ++i)
+  for (std::size_t i = 0; target && i < names.size(); ++i) {
     target = open_mount_point(target.number(), std::string(names[i]), i + 1 < names.size() || S_ISDIR(source.st_mode));
+    if (!target || !has_shared_mounts || !is_root_of_mount(target.number())) continue;
+    parent.reset(::fcntl(target.number(), F_DUPFD_CLOEXEC, 0));
+    if (!parent) return system_failure("mount", wanted.source);
+  }
   if (!target) return system_failure("create the mount point for", wanted.source);
 
-  if (::move_mount(copy.number(), "", target.number(), "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0 ||
-      !apply_options(copy.number(), wanted))
-    return system_failure("mount", wanted.source);
+  const bool is_attached = parent && is_shared_mount(parent.number())
+                               ? attach_without_propagation(copy.number(), target.number(), parent.number())
+                               : ::move_mount(copy.number(), "", target.number(), "", between_descriptors) == 0;
+  if (!is_attached || !apply_options(copy.number(), wanted)) return system_failure("mount", wanted.source);
   return {};
 }
 
@@ -232,8 +273,10 @@ error_or<> create_mount_tree(const std::string& root, std::span<const bind_mount
   if (::mount(root.c_str(), root.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
       ::mount(nullptr, root.c_str(), nullptr, MS_UNBINDABLE, nullptr) != 0)
     return system_failure("mount", root);
+  const bool has_shared = std::ranges::any_of(mounts, [](const auto& each) { return has_option(each, "rshared"); });
   for (const auto& each : mounts)
-    if (auto done = attach(root, each); !done) return failure("/" + each.path + ": " + done.error().message());
+    if (auto done = attach(root, each, has_shared); !done)
+      return failure("/" + each.path + ": " + done.error().message());
   return {};
 }
 

@@ -17,8 +17,8 @@ bool needs_default_home(const api::json::object& spec, std::string_view passwd) 
   const auto uid = std::to_string(api::int_at(spec, {"process", "user", "uid"}));
   for (const auto line : text::split(passwd, '\n'))
     if (const auto fields = text::split(line, ':'); fields.size() > 2 && fields[2] == uid) return false;
-  for (const auto& mount : api::list_at(spec, {"mounts"}))
-    if (is_at_or_above(std::string(api::string_at(mount, {"destination"})), "/etc/passwd")) return false;
+  // A link out of the volume may lead to a file that only the container can read.
+  if (passwd.empty() && !passwd_source(spec, "").directory.empty()) return false;
   return std::ranges::none_of(api::strings_at(spec.at("process"), {"env"}),
                               [](const auto& variable) { return variable.starts_with("HOME="); });
 }
@@ -51,21 +51,66 @@ bool shares_null_device(const sandbox_config& pod, const container_config& conta
          });
 }
 
-bool working_dir_needs_runc(const container_config& container, const std::string& image_working_dir) {
-  const auto& directory = container.working_dir.empty() ? image_working_dir : container.working_dir;
-  if (!directory.starts_with('/')) return !directory.empty();
-  const auto with_slash = [](const std::filesystem::path& path) { return (path / "").lexically_normal().string(); };
-  const auto inner = with_slash(directory);
-  return std::ranges::any_of(container.mounts, [&](const mount_point& mount) {
-    const auto outer = with_slash(mount.container_path);
-    return mount.read_only && inner != outer && inner.starts_with(outer);
+bool working_dir_needs_runc(const api::json::object& spec, const std::string& root,
+                            const mount_layout::link_reader& read_link) {
+  const auto directory = api::string_at(spec, {"process", "cwd"});
+  if (directory == "/") return false;
+  if (!directory.starts_with('/')) return true;
+  bool reads_volume = false;
+  mount_layout layout(root, [&](const std::string& host_path) {
+    reads_volume = reads_volume || !is_at_or_above(root, host_path);
+    return read_link(host_path);
   });
+  for (const auto& mount : api::list_at(spec, {"mounts"}))
+    if (!layout.add(mount)) return true;
+  const auto found = layout.resolve(directory);
+  return !found || found->host_path.empty() || reads_volume;
+}
+
+bool mount_flags_need_runc(const api::json::object& spec) {
+  return std::ranges::any_of(api::list_at(spec, {"mounts"}), [](const auto& mount) {
+    return std::ranges::count(api::strings_at(mount, {"options"}), "nosymfollow") > 0;
+  });
+}
+
+file_in_directory passwd_source(const api::json::object& spec, const std::string& root) {
+  const std::string passwd = "/etc/passwd";
+  file_in_directory out{root, passwd};
+  for (const auto& mount : api::list_at(spec, {"mounts"})) {
+    const std::filesystem::path source(api::string_at(mount, {"source"}));
+    const auto destination = api::string_at(mount, {"destination"});
+    if (destination == "/etc") out = {source, "/passwd"};
+    if (destination == passwd) out = {source.parent_path(), "/" / source.filename()};
+  }
+  return out;
 }
 
 void adapt_to_crun(api::json::object& spec, std::string_view passwd) {
   if (needs_default_home(spec, passwd)) spec.at("process").at("env").as_array().emplace_back("HOME=/");
   for (auto& mount : spec.at("mounts").as_array())
     keep_cgroup_options(mount);
+}
+
+bool denies_console(const api::json::object& spec) {
+  bool denied = false;
+  for (const auto& rule : api::list_at(spec, {"linux", "resources", "devices"})) {
+    const auto matches = [&](std::string_view key, int number) {
+      const auto value = api::int_at(rule, {key}, -1);
+      return value == -1 || value == number;
+    };
+    if (api::string_at(rule, {"type"}) != "b" && api::string_at(rule, {"access"}) != "m" &&
+        matches("major", console_major) && matches("minor", console_minor))
+      denied = !api::bool_at(rule, {"allow"});
+  }
+  return denied;
+}
+
+bool shows_own_cgroup_mount(const api::json::object& spec) {
+  bool is_shown = false;
+  for (const auto& mount : api::list_at(spec, {"mounts"}))
+    if (is_at_or_above(std::string(api::string_at(mount, {"destination"})), "/sys/fs/cgroup"))
+      is_shown = api::string_at(mount, {"type"}) == "cgroup";
+  return is_shown;
 }
 
 std::string normalize_command_error(std::string_view message) {

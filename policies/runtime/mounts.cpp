@@ -140,11 +140,16 @@ bool may_leave_kernel_directory(const mount_layout::location& at, const std::str
   return at.host_path.empty() && (name == ".." || (at.path == "/proc" && is_process));
 }
 
+bool is_shared_entry(const api::json::value& entry) {
+  return std::ranges::count(api::strings_at(entry, {"options"}), "rshared") > 0;
+}
+
 /// The mounts in a tree already have their options, which a recursive option would replace.
-api::json::object mount_of_tree(api::json::object outermost, const std::string& tree) {
-  api::json::array options{"rbind", "rslave"};
+api::json::object mount_of_tree(const api::json::array& group, const std::string& tree) {
+  auto outermost = group.front().as_object();
+  api::json::array options{"rbind", std::ranges::any_of(group, is_shared_entry) ? "rshared" : "rslave"};
   for (const auto& option : api::list_at(outermost, {"options"}))
-    if (option != "bind" && option != "rbind" && option != "rprivate" && option != "rslave")
+    if (option != "bind" && option != "rbind" && option != "rprivate" && option != "rslave" && option != "rshared")
       options.push_back(option == "rro" ? "ro" : option);
   outermost["options"] = std::move(options);
   outermost["source"] = fmt::format("{}{}", tree, api::string_at(outermost, {"destination"}));
@@ -222,17 +227,32 @@ error_or<> mount_layout::add(const api::json::value& mount) {
   return {};
 }
 
-mount_layout::mount_plan mount_layout::plan(const std::string& directory) const {
+mount_layout::mount_plan mount_layout::plan_where(const std::string& directory,
+                                                  bool (*needs_tree)(const api::json::array&)) const {
   std::map<std::size_t, api::json::array> groups;
   for (const auto& each : mounts_)
     groups[each.outermost].push_back(each.entry);
   mount_plan out;
   for (auto& [index, group] : groups) {
+    if (!needs_tree(group)) {
+      out.mounts.insert(out.mounts.end(), group.begin(), group.end());
+      continue;
+    }
     const auto tree = fmt::format("{}/{}", directory, index);
-    out.mounts.push_back(group.size() == 1 ? mounts_[index].entry : mount_of_tree(mounts_[index].entry, tree));
-    if (group.size() > 1) out.trees[tree] = std::move(group);
+    out.mounts.push_back(mount_of_tree(group, tree));
+    out.trees[tree] = std::move(group);
   }
   return out;
+}
+
+mount_layout::mount_plan mount_layout::plan(const std::string& directory) const {
+  return plan_where(directory, [](const api::json::array& group) { return group.size() > 1; });
+}
+
+mount_layout::mount_plan mount_layout::plan_for_bidirectional(const std::string& directory) const {
+  return plan_where(directory, [](const api::json::array& group) {
+    return std::any_of(group.begin(), group.end() - 1, is_shared_entry);
+  });
 }
 
 error_or<> check_mount_propagation(const mount_point& wanted, const source_mount& source) {

@@ -57,6 +57,9 @@ public:
   /// A pod can change the links in a volume after they were checked. So each volume with mount points in it becomes a
   /// tree below `directory`, which the OCI runtime mounts as a whole.
   [[nodiscard]] mount_plan plan(const std::string& directory) const;
+  /// Like `plan`, but only Bidirectional volumes with mount points in them need a tree. The OCI runtime's mounts in
+  /// them would propagate to the host, where they stay, and where their number doubles with each container.
+  [[nodiscard]] mount_plan plan_for_bidirectional(const std::string& directory) const;
 
 private:
   struct placed_mount {
@@ -65,6 +68,8 @@ private:
     std::size_t outermost;   ///< The index of the outermost volume that contains it, or its own
   };
 
+  /// `needs_tree` receives the entries of a volume and of the volumes in it.
+  [[nodiscard]] mount_plan plan_where(const std::string& directory, bool (*needs_tree)(const api::json::array&)) const;
   [[nodiscard]] const placed_mount* mount_above(std::string path) const;
   [[nodiscard]] location child_of(const location& parent, const std::string& name) const;
 

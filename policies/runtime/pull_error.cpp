@@ -21,9 +21,10 @@ std::string program_message(std::string_view text) {
   return out;
 }
 
-std::string runtime_error_message(std::string_view json_log, std::string_view output) {
+std::string runtime_error_message(std::string_view log, std::string_view output) {
   std::string last_error;
-  for (const auto line : text::split(json_log, '\n')) {
+  for (const auto line : text::split(log, '\n')) {
+    if (!line.empty() && !line.starts_with('{')) last_error = text::trim(line);
     const auto entry = api::parse_stored(line); // The message can quote any bytes.
     const auto level = api::string_at(entry, {"level"});
     if (level == "error" || level == "fatal") last_error = text::trim(api::string_at(entry, {"msg"}));

@@ -18,7 +18,7 @@ enum class pull_step {
 /// time="…" level=fatal msg="…".
 [[nodiscard]] std::string program_message(std::string_view text);
 
-/// Returns why an OCI runtime failed: the last error in its JSON log, or else the last line of its output.
-[[nodiscard]] std::string runtime_error_message(std::string_view json_log, std::string_view output);
+/// Returns why an OCI runtime failed: the last error in its JSON or text log, or else the last line of its output.
+[[nodiscard]] std::string runtime_error_message(std::string_view log, std::string_view output);
 
 } // namespace troupe::policies::oci

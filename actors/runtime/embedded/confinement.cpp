@@ -247,6 +247,13 @@ error_or<> mount_nested_volumes(const std::string& tree, const api::json::array&
   });
 }
 
+error_or<> apply_plan(policies::oci::mount_layout::mount_plan plan, api::json::object& spec) {
+  for (const auto& [tree, entries] : plan.trees)
+    if (auto done = mount_nested_volumes(tree, entries); !done) return done;
+  spec["mounts"] = std::move(plan.mounts);
+  return {};
+}
+
 } // namespace
 
 error_or<> check_system_directories(const std::string& root) {
@@ -273,11 +280,20 @@ error_or<> secure_mount_points(const std::string& program, const std::string& bu
   // In a user namespace, the OCI runtime has no privileges on the host.
   if (!mounts_on_host(program) || api::array_at(spec, {"linux", "uidMappings"})) return {};
 
-  auto plan = mounts.plan(bundle + nested_volumes);
-  for (const auto& [tree, entries] : plan.trees)
-    if (auto done = mount_nested_volumes(tree, entries); !done) return done;
-  spec["mounts"] = std::move(plan.mounts);
-  return {};
+  return apply_plan(mounts.plan(bundle + nested_volumes), spec);
+}
+
+error_or<> contain_nested_volumes(const std::string& program, const std::string& bundle, api::json::object& spec) {
+  if (api::string_at(spec, {"linux", "rootfsPropagation"}) != "rshared" || !mounts_on_host(program) ||
+      api::array_at(spec, {"linux", "uidMappings"}))
+    return {};
+  std::string failure;
+  auto mounts = layout_of_root(bundle + "/rootfs", failure);
+  for (const auto& mount : api::list_at(spec, {"mounts"}))
+    if (auto done = mounts.add(mount); !done) return done;
+  if (!failure.empty()) return tl::unexpected(failure);
+  auto plan = mounts.plan_for_bidirectional(bundle + nested_volumes);
+  return plan.trees.empty() ? error_or<>() : apply_plan(std::move(plan), spec);
 }
 
 error_or<> release_nested_volumes(const std::string& bundle) {

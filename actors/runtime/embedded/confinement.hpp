@@ -72,6 +72,11 @@ inline constexpr std::size_t account_file_limit = std::size_t{4} << 20;
 /// Mounts nested volumes below the bundle, and changes the configuration to use the result.
 [[nodiscard]] error_or<> secure_mount_points(const std::string& program, const std::string& bundle,
                                              api::json::object& spec);
+/// Mounts the volumes inside the Bidirectional volumes of a privileged container in the same way, so that they do not
+/// propagate to the host. After a failure the configuration is unchanged, and the container behaves as under
+/// containerd.
+[[nodiscard]] error_or<> contain_nested_volumes(const std::string& program, const std::string& bundle,
+                                                api::json::object& spec);
 /// Call this once the container has its copy of the nested volumes. Until then, their mount points cannot be deleted.
 [[nodiscard]] error_or<> release_nested_volumes(const std::string& bundle);
 /// Checks the mounts that the OCI runtime has really created, before the container's command runs.

@@ -6,6 +6,7 @@
 #include "net/process/programs.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/stored_json.hpp"
+#include "policies/runtime/crun.hpp"
 #include "policies/runtime/pull_error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -41,7 +42,8 @@ text::command_line arguments(const conmon_launch& w, const std::string& log_path
            command_line::option("--runtime-arg=", w.state)});
   out.add({"-p", w.bundle + "/pid", "-P", w.bundle + "/conmon.pid", "--exit-dir", w.exit_dir, "--full-attach"});
   out.add({"--no-sync-log", "--log-level", "error", "-l", log_path.empty() ? "none" : "k8s-file:" + log_path});
-  out.add({command_line::option("--runtime-arg=--log=", runtime_log_of(w)), "--runtime-arg=--log-format=json"});
+  out.add({command_line::option("--runtime-arg=--log=", runtime_log_of(w))});
+  if (policies::oci::uses_json_log(w.program)) out.add({"--runtime-arg=--log-format=json"});
   if (w.tty) out.add({"-t"});
   if (w.in) out.add({"-i"});
   if (w.in && !w.in_once) out.add({"--leave-stdin-open"});

@@ -1,6 +1,7 @@
 #include "actors/runtime/embedded/container_manager.hpp"
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/crun_defaults.hpp"
 #include "actors/runtime/embedded/root_path.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/interface/files.hpp"
@@ -207,13 +208,29 @@ error_or<api::json::object> seccomp_file(const std::string& path) {
 }
 
 std::vector<std::string> restrictions_of_mount(const std::string& path) {
+  constexpr unsigned long no_symlinks = 0x2000; // ST_NOSYMFOLLOW, which older C libraries lack
   struct statvfs found{};
   std::vector<std::string> out;
   if (::statvfs(path.c_str(), &found) != 0) return out; // The OCI runtime reports a missing source.
   for (const auto& [flag, option] :
        {std::pair{ST_RDONLY, "ro"}, {ST_NOSUID, "nosuid"}, {ST_NODEV, "nodev"}, {ST_NOEXEC, "noexec"}})
     if ((found.f_flag & flag) != 0) out.emplace_back(option);
+  if ((found.f_flag & no_symlinks) != 0) out.emplace_back("nosymfollow");
   return out;
+}
+
+/// Returns why a container needs runc, or an empty string if crun can run it.
+std::string_view reason_against_crun(const oci::sandbox_config& pod, const oci::container_config& container,
+                                     const api::json::object& spec, const std::string& root) {
+  const auto read_link = [](const std::string& path) {
+    std::error_code not_a_link;
+    return fs::read_symlink(path, not_a_link).string();
+  };
+  if (oci::shares_null_device(pod, container)) return "crun would change the owner of /dev/null";
+  if (oci::mount_flags_need_runc(spec)) return "crun would clear the mount flag nosymfollow";
+  if (oci::working_dir_needs_runc(spec, root, read_link))
+    return "crun could create the working directory in a read-only volume";
+  return "";
 }
 
 /// crun 1.8 does not say which file it cannot execute.
@@ -427,14 +444,7 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
   const auto& pod = s.status.config;
   auto program = installed_program(pod.handler);
   if (!program) return tl::unexpected(program.error());
-  if (!oci::shares_null_device(pod, config)) {
-    if (pod.handler.empty() && runc_fallback_reason().empty() &&
-        !oci::working_dir_needs_runc(config, image->working_dir))
-      *program = oci::crun_program;
-  } else if (*program == oci::crun_program) {
-    spdlog::warn("runtime: runc_fallback id={} reason=\"crun would change the owner of /dev/null\"", c.status.id);
-    *program = oci::runc_program;
-  }
+  if (pod.handler.empty() && runc_fallback_reason().empty()) *program = oci::crun_program;
   auto directory = where_.container(c.status.id);
   c.status.created_us = now_us();
   c.status.image_id = image->id;
@@ -461,10 +471,21 @@ error_or<container_record> container_manager::create(const sandbox_record& s, co
     if (auto valid = oci::check_security(s.status.config, config.secure, *spec); !valid)
       return failure("the container would violate its security context", valid.error());
     oci::inherit_mount_restrictions(*spec, restrictions_of_mount, {where_.data, "/var/lib/kubelet"});
-    if (!config.secure.privileged)
+    if (!config.secure.privileged) {
       if (auto done = secure_mount_points(*program, directory, *spec); !done) return done;
-    if (oci::is_crun(*program))
-      oci::adapt_to_crun(*spec, files::read_in_root(directory + "/rootfs", "/etc/passwd", account_file_limit));
+    } else if (const auto done = contain_nested_volumes(*program, directory, *spec); !done) {
+      spdlog::warn("runtime: nested_volumes_propagate id={} error={:?}", c.status.id, done.error().message());
+      if (auto released = release_nested_volumes(directory); !released) return released;
+    }
+    if (*program == oci::crun_program)
+      if (const auto reason = reason_against_crun(pod, config, *spec, directory + "/rootfs"); !reason.empty()) {
+        if (!pod.handler.empty()) spdlog::warn("runtime: runc_fallback id={} reason=\"{}\"", c.status.id, reason);
+        *program = oci::runc_program;
+      }
+    if (oci::is_crun(*program)) {
+      const auto passwd = oci::passwd_source(*spec, directory + "/rootfs");
+      oci::adapt_to_crun(*spec, files::read_in_root(passwd.directory, passwd.path, account_file_limit));
+    }
     // A variable from a Secret can have any bytes.
     const auto document = text::valid_utf8(api::json::serialize(*spec));
     if (auto done = files::write(directory + "/config.json", document); !done) return done;
@@ -512,6 +533,7 @@ error_or<container_record> container_manager::start(const container_record& c) {
   if (auto done = check_device_mounts(program, *pid, status.config); !done)
     return fail("failed to create task: " + done.error().message());
   if (auto done = release_nested_volumes(bundle); !done) return fail(done.error().message());
+  if (oci::is_crun(program)) owner_.report(undo_crun_defaults(bundle, *pid), "undo the defaults of crun", status.id);
   status.pid = *pid;
   started.start_ticks = start_ticks(*pid);
   status.state = container_state::running;

@@ -296,7 +296,8 @@ text::command_line exec_arguments(const layout& where, const std::string& contai
            text::command_line::value(std::to_string(score)), net::process::find_program(program)};
   }
   out.add({"--root", where.state_of(program)});
-  out.add({text::command_line::option("--log=", exec_log_of(process)), "--log-format=json"});
+  out.add({text::command_line::option("--log=", exec_log_of(process))});
+  if (policies::oci::uses_json_log(program)) out.add({"--log-format=json"});
   out.add({"exec", "--process", process, "--pid-file", process + ".pid"});
   if (tty) out.add({"--tty"});
   return out.add({container});

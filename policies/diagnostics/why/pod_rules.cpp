@@ -38,7 +38,7 @@ struct exit_cause {
 
 bool is_working_dir_error(std::string_view working_dir, std::string_view message) {
   if (has_phrase(message, "exec: \"")) return false;
-  if (has_phrase(message, "chdir to cwd|chdir to `|chdir: |cwd must be an absolute path")) return true;
+  if (has_phrase(message, "chdir to cwd|chdir to `|chdir `|chdir: |cwd must be an absolute path")) return true;
   // runc creates a missing directory, and names only the part of the path at which that failed.
   constexpr std::string_view operation = "mkdir ";
   const auto at = message.find(operation);

@@ -26,18 +26,48 @@ TEST(crun, must_not_reach_the_null_device_of_the_host) {
   EXPECT_TRUE(shares_null_device(pod, {}));
 }
 
-TEST(crun, must_not_create_the_working_directory_in_a_read_only_volume) {
-  container_config container;
-  auto& mount = container.mounts.emplace_back();
-  mount.container_path = "/data/";
-  EXPECT_FALSE(working_dir_needs_runc(container, "/data/new"));
-  mount.read_only = true;
-  for (const auto* directory : {"/data/new", "/app/..//data/new", "data"})
-    EXPECT_TRUE(working_dir_needs_runc(container, directory)) << directory;
-  for (const auto* directory : {"", "/", "/data", "/database"})
-    EXPECT_FALSE(working_dir_needs_runc(container, directory)) << directory;
-  container.working_dir = "/app";
-  EXPECT_FALSE(working_dir_needs_runc(container, "/data/new"));
+TEST(crun, must_not_create_the_working_directory_in_a_read_only_mount) {
+  const auto needs_runc = [](std::string_view directory) {
+    auto spec = api::parse_or_empty(R"({"mounts":[{"source":"sysfs","destination":"/sys"},
+                                                  {"source":"/volume","destination":"/data/"}]})");
+    spec["process"].emplace_object()["cwd"] = directory;
+    const auto read_link = [](const std::string& path) {
+      return std::string(path == "/image/link" ? "data" : path == "/volume/out" ? "/app" : "");
+    };
+    return working_dir_needs_runc(spec, "/image", read_link);
+  };
+  for (const auto* directory : {"/data/new", "/app/..//data/new", "/link/new", "/data/out", "/sys/new", "data"})
+    EXPECT_TRUE(needs_runc(directory)) << directory;
+  for (const auto* directory : {"/", "/data", "/link", "/database", "/app/new"})
+    EXPECT_FALSE(needs_runc(directory)) << directory;
+}
+
+TEST(crun, cannot_keep_nosymfollow) {
+  EXPECT_TRUE(mount_flags_need_runc(api::parse_or_empty(R"({"mounts":[{},{"options":["rbind","nosymfollow"]}]})")));
+  EXPECT_FALSE(mount_flags_need_runc(api::parse_or_empty(R"({"mounts":[{"options":["rbind","noexec"]}]})")));
+}
+
+TEST(crun, loses_the_console_unless_a_rule_allows_it) {
+  const auto denies = [](const std::string& rules) {
+    return denies_console(api::parse_or_empty(R"({"linux":{"resources":{"devices":[)" + rules + "]}}}"));
+  };
+  const std::string none = R"({"allow":false,"access":"rwm"},{"allow":true,"type":"c","access":"m"})";
+  EXPECT_TRUE(denies(none));
+  EXPECT_TRUE(denies(none + R"(,{"allow":true,"type":"c","major":5,"minor":0,"access":"rwm"})"));
+  EXPECT_TRUE(denies(none + R"(,{"allow":true,"type":"b","major":5,"minor":1,"access":"rwm"})"));
+  EXPECT_FALSE(denies(none + R"(,{"allow":true,"type":"c","major":5,"minor":1,"access":"rw"})"));
+  EXPECT_FALSE(denies(R"({"allow":true,"access":"rwm"})"));
+  EXPECT_FALSE(denies(""));
+}
+
+TEST(crun, a_volume_can_hide_its_cgroup_mount) {
+  const auto is_shown = [](const std::string& volume) {
+    return shows_own_cgroup_mount(api::parse_or_empty(
+        R"({"mounts":[{"destination":"/sys/fs/cgroup","type":"cgroup"},{"destination":")" + volume + "\"}]}"));
+  };
+  EXPECT_TRUE(is_shown("/data"));
+  EXPECT_FALSE(is_shown("/sys/fs/cgroup"));
+  EXPECT_FALSE(is_shown("/sys"));
 }
 
 TEST(crun, gets_the_home_that_runc_implies) {
@@ -48,6 +78,17 @@ TEST(crun, gets_the_home_that_runc_implies) {
   adapt_to_crun(spec, "root:x:0:7::/root:/bin/sh\n");
   adapt_to_crun(spec, "");
   EXPECT_EQ(environment(), R"(["HOME=/"])");
+}
+
+TEST(crun, reads_the_accounts_of_a_volume_that_hides_those_of_the_image) {
+  const auto source_with = [](const std::string& destination) {
+    const auto found = passwd_source(
+        api::parse_or_empty(R"({"mounts":[{"source":"/pod/v","destination":")" + destination + "\"}]}"), "/image");
+    return found.directory + " " + found.path;
+  };
+  EXPECT_EQ(source_with("/etc/hosts"), "/image /etc/passwd");
+  EXPECT_EQ(source_with("/etc"), "/pod/v /passwd");
+  EXPECT_EQ(source_with("/etc/passwd"), "/pod /v");
 }
 
 TEST(crun, keeps_the_cgroup_options_of_the_host) {

@@ -73,5 +73,18 @@ TEST_F(mount_layout_test, the_runtime_gets_no_destination_in_a_volume) {
   EXPECT_THAT(describe(plan.trees.at("/trees/4")), testing::ElementsAre("/a>/v", "/c>/v/inner", "/c>/v/inner/x/y"));
 }
 
+TEST_F(mount_layout_test, a_privileged_container_needs_trees_only_for_mounts_in_bidirectional_volumes) {
+  const api::json::array shared{"rbind", "rshared", "rw"};
+  for (const auto* path : {"/alone", "/shared", "/v/last"})
+    ASSERT_TRUE(layout.add(api::json::object{{"source", "/c"}, {"destination", path}, {"options", shared}}));
+  EXPECT_TRUE(layout.plan_for_bidirectional("/trees").trees.empty());
+  ASSERT_EQ(add("/c", "/shared/inner"), "");
+  const auto plan = layout.plan_for_bidirectional("/trees");
+  ASSERT_EQ(plan.trees.size(), 1U);
+  EXPECT_EQ(plan.trees.at("/trees/6").size(), 2U);
+  EXPECT_EQ(plan.mounts.size(), 8U);
+  EXPECT_EQ(api::json::serialize(plan.mounts.back().at("options")), R"(["rbind","rshared","rw"])");
+}
+
 } // namespace
 } // namespace troupe::policies::oci

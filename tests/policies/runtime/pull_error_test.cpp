@@ -30,6 +30,7 @@ TEST(runtime_error_message, is_the_last_error_of_the_log_and_never_a_warning) {
   EXPECT_EQ(runtime_error_message(R"({"level":"error","msg":"earlier"})" "\n" + error + warning + "{\"lev", "output"),
             "exec: \"nosuch\": not found");
   EXPECT_EQ(runtime_error_message(warning, "flag not defined\n"), "flag not defined");
+  EXPECT_EQ(runtime_error_message("earlier\nchdir `/a`: Not a directory\n", "output"), "chdir `/a`: Not a directory");
   EXPECT_EQ(runtime_error_message("", "cannot open the log\n"), "cannot open the log");
 }
 

@@ -78,7 +78,7 @@ TEST(pod_rules, a_bad_working_directory_is_not_blamed_on_the_command) {
     return std::string(why(api.evidence_of("pod/p"), api.now).at(0).detail);
   };
   for (const auto* message :
-       {"chdir to `/data/a/b`: Not a directory", "chdir: Permission denied",
+       {"chdir to `/data/a/b`: Not a directory", "chdir `/data/a/b`: Not a directory", "chdir: Permission denied",
         R"(chdir to cwd (\"/data/a/b\") set in config.json failed: permission denied)",
         "error during container init: mkdir /data/a: read-only file system", "Cwd must be an absolute path"})
     EXPECT_EQ(detail_of(message), details::wrong_working_dir) << message;
