@@ -9,7 +9,9 @@ import time
 
 import cluster
 from harness import expect, expect_equal, expect_in, expect_not_in, wait_for
-from hosts import HostFailure, Hosts
+from hosts import HostFailure, Hosts, kernel
+from long_tests import release_only
+from schedule import in_own_mount_namespace
 
 RUNS = "machine"
 SUPPORT = str(pathlib.Path(__file__).resolve().parents[1] / "support")
@@ -27,12 +29,16 @@ def answer(from_host, to, port=8000):
 
 
 def tables():
-    lines = cluster.lines_of("nft", "list", "tables") + cluster.lines_of("ip", "-o", "link") + cluster.lines_of("ip", "netns")
-    # The integration tests run at the same time, and give their own tables, bridges and namespaces these names.
-    return [line for line in lines if not any(name in line for name in ("troupe-", "troupe_", " tr-"))]
+    return cluster.lines_of("nft", "list", "tables") + cluster.lines_of("ip", "-o", "link") + cluster.lines_of("ip", "netns")
 
 
 def test_each_host_is_its_own(c):
+    # The integration tests change the machine's network at the same time, so new namespaces stand for the machine.
+    in_own_mount_namespace(check_that_each_host_is_its_own)
+
+
+def check_that_each_host_is_its_own():
+    kernel.unshare(kernel.NEWNET)
     before = tables()
     with Hosts(2) as hosts:
         a, b = hosts
@@ -50,7 +56,7 @@ def test_each_host_is_its_own(c):
             expect(os.path.exists(f"{host.folder}/written"), "its folder is seen from outside")
         expect(said[0] != said[1], "identities differ")
         expect(not any(name.startswith("mine-") for name in os.listdir("/run")), "/run is its own")
-        expect_equal([line for line in tables() if line not in before], [])  # What others had may go meanwhile.
+        expect_equal(tables(), before)
         home = hosts.home
     expect(not os.path.exists(home), "the folder is gone")
 
@@ -172,8 +178,8 @@ def test_processes(c):
             expect_in("ended with 3", str(e))
 
 
-def test_crash_and_boot(c):
-    with Hosts(2, disks=True) as hosts:
+def test_crash_and_boot(c, file_system="ext4"):
+    with Hosts(2, disks=True, file_system=file_system) as hosts:
         a, b = hosts
         listener(a)
         boots = lambda: a.run("nsenter", f"--target={a.pid}", "--mount", "cat", "/proc/sys/kernel/random/boot_id")
@@ -191,6 +197,12 @@ def test_crash_and_boot(c):
         expect_equal(a.start("ls", "/run/lost").wait(), 2)
         listener(a)
         expect_equal(answer(b, a), "host1")
+
+
+@release_only("hosts.crash_and_boot")
+def test_crash_and_boot_on_xfs_and_btrfs(c):
+    for file_system in ("xfs", "btrfs"):
+        test_crash_and_boot(c, file_system)
 
 
 def leaves_nothing(home, network):

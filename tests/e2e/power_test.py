@@ -5,7 +5,7 @@ import time
 from fleet import Fleet
 from harness import deployment, expect, expect_equal, service, wait_for
 from hosts import Hosts
-from long_tests import NIGHTLY
+from long_tests import NIGHTLY, release_only
 from register_load import RegisterLoad, Writers
 from rotation_test import rotated, secret_text
 from watch_load import Watcher
@@ -14,8 +14,8 @@ RUNS = "hosts"
 ROUNDS = 3 if NIGHTLY else 1
 
 
-def test_pods_run_again_after_a_power_failure(c):
-    with Hosts(1, disks=True) as hosts:
+def test_pods_run_again_after_a_power_failure(c, file_system="ext4"):
+    with Hosts(1, disks=True, file_system=file_system) as hosts:
         node = hosts[0]
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(node)
@@ -57,8 +57,8 @@ def test_registers_are_linearizable_over_kills_and_pauses(c):
         load.verify()
 
 
-def test_acknowledged_writes_survive_power_failures_and_watches_go_on(c):
-    with Hosts(1, disks=True) as hosts:
+def test_acknowledged_writes_survive_power_failures_and_watches_go_on(c, file_system="ext4"):
+    with Hosts(1, disks=True, file_system=file_system) as hosts:
         node = hosts[0]
         fleet = Fleet(c, hosts)
         fleet.up(node)
@@ -75,8 +75,8 @@ def test_acknowledged_writes_survive_power_failures_and_watches_go_on(c):
         expect(len(load.acknowledged) > 20 * ROUNDS, "writes went on")
 
 
-def test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_a_rotation(c):
-    with Hosts(3, disks=True) as hosts:
+def test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_a_rotation(c, file_system="ext4"):
+    with Hosts(3, disks=True, file_system=file_system) as hosts:
         fleet = Fleet(c, hosts)
         first, second, worker = hosts
 
@@ -105,3 +105,19 @@ def test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_
         rotated(fleet, first, "ca")
         power_cycle(*hosts)
         expect_equal(secret_text(fleet.kubectl(second), "kept", "a"), "b")
+
+
+def check_power_failures(c, file_system):
+    test_pods_run_again_after_a_power_failure(c, file_system)
+    test_acknowledged_writes_survive_power_failures_and_watches_go_on(c, file_system)
+    test_nodes_start_after_a_power_failure_that_follows_a_first_start_a_join_or_a_rotation(c, file_system)
+
+
+@release_only("power.pods_run_again_after_a_power_failure")
+def test_power_failures_on_xfs(c):
+    check_power_failures(c, "xfs")
+
+
+@release_only("power.pods_run_again_after_a_power_failure")
+def test_power_failures_on_btrfs(c):
+    check_power_failures(c, "btrfs")

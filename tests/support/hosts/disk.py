@@ -1,4 +1,4 @@
-"""A disk that loses unsynced data when its power fails: ext4 in a sparse file.
+"""A disk that loses unsynced data when its power fails: ext4, XFS or Btrfs in a sparse file.
 
 The kernel releases the loop device with the last mount, so only the mount needs to be cleaned up.
 """
@@ -9,43 +9,64 @@ import pathlib
 import struct
 import subprocess
 
-EXT4_IOC_SHUTDOWN = 0x8004587D
+SHUTDOWN = 0x8004587D  # ext4 and XFS share this request.
 FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 NO_LOG_FLUSH = 2
+LOOP_SET_STATUS64, LOOP_GET_STATUS64 = 0x4C04, 0x4C05
+LOOP_INFO_SIZE, SIZE_LIMIT_OFFSET = 232, 32
 SIZE = 32 << 30
-# The image needs no flushes, because the machine keeps its power. The other options stop ext4 from writing data that
-# was never synced, which would hide a missing fsync.
-MOUNT_OPTIONS = "loop,nobarrier,noinit_itable,noauto_da_alloc,commit=600"
+MKFS_OPTIONS = {
+    "ext4": "-m 0 -J size=16 -O sparse_super2,^resize_inode -E lazy_itable_init,lazy_journal_init,nodiscard",
+    "xfs": "-K",
+    "btrfs": "--nodiscard",
+}
+# The image needs no flushes, because the machine keeps its power. The options about allocation and commits keep data
+# that was never synced from being written, which would hide a missing fsync. A copy of an image has the same UUID.
+MOUNT_OPTIONS = {
+    "ext4": "loop,nobarrier,noinit_itable,noauto_da_alloc,commit=600",
+    "xfs": "loop,nouuid",
+    "btrfs": "loop,nobarrier,commit=300",
+}
 
 
-def run(*command: str | pathlib.Path) -> None:
+def run(*command: str | pathlib.Path) -> str:
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if done.returncode:
         raise OSError(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
+    return done.stdout
 
 
 class Disk:
-    def __init__(self, host_directory: str) -> None:
+    def __init__(self, host_directory: str, file_system: str = "ext4") -> None:
+        self.file_system = file_system
         self.image = pathlib.Path(host_directory, "disk.img")
         self.mount_point = pathlib.Path(host_directory, "disk")
 
     def create(self) -> None:
         with open(self.image, "xb") as image:
             image.truncate(SIZE)
-        features = "-O", "sparse_super2,^resize_inode", "-E", "lazy_itable_init,lazy_journal_init,nodiscard"
-        run("mkfs.ext4", "-q", "-m", "0", "-J", "size=16", *features, self.image)
+        run(f"mkfs.{self.file_system}", "-q", *MKFS_OPTIONS[self.file_system].split(), self.image)
         self.mount()
 
     def mount(self) -> None:
         self.mount_point.mkdir()
-        run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, self.image, self.mount_point)
+        run("mount", "-t", self.file_system, "-o", MOUNT_OPTIONS[self.file_system], self.image, self.mount_point)
 
     def unmount(self) -> None:
-        if self.mount_point.is_mount():
+        # `is_mount` would fail, because XFS rejects even stat after a shutdown.
+        if f" {self.mount_point.parent.resolve() / self.mount_point.name} " in pathlib.Path("/proc/self/mountinfo").read_text():
             run("umount", "--lazy", self.mount_point)
 
     def cut_power(self) -> None:
-        self.control(EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH)
+        if self.file_system != "btrfs":
+            self.control(SHUTDOWN, NO_LOG_FLUSH)
+            return
+        # Btrfs has no such request. Its loop device shrinks to one sector instead, so that all further writes fail.
+        with open(run("losetup", "--noheadings", "--output=NAME", "--associated", self.image).strip(), "rb") as device:
+            status = bytearray(LOOP_INFO_SIZE)
+            fcntl.ioctl(device, LOOP_GET_STATUS64, status)
+            struct.pack_into("Q", status, SIZE_LIMIT_OFFSET, 512)
+            fcntl.ioctl(device, LOOP_SET_STATUS64, status)
 
     def set_frozen(self, frozen: bool) -> None:
         self.control(FIFREEZE if frozen else FITHAW, 0)

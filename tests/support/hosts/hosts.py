@@ -17,13 +17,13 @@ class Hosts:
 
     With `subnets=2` they are on both in turn, with a router between. The outside is on the first.
     With `families=("IPv4", "IPv6")` each has both addresses, and `address` is the first. Faults between subnets need IPv4.
-    With `disks=True` each has its data directory on a file system of its own, which `Host.crash` requires.
+    With `disks=True` each has its data directory on a `file_system` of its own, which `Host.crash` requires.
     """
 
     here = pathlib.Path(__file__).resolve().parent
 
-    def __init__(self, count, subnets=1, beside=None, families=("IPv4",), disks=False):
-        self.families, self.disks = families, disks
+    def __init__(self, count, subnets=1, beside=None, families=("IPv4",), disks=False, file_system="ext4"):
+        self.families, self.disks, self.file_system = families, disks, file_system
         self.lock, self.hosts = threading.Lock(), []
         self.keeper = subprocess.Popen([sys.executable, "-E", "-s", str(self.here / "keeper.py"), beside or tempfile.gettempdir()],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

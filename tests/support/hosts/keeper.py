@@ -73,7 +73,7 @@ def first_process(name, folder, answer):
 
 class Keeper:
     def __init__(self, home):
-        self.home, self.hosts, self.frozen = home, {}, set()
+        self.home, self.hosts, self.disks, self.frozen = home, {}, {}, set()
         self.own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
 
     def start(self, name, folder):
@@ -111,19 +111,20 @@ class Keeper:
                     pass
         return {}
 
-    def create_disk(self, name):
-        Disk(os.path.join(self.home, name)).create()
+    def create_disk(self, name, file_system):
+        self.disks[name] = Disk(os.path.join(self.home, name), file_system)
+        self.disks[name].create()
         return {}
 
     def crash(self, name):
-        disk = Disk(os.path.join(self.home, name))
+        disk = self.disks[name]
         disk.cut_power()  # This comes first, because unmounting a container's overlay syncs the disk.
         self.stop(name)
         disk.restore_power()
         return {}
 
     def freeze(self, name, frozen):
-        Disk(os.path.join(self.home, name)).set_frozen(frozen)
+        self.disks[name].set_frozen(frozen)
         (self.frozen.add if frozen else self.frozen.remove)(name)
         return {}
 
