@@ -1,26 +1,18 @@
 """The embedded runtime prefers crun, and containers behave as they do under runc."""
 
-import os
 import pathlib
-import re
 import subprocess
 
-from differential_test import file_tree, process_facts
+from differential_test import observe, without_crun_differences
 from fleet import Fleet
 from harness import expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
+from oci_runtimes import PREFER_CRUN, runtime_class, runtime_of
 from pod_sockets import Pod
 
 RUNS = "hosts"
 
-# crun writes plain files to an empty mount point, so a private file system covers the hybrid mount.
-HIDE_HYBRID = "! test -d /sys/fs/cgroup/unified || mount -t tmpfs tmpfs /sys/fs/cgroup/unified"
 DESCRIBE = "echo $HOME; cat /proc/self/oom_score_adj; test -p /dev/stdin; echo $?; grep ' /dev/shm ' /proc/mounts"
-DEVICES = "cgroup devices.list"
-# No configuration changes these: crun allows the console, has a link to the masked /proc/kcore, gives /dev/null to the
-# container's user, and uses other flags for the read-only and masked paths and for the tmpfs of cgroup v1.
-CONSOLE = "c 5:1 rwm"
-KNOWN = re.compile(rf"{DEVICES}|file b'/(core|null)'|mount /proc/.+|mount /sys/(firmware|devices/.+|fs/cgroup)")
 
 
 def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
@@ -34,7 +26,7 @@ def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
             k.apply(pod(name, securityContext={"runAsUser": 1234}))
             k.ready(name)
 
-        shell(f"{HIDE_HYBRID}; mount --bind /bin/false $(command -v crun)")
+        shell(f"{PREFER_CRUN}; mount --bind /bin/false $(command -v crun)")
         node = fleet.up(host)
         fleet.load_image(host)
         k = fleet.kubectl(host)
@@ -49,7 +41,7 @@ def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
         for name in ("runc", "crun"):
             status = k.json("get", "pod", name)["status"]["containerStatuses"][0]
             expect_equal(status["restartCount"], 0)
-            expect_in(f"/{name} ", shell(f"pgrep -af '[c]onmon.*{status['containerID'].partition('://')[2]}'"))
+            expect_equal(runtime_of(k, name), name)
             expect_in('exec: "nosuch": executable file not found in $PATH', k.fails("exec", name, "--", "nosuch"))
 
 
@@ -69,31 +61,30 @@ def test_containers_get_the_same_devices_mounts_and_limits_under_crun_and_runc(c
     }
     with Hosts(1) as hosts:
         host, fleet = hosts[0], Fleet(c, hosts, "embedded")
-        script = f"{HIDE_HYBRID}; mount -t tmpfs -o X-mount.mkdir,{','.join(restricted)} tmpfs /run/restricted"
+        script = f"mount -t tmpfs -o X-mount.mkdir,{','.join(restricted)} tmpfs /run/restricted"
         subprocess.run(host.inside("sh", "-ec", script), check=True)
         fleet.up(host)
         fleet.load_image(host)
         k = fleet.kubectl(host)
         pods = {}
         for runtime in ("crun", "runc"):
-            k.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": runtime}, "handler": runtime})
+            k.apply(runtime_class(runtime))
             for name, context in contexts.items():
                 each = pods[runtime, name] = Pod(f"{runtime}-{name}", host, name, securityContext=context, volumeMounts=mounts)
                 each.manifest["spec"] |= {"runtimeClassName": runtime, "hostname": name, "volumes": volumes}
                 k.apply(each.manifest)
 
-        def observe(each):
+        def facts_of(each):
             each.find(k)
-            process = pathlib.Path(f"/proc/{each.pid}")
-            facts = process_facts(process, host.pid) | file_tree(os.fsencode(process / "root/dev"))
+            facts = observe(pathlib.Path(f"/proc/{each.pid}"), host.pid, top=b"/dev")
             del facts["command line"]
-            return facts
+            return without_crun_differences(facts)
 
         for name in contexts:
-            crun, runc = observe(pods["crun", name]), observe(pods["runc", name])
+            crun, runc = facts_of(pods["crun", name]), facts_of(pods["runc", name])
+            expect_equal([runtime_of(k, f"{runtime}-{name}") for runtime in ("crun", "runc")], ["crun", "runc"])
             differences = {key for key in {*crun, *runc} if crun.get(key) != runc.get(key)}
-            expect_equal({key: (crun.get(key), runc.get(key)) for key in differences if not KNOWN.fullmatch(key)}, {})
-            expect_equal(set(crun.get(DEVICES, [])) - {CONSOLE}, set(runc.get(DEVICES, [])))
+            expect_equal({key: (crun.get(key), runc.get(key)) for key in differences}, {})
             for path in ("/host-ro", "/host-rw", "/part-ro"):
                 expect_in(",".join((path[-2:], *restricted)), crun[f"mount {path}"][0][1])
         k.run("exec", "crun-vpn", "--", "sh", "-c", "mkdir /dev/net && mknod /dev/net/tun c 10 200 && tunctl -t vpn0")

@@ -1,12 +1,14 @@
-"""Generated images and pods look the same on the embedded runtime and on containerd.
+"""Generated images and pods look the same on the embedded runtime, under crun and runc, and on containerd.
 
 TROUPE_SEEDS=n sets the number of seeds (4; 500 with TROUPE_NIGHTLY=1). TROUPE_SEED=n replays one.
 """
 
 import hashlib
+import itertools
 import os
 import pathlib
 import random
+import re
 import stat
 import subprocess
 import uuid
@@ -14,12 +16,14 @@ import uuid
 from cri_test import in_containerd
 from generated_containers import ImageArchive, image_config, layers_of, pod_spec
 from harness import expect, run_command, wait_for
+from oci_runtimes import runtime_class
 
 RUNS = "clusters"
 
 COUNT = int(os.environ.get("TROUPE_SEEDS", 500 if os.environ.get("TROUPE_NIGHTLY") == "1" else 4))
 SEEDS = [int(os.environ["TROUPE_SEED"])] if "TROUPE_SEED" in os.environ else list(range(1, COUNT + 1))
 BATCH = 10
+HANDLERS = "crun", "runc"
 MARKER = "DIFFERENTIAL_POD"
 STATUS = ("Umask", "Uid", "Gid", "Groups", "Cap", "NoNewPrivs", "Seccomp")
 # Known difference: with cgroup v1 the embedded runtime does not set memory.memsw.limit_in_bytes.
@@ -27,8 +31,7 @@ CGROUP_FILES = """memory.limit_in_bytes cpu.shares cpu.cfs_quota_us cpu.cfs_peri
     devices.list pids.max memory.max cpu.max cpu.weight""".split()
 # These contain addresses and the name of the node.
 CLUSTER_FILES = (b"/etc/hosts", b"/etc/resolv.conf")
-# Both sides must use the same OCI runtime. The embedded runtime would prefer crun, which mounts /proc paths with other flags.
-RUNTIME_CLASS = {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": "differential"}, "handler": "runc"}
+KERNEL_PATHS = re.compile(r"mount /(proc/.+|sys/firmware|sys/devices/.+)")
 
 
 def waiting_program(folder):
@@ -44,8 +47,8 @@ def digest(content):
     return hashlib.sha256(content).hexdigest()[:12]
 
 
-def file_tree(root, describe=digest, unread=CLUSTER_FILES):
-    out, pending = {}, [b"/"]
+def file_tree(root, describe=digest, unread=CLUSTER_FILES, top=b"/"):
+    out, pending = {}, [top]
     while pending:
         path = pending.pop()
         full = root + path
@@ -74,8 +77,7 @@ def mounts(process):
         before, after = (part.split() for part in line.split(" - "))
         propagation = sorted(tag.split(":")[0] for tag in before[6:])
         size = [option for option in after[-1].split(",") if option.startswith("size=")]
-        # Known difference: containerd clears nosuid and nodev when it mounts a memory volume read-only.
-        facts = [after[0], before[5].replace("ro,nosuid,nodev,noatime", "ro,noatime"), *propagation, *size]
+        facts = [after[0], before[5], *propagation, *size]
         if before[4] in ("/etc/hostname", "/etc/resolv.conf"):  # Each runtime keeps these on a file system of its choice.
             facts = [before[5][:2], *propagation]
         out.setdefault(f"mount {before[4]}", []).append(facts)
@@ -115,9 +117,40 @@ def process_facts(process, host="self"):
     return out | mounts(process) | cgroup_limits(process)
 
 
-def observe(process):
-    """All that is compared, as seen from the host."""
-    return process_facts(process) | file_tree(os.fsencode(process / "root"))
+def observe(process, host="self", top=b"/"):
+    """All that is compared, as seen from the host. Of the files, that is those below `top`."""
+    cgroups = {"all users can write /sys/fs/cgroup": bool((process / "root/sys/fs/cgroup").stat().st_mode & stat.S_IWOTH)}
+    return process_facts(process, host) | file_tree(os.fsencode(process / "root"), top=top) | cgroups
+
+
+def without_crun_differences(facts):
+    """Removes the details in which crun differs from runc, and which no configuration changes."""
+    out = dict(facts)
+    out.pop("file b'/dev/core'", None)  # crun links to /proc/kcore even if the kernel lacks that file.
+    for key, value in facts.items():
+        if key == "file b'/dev/null'":  # crun gives it to the container's user.
+            out[key] = [value[0], *value[3:]]
+        elif key.startswith("file") and value[0] == "drwxr-xr-t":  # crun gives the parents of mount points this mode.
+            out[key] = ["drwxr-xr-x", *value[1:]]
+        elif key == "mount /":  # Under crun, it does not receive the host's mounts in the runtime's directory.
+            out[key] = [[fact for fact in mount if fact != "master"] for mount in value]
+        elif key == "mount /dev/console":  # These flags have no effect on a terminal.
+            out[key] = [[kind, flags.replace("nosuid,noexec,", ""), *others] for kind, flags, *others in value]
+        elif key == "mount /sys/fs/cgroup":  # With cgroup v1, crun limits the size of this tmpfs.
+            out[key] = [[fact for fact in mount if fact != "size=1024k"] for mount in value]
+        elif KERNEL_PATHS.fullmatch(key):  # crun masks paths with other mounts, and sets only "ro" on read-only paths.
+            out[key] = [[kind, flags[:2]] if kind in ("proc", "sysfs") else "masked" for kind, flags, *_ in value]
+    return out
+
+
+def with_restricted_memory_volumes(facts, spec):
+    """containerd clears nosuid and nodev when it mounts a memory volume read-only. The embedded runtime must keep them."""
+    for mount in spec["containers"][0]["volumeMounts"]:
+        key = f"mount {mount['mountPath'].rstrip('/')}"
+        if mount["name"] == "memory" and mount.get("readOnly") and key in facts:
+            [(kind, flags, *others)] = facts[key]
+            facts = facts | {key: [[kind, flags.replace("ro,", "ro,nosuid,nodev,"), *others]]}
+    return facts
 
 
 def process_with(variable):
@@ -173,32 +206,36 @@ def compare_batch(embedded, reference, seeds, program):
     for seed in seeds:
         source, image = random.Random(seed), f"example.test/differential:{seed}"
         config = image_config(source)
-        specs[f"seed-{seed}"] = pod_spec(source, image, config) | {"runtimeClassName": "differential"}
-        security = specs[f"seed-{seed}"]["containers"][0]["securityContext"]
+        spec = specs[f"seed-{seed}"] = pod_spec(source, image, config)
+        spec.setdefault("hostname", f"seed-{seed}")  # The names of the pods differ.
+        security = spec["containers"][0]["securityContext"]
         if config["User"].partition(":")[0] not in ("", "root", "0") and not {"runAsUser", "runAsGroup"} & {*security}:
             user_from_image.append(f"seed-{seed}")
         archive.add(image, layers_of(source, program), config)
-    started = [(k, start(k, archive.content(), specs)) for k in (embedded, reference)]
-    ours, theirs = [observe_pods(k, markers) for k, markers in started]
-    # Known difference: containerd 1.6 gives a user that only the image names the supplementary groups of root.
-    for name in user_from_image:
-        ours[name].pop("Groups", None)
-        theirs[name].pop("Groups", None)
+    under_each = {
+        f"{name}-{handler}": spec | {"runtimeClassName": handler} for name, spec in specs.items() for handler in HANDLERS
+    }
+    started = [(k, start(k, archive.content(), pods)) for k, pods in ((embedded, under_each), (reference, specs))]
+    all_ours, all_theirs = [observe_pods(k, markers) for k, markers in started]
     for k in (embedded, reference):
         k.run("delete", "pods", "-l", "test=differential")
     images = [spec["containers"][0]["image"] for spec in specs.values()]
     run_command([embedded.cluster.troupe, "image", "rm", "--data-dir", embedded.cluster.dir, *images])
-    return [
-        f"{name}: {key}: embedded {ours[name].get(key)}, containerd {theirs[name].get(key)}"
-        for name in specs
-        for key in differing_keys(ours[name], theirs[name])
-    ]
+    differences = []
+    for name, handler in itertools.product(specs, HANDLERS):
+        ours, theirs = all_ours[f"{name}-{handler}"], with_restricted_memory_volumes(all_theirs[name], specs[name])
+        if handler == "crun":
+            ours, theirs = without_crun_differences(ours), without_crun_differences(theirs)
+        for key in differing_keys(ours, theirs):
+            # Known difference: containerd 1.6 gives a user that only the image names the supplementary groups of root.
+            if key != "Groups" or name not in user_from_image:
+                differences.append(f"{name}: {key}: {handler} {ours.get(key)}, containerd {theirs.get(key)}")
+    return differences
 
 
 def test_containers_match_containerd(k):
     def compare(reference, _):
-        for client in (k, reference):
-            client.apply(RUNTIME_CLASS)
+        k.apply(*map(runtime_class, HANDLERS))
         with k.folder() as folder:
             program = waiting_program(folder)
         differences = []

@@ -2,6 +2,7 @@
 import os
 
 from harness import IDLE, config_map, container, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command, service, wait_for
+from oci_runtimes import runtime_class
 
 RUNS = "once"
 
@@ -196,10 +197,7 @@ def test_limits_are_cgroups(k):
 
 
 def test_runtime_classes(k):
-    def runtime_class(name, handler):
-        return {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": handler}
-
-    k.apply(runtime_class("light", "crun"), runtime_class("odd", "reboot"))
+    k.apply(runtime_class("crun", "light"), runtime_class("reboot", "odd"))
     try:
         k.apply(pod("light", "echo light; exec serve", spec={"runtimeClassName": "light"}), pod("odd", spec={"runtimeClassName": "odd"}))
         if os.path.exists("/sys/fs/cgroup/unified/cgroup.controllers"):  # Where crun refuses to work, it says so itself.

@@ -39,6 +39,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent / "support"))
 import clients
 import cluster
+import oci_runtimes
 from api_objects import NeedsKubectl, RequestFailed
 from harness import Failure, Kubectl, Skipped, run_command
 from fleet import Fleet
@@ -126,6 +127,8 @@ def parse():
     parser.add_argument("--runtime", default="embedded",
                         help="what runs the containers of the tests: embedded, or the socket of a runtime, as "
                              "tests/support/containerd.py prints it")
+    parser.add_argument("--oci-runtime", choices=("crun", "runc"), default="crun",
+                        help="The default of the embedded runtime. With runc, modules that only use hollow nodes do not run")
     parser.add_argument("--jobs", "--host-jobs", type=int, default=min(8, 3 * (os.cpu_count() or 1)),
                         help="Number of modules that run at once")
     parser.add_argument("--release", action="store_true", help="Run the modules that have variants for the release check, with them")
@@ -226,6 +229,8 @@ class Run:
     def wanted(self, minor, module):
         short = short_name(module)
         if self.options.module not in (None, short):
+            return []
+        if self.options.oci_runtime == "runc" and module.RUNS in ("objects", "nodes", "plain"):
             return []
         if self.options.release and not any(is_variant(f) for _, f in tests_of(module)):
             return []
@@ -352,6 +357,8 @@ def main():
     home = tempfile.mkdtemp(prefix="troupe-e2e-")
     # Other users, as the one of the test without root, look into it.
     os.chmod(home, 0o755)
+    if os.geteuid() == 0 and options.runtime == "embedded":
+        oci_runtimes.select(options.oci_runtime, home)
     begin = time.monotonic()
     if options.kubectl:
         found, notes = [(clients.minor_of(b, home), b) for b in options.kubectl], []

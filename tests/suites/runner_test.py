@@ -208,7 +208,17 @@ class ReleaseTest(unittest.TestCase):
     def test_the_checks_of_a_release(self) -> None:
         self.assertEqual(
             list(dict.fromkeys(step.check or step.name for step in release.steps(SOURCE))),
-            ["end-to-end-variants", "upgrade-and-rollback", "tsan", "asan", "conformance", "vm", "debian-12", "debian-13"],
+            [
+                "end-to-end-variants",
+                "end-to-end-runc",
+                "upgrade-and-rollback",
+                "tsan",
+                "asan",
+                "conformance",
+                "vm",
+                "debian-12",
+                "debian-13",
+            ],
         )
 
     def test_checks_name_what_they_lack(self) -> None:
