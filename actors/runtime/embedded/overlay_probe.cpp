@@ -12,6 +12,7 @@
 #include <spdlog/spdlog.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -40,10 +41,18 @@ std::optional<overlay_failure> try_overlay_in(const std::string& scratch) {
   return std::nullopt;
 }
 
+bool is_nearly_full(const std::string& directory) {
+  constexpr std::uint64_t bytes_min = std::uint64_t{4} << 20;
+  struct statvfs space{};
+  return ::statvfs(directory.c_str(), &space) == 0 && space.f_blocks > 0 && space.f_bavail * space.f_frsize < bytes_min;
+}
+
 std::optional<overlay_failure> try_overlay_below(const std::string& parent) {
   auto scratch = parent + "/.overlay-test-XXXXXX";
   if (!::mkdtemp(scratch.data())) return {{overlay_step::prepare, errno}};
-  const auto failed = std::async(std::launch::async, try_overlay_in, scratch).get();
+  auto failed = std::async(std::launch::async, try_overlay_in, scratch).get();
+  // The kernel's own tests of the file system also write, and it treats their failure as a missing feature.
+  if (failed && is_nearly_full(scratch)) failed->error_number = ENOSPC;
   if (const auto removed = net::owned::directory(scratch).remove_self(); !removed)
     spdlog::warn("runtime: overlay_test_not_removed error={:?}", removed.error().message());
   return failed;
