@@ -7,7 +7,7 @@ from differential_test import observe, without_crun_differences
 from fleet import Fleet
 from harness import expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
-from oci_runtimes import PREFER_CRUN, runtime_class, runtime_of
+from oci_runtimes import PREFER_CRUN, require_crun, runtime_class, runtime_of
 from pod_sockets import Pod
 
 RUNS = "hosts"
@@ -16,6 +16,7 @@ DESCRIBE = "echo $HOME; cat /proc/self/oom_score_adj; test -p /dev/stdin; echo $
 
 
 def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
+    require_crun()
     with Hosts(1) as hosts:
         host, fleet = hosts[0], Fleet(c, hosts, "embedded")
 
@@ -46,6 +47,7 @@ def test_crun_is_the_default_and_running_containers_keep_runc(c) -> None:
 
 
 def test_containers_get_the_same_devices_mounts_and_limits_under_crun_and_runc(c):
+    require_crun()
     restricted = "nosuid", "nodev", "noexec"
     volumes = [{"name": "host", "hostPath": {"path": "/run/restricted"}}, {"name": "own", "emptyDir": {}}]
     mounts = [

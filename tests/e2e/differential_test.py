@@ -16,7 +16,7 @@ import uuid
 from cri_test import in_containerd
 from generated_containers import ImageArchive, image_config, layers_of, pod_spec
 from harness import expect, run_command, wait_for
-from oci_runtimes import runtime_class
+from oci_runtimes import require_crun, runtime_class
 
 RUNS = "clusters"
 
@@ -234,6 +234,8 @@ def compare_batch(embedded, reference, seeds, program):
 
 
 def test_containers_match_containerd(k):
+    require_crun()
+
     def compare(reference, _):
         k.apply(*map(runtime_class, HANDLERS))
         with k.folder() as folder:

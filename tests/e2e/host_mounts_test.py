@@ -6,7 +6,7 @@ import pathlib
 from fleet import Fleet
 from harness import config_map, container, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
-from oci_runtimes import runtime_class
+from oci_runtimes import require_crun, runtime_class
 from real_images_test import shell
 
 RUNS = "hosts"
@@ -14,6 +14,7 @@ HANDLERS = "crun", "runc"
 
 
 def start_node(bench, hosts, set_up):
+    require_crun()
     host, fleet = hosts[0], Fleet(bench, hosts, "embedded")
     shell(host, set_up)
     fleet.up(host)

@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import subprocess
 
-from harness import run_command
+from harness import Skipped, run_command
 from hosts import kernel
 
 VARIABLE = "TROUPE_TEST_OCI_RUNTIME"
@@ -28,22 +28,37 @@ umount "$1"
 """
 # Nodes also avoid an old crun, but still use it for pods that request it.
 OLD_CRUN = '#!/bin/sh\n[ "$1" != --version ] || exec echo crun version 1.7\nexec {} "$@"\n'
+# As a slave, the mount that contains the file does not pass the new mount on to the machine.
+COVER_FILE = """parent=$(stat -c %m "$2")
+propagation=$(findmnt --noheadings --output PROPAGATION --mountpoint "$parent")
+mount --make-slave "$parent"
+mount --bind "$1" "$2"
+case $propagation in *shared*) mount --make-shared "$parent" ;; esac
+"""
 # This makes crun the default on one of the `Hosts`, even in a run with runc.
 PREFER_CRUN = "! mountpoint -q $(command -v crun) || umount $(command -v crun)"
 
 
 def select(runtime: str, home: str) -> None:
     """Moves this process into a mount namespace of its own. Call it as root, before any thread starts."""
-    kernel.unshare(kernel.NEWNS)
+    os.environ[VARIABLE] = runtime
+    try:
+        kernel.unshare(kernel.NEWNS)
+    except PermissionError as error:  # Containers cannot run either, but hollow nodes can.
+        print(f"cannot select {runtime}: {error}", flush=True)
+        return
     subprocess.run(["sh", "-ec", WITHOUT_HYBRID_CGROUPS, "sh", f"{home}/cgroups"], check=True)
     if runtime == "runc" and (crun := shutil.which("crun")):
         script = pathlib.Path(home, "old-crun")
         script.write_text(OLD_CRUN.format(shutil.copy(crun, home)))
         script.chmod(0o755)
-        # As a slave, the mount that contains crun does not pass the new mount on to the machine.
-        cover = 'mount --make-slave "$(stat -c %m "$2")"; mount --bind "$1" "$2"; mount --make-shared "$(stat -c %m "${2%/*}")"'
-        subprocess.run(["sh", "-ec", cover, "sh", script, crun], check=True)
-    os.environ[VARIABLE] = runtime
+        subprocess.run(["sh", "-ec", COVER_FILE, "sh", script, os.path.realpath(crun)], check=True)
+
+
+def require_crun() -> None:
+    """A run with another container runtime stays in the machine's mount namespace, where crun may not work."""
+    if os.path.exists("/sys/fs/cgroup/unified/cgroup.controllers"):
+        raise Skipped("crun does not support hybrid cgroups")
 
 
 def runtime_class(handler: str, name: str = "") -> dict[str, object]:
