@@ -89,16 +89,18 @@ private:
     }
   }
 
-  /// Selects what pods send to the outside, except for their requests to the Service of the API server.
+  /// Selects what pods send to the outside, except for their requests to the cluster's API and DNS.
   void select_pod_traffic(nftables::table_writer& out, const std::string& hooked, const std::string& entry,
                           const family_traffic& own) const {
     const auto family = own.family();
     const auto pods = nftables::addresses_of(own.pods);
     const auto leaves_cluster = is_not(nftables::daddr(family), pods);
     const auto leaves_bridge = is_not(field::oifname, nftables::interface_number(traffic_.bridge));
-    const auto api_service = nftables::addresses_of(own.services).first + 1;
-    out.rule(hooked, {is(nftables::original_saddr(family), pods), leaves_cluster, leaves_bridge,
-                      is_not(nftables::original_daddr(family), api_service), verdict::go_to(entry)});
+    const match to_other_service{nftables::original_daddr(family),
+                                 {nftables::interval(own.api_service()), nftables::interval(own.dns_service())},
+                                 true};
+    out.rule(hooked, {is(nftables::original_saddr(family), pods), leaves_cluster, leaves_bridge, to_other_service,
+                      verdict::go_to(entry)});
     // Packets without a connection are not masqueraded.
     out.rule(hooked, {has_any(field::ct_state, nftables::state_invalid | nftables::state_untracked),
                       is(nftables::saddr(family), pods), leaves_cluster, leaves_bridge, verdict::go_to(entry)});

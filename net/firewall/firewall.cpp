@@ -83,12 +83,12 @@ edit_result edit_filters(std::string_view instance, const std::vector<filter>& f
 }
 
 std::vector<std::string> find_blocked(const std::vector<filter>& filters, const cluster_traffic& traffic) {
-  const bool is_restricted = restricts_host(filters, traffic);
+  const auto access = access_of_host(filters, traffic);
   std::vector<std::string> out;
   for (const auto& table : filters) {
     std::vector<std::string> commands;
     for (const auto& [name, base] : table.chains) {
-      const auto missing = missing_allowances(table, base, traffic, is_restricted);
+      const auto missing = missing_allowances(table, base, traffic, access);
       if (missing.empty()) continue;
       const auto command = manual_command(table, name, missing, traffic);
       if (std::ranges::count(commands, command) > 0) continue;

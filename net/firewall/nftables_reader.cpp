@@ -28,6 +28,7 @@ struct loaded_value {
   conversion converts = conversion::none;
   uint128 mask = nft::all_bits;
   bool is_sortable = false;
+  std::optional<field> next{}; ///< nft and iptables compare adjacent fields, such as both ports, in one step.
 
   [[nodiscard]] uint128 number(std::string_view bytes) const { return from_bytes(stored_as, bytes, is_sortable); }
   void keep_leading(std::size_t bytes) {
@@ -38,6 +39,7 @@ struct loaded_value {
 void require_value(rule_builder& to, const loaded_value& left, std::vector<nft::interval> ranges, bool negated) {
   using enum loaded_value::conversion;
   constexpr unsigned ether_ipv4 = 0x0800, ether_ipv6 = 0x86dd, to_this_host = 0;
+  if (left.next) return to.require_unknown();
   match condition{left.id, std::move(ranges), negated, left.mask};
   if (left.converts == packet_type) return to.require(condition.holds_for(to_this_host));
   for (auto& range : condition.ranges) {
@@ -146,12 +148,18 @@ private:
   void read_payload() {
     const auto base = number(NFTNL_EXPR_PAYLOAD_BASE), offset = number(NFTNL_EXPR_PAYLOAD_OFFSET),
                length = number(NFTNL_EXPR_PAYLOAD_LEN);
-    std::optional<field> id;
-    if (base == NFT_PAYLOAD_NETWORK_HEADER) id = network_field(offset);
-    if (base == NFT_PAYLOAD_TRANSPORT_HEADER) id = find_field(nft::field_source::transport, offset);
-    if (id && length > info_of(info_of(*id).type).size) id.reset();
-    load(NFTNL_EXPR_PAYLOAD_DREG, id);
-    if (auto& target = register_at(NFTNL_EXPR_PAYLOAD_DREG)) target->keep_leading(length);
+    const auto field_at = [&](std::uint32_t position) -> std::optional<field> {
+      if (base == NFT_PAYLOAD_NETWORK_HEADER) return network_field(position);
+      return base == NFT_PAYLOAD_TRANSPORT_HEADER ? find_field(nft::field_source::transport, position) : std::nullopt;
+    };
+    load(NFTNL_EXPR_PAYLOAD_DREG, field_at(offset));
+    auto& target = register_at(NFTNL_EXPR_PAYLOAD_DREG);
+    if (!target) return;
+    target->keep_leading(length);
+    const auto size = info_of(target->stored_as).size;
+    if (length <= size) return;
+    target->next = field_at(offset + size);
+    if (!target->next || length > size + info_of(info_of(*target->next).type).size) target.reset();
   }
 
   void read_meta() {
@@ -200,6 +208,14 @@ private:
     const auto data = bytes(NFTNL_EXPR_CMP_DATA);
     left->keep_leading(data.size());
     const auto operation = number(NFTNL_EXPR_CMP_OP);
+    if (const auto next = left->next) {
+      if (operation != NFT_CMP_EQ || left->mask != nft::all_bits) return rule_.require_unknown();
+      const auto rest = data.substr(std::min<std::size_t>(data.size(), info_of(left->stored_as).size));
+      loaded_value second{*next};
+      second.keep_leading(rest.size());
+      rule_.require(is(left->id, left->number(data)));
+      return require_value(rule_, second, {second.number(rest)}, false);
+    }
     nft::interval range = left->number(data);
     if (operation == NFT_CMP_LTE || operation == NFT_CMP_GT) range.first = 0;
     if (operation == NFT_CMP_GTE || operation == NFT_CMP_LT) range.last = info_of(left->stored_as).max();

@@ -11,6 +11,8 @@ struct family_traffic {
   std::optional<text::ip_address> peer{}; ///< Another node that sends to this node's pods from its own address
 
   [[nodiscard]] ip_family family() const { return text::family_of(pods); }
+  [[nodiscard]] uint128 api_service() const { return nftables::addresses_of(services).first + 1; }
+  [[nodiscard]] uint128 dns_service() const { return nftables::addresses_of(services).first + 10; }
   bool operator==(const family_traffic&) const = default;
 };
 
@@ -26,8 +28,9 @@ struct cluster_traffic {
 
 /// An accept rule. An empty CIDR and port 0 match everything.
 struct allowance {
-  std::string from, to;
+  std::string from, to{};
   std::uint16_t tcp_port = 0;
+  bool is_service_response = false; ///< Matches only established connections to a Service.
 
   [[nodiscard]] ip_family family() const { return text::family_of(from.empty() ? to : from); }
   /// Whether `one` is this rule.
@@ -42,12 +45,15 @@ struct allowance {
 /// outside, the cluster's DNS and this node's API server, but no other port of the host.
 [[nodiscard]] std::vector<allowance> allowances(hook at, const filter& table, const cluster_traffic& traffic);
 
-/// Whether the filters keep the host itself from connecting to the internet through its uplink.
-[[nodiscard]] bool restricts_host(const std::vector<filter>& filters, const cluster_traffic& traffic);
+/// What the output chains let the host itself do through its uplink. Pods are not expected to do more.
+struct host_access {
+  bool internet = true;      ///< It can open connections to the internet.
+  bool local_clients = true; ///< It can respond to clients on its subnet.
+};
+[[nodiscard]] host_access access_of_host(const std::vector<filter>& filters, const cluster_traffic& traffic);
 
-/// Sends sample packets through a base chain, and returns the rules that the dropped ones need. If `is_restricted`,
-/// traffic between pods and the outside is not expected to pass.
+/// Sends sample packets through a base chain, and returns the rules that the dropped ones need.
 [[nodiscard]] std::vector<allowance> missing_allowances(const filter& table, const chain& base,
-                                                        const cluster_traffic& traffic, bool is_restricted);
+                                                        const cluster_traffic& traffic, host_access access);
 
 } // namespace troupe::net::firewall

@@ -75,7 +75,7 @@ TEST(edits, the_table_of_firewalld_is_edited_only_in_the_scope_all) {
     EXPECT_TRUE(plan_edits(table, usual_traffic, edit_scope::recognized, "x").empty());
     tests::expect_commit(nftables_edits(table, plan_edits(table, usual_traffic, edit_scope::all, "x"), "x"));
     EXPECT_THAT(tests::listed_ruleset(), testing::HasSubstr("comment \"x\"\n\t\tjump filter_FORWARD_ZONES"));
-    const auto missing = missing_allowances(table, table.chains.at("filter_INPUT"), usual_traffic, false);
+    const auto missing = missing_allowances(table, table.chains.at("filter_INPUT"), usual_traffic, {});
     EXPECT_EQ(manual_command(table, "filter_INPUT", missing, usual_traffic),
               "firewall-cmd --permanent --zone=trusted --add-source=10.244.0.0/16 && firewall-cmd --reload");
   });

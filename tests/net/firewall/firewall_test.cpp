@@ -89,7 +89,7 @@ TEST(firewall, the_alarm_ends_whichever_way_the_administrator_opens_the_filter) 
   for (const std::string fix :
        {R"(insert rule inet own $C iifname "tr-*" accept; insert rule inet own $C oifname br0 accept)",
         "insert rule inet own $C ip saddr @trusted accept; insert rule inet own $C ct status dnat accept",
-        "insert rule inet own $C meta l4proto { tcp, udp } th dport 1-9000 accept"})
+        "insert rule inet own $C meta l4proto { tcp, udp } th dport 1-49999 accept"})
     in_scratch_network([&] {
       run_nft(std::string(own_rules) +
               "add set inet own trusted { type ipv4_addr; flags interval; elements = { 10.0.0.0/8 }; }\n");
@@ -98,6 +98,14 @@ TEST(firewall, the_alarm_ends_whichever_way_the_administrator_opens_the_filter) 
                 "\n");
       EXPECT_THAT(check_host(edit_scope::recognized).blocked, IsEmpty()) << fix;
     });
+}
+
+TEST(firewall, an_open_port_53_does_not_reach_the_cluster_dns) {
+  in_scratch_network([] {
+    run_nft(std::string(own_rules) +
+            "add rule inet own input meta l4proto { tcp, udp } th dport { 53, 6443 } accept\n");
+    EXPECT_THAT(check_host(edit_scope::recognized).blocked, testing::Contains(HasSubstr("daddr 10.96.0.0/16 accept'")));
+  });
 }
 
 TEST(firewall, the_scope_all_opens_every_filter_in_front_of_its_final_reject) {
@@ -144,6 +152,10 @@ TEST(firewall, a_kill_switch_is_not_edited_and_its_advice_keeps_pods_inside) {
               "inet killswitch forward ip saddr 10.244.0.0/16 ip daddr 10.244.0.0/16 accept'");
     follow_advice(advice);
     EXPECT_THAT(check_host(edit_scope::recognized).blocked, IsEmpty());
+    run_nft("add rule inet killswitch output ip daddr 192.0.2.0/24 accept\n");
+    EXPECT_THAT(check_host(edit_scope::recognized).blocked,
+                testing::ElementsAre(HasSubstr("ip saddr 10.244.0.0/16 ct status dnat ct state established accept'")))
+        << "node ports are expected to work once the host may respond to its subnet";
     run_nft("delete table inet killswitch\n");
     check_host(edit_scope::recognized);
     EXPECT_EQ(listed_ruleset(), "") << "the copy of the output chain goes with it";

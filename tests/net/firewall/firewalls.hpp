@@ -15,6 +15,7 @@ inline constexpr const char* ufw_table = R"(table ip filter { # handle 1
 		ct state invalid counter packets 0 bytes 0 jump ufw-logging-deny # handle 59
 		ct state invalid counter packets 0 bytes 0 drop # handle 60
 		meta l4proto icmp icmp type echo-request counter packets 0 bytes 0 accept # handle 64
+		udp sport 67 udp dport 68 counter packets 0 bytes 0 accept # handle 69
 		counter packets 0 bytes 0 jump ufw-not-local # handle 70
 		ip daddr 224.0.0.251 udp dport 5353 counter packets 0 bytes 0 accept # handle 76
 		ip daddr 239.255.255.250 udp dport 1900 counter packets 0 bytes 0 accept # handle 77
