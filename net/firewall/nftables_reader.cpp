@@ -300,8 +300,8 @@ public:
   }
 
 private:
-  void visit(const std::string& name, chain found) {
-    if (out_.chains.try_emplace(name, std::move(found)).second) pending_.push_back(name);
+  void visit(const std::string& name, const chain& found) {
+    if (out_.chains.try_emplace(name, found).second) pending_.push_back(name);
   }
 
   const nft::stored_set& set_named(const std::string& name) {

@@ -1,5 +1,4 @@
 #include "net/firewall/xtables.hpp"
-#include <cstring>
 #include <netinet/in.h>
 // The kernel's headers must follow those of the C library.
 #include <linux/netfilter/xt_addrtype.h>
@@ -18,7 +17,7 @@ using nftables::interval;
 
 template <class Structure> Structure structure_in(std::string_view info) {
   Structure out{};
-  std::memcpy(&out, info.data(), std::min(info.size(), sizeof out));
+  info.copy(reinterpret_cast<char*>(&out), sizeof out);
   return out;
 }
 

@@ -76,7 +76,7 @@ TEST(firewall, an_unknown_filter_is_only_reported_and_the_advice_ends_the_alarm)
       " -A INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT; $P -P INPUT DROP; $P -A FORWARD -j REJECT";
   for (const std::string program : {"nft", "iptables-nft", "iptables-legacy"})
     in_scratch_network([&] {
-      program == "nft" ? run_nft(own_rules) : script_output("P=" + program + "; $P" + closed);
+      program == "nft" ? run_nft(own_rules) : script_output(fmt::format("P={}; $P{}", program, closed));
       const auto first = check_host(edit_scope::recognized);
       EXPECT_FALSE(first.changed) << program;
       EXPECT_EQ(first.blocked.size(), 2U) << program;

@@ -38,7 +38,8 @@ TEST(client_test, works_when_all_descriptors_below_the_select_limit_are_in_use) 
   rlimit limit{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &limit), 0);
   limit.rlim_cur = limit.rlim_max;
-  if (limit.rlim_max < 2 * FD_SETSIZE || ::setrlimit(RLIMIT_NOFILE, &limit) != 0) GTEST_SKIP() << "needs 2048 files";
+  if (limit.rlim_max < rlim_t{2} * FD_SETSIZE || ::setrlimit(RLIMIT_NOFILE, &limit) != 0)
+    GTEST_SKIP() << "needs 2048 files";
   in_scratch_network([] {
     std::vector<process::fd> open_files;
     while (open_files.size() < FD_SETSIZE)

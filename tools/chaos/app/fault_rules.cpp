@@ -56,9 +56,8 @@ net::nftables::transaction node_partition_rules(const std::vector<std::string>& 
 error_or<std::int64_t> remove_fault_table(const std::string& table) {
   const net::nftables::table_id id{net::nftables::table_family::inet, table};
   const auto packets = net::nftables::count_packets(id);
-  return commit(no_table(id)).and_then([&] { return packets; }).map([](std::uint64_t count) {
-    return static_cast<std::int64_t>(count);
-  });
+  if (const auto done = commit(no_table(id)); !done) return failure(done.error());
+  return packets.map([](std::uint64_t count) { return static_cast<std::int64_t>(count); });
 }
 
 } // namespace troupe::tools::chaos::app
