@@ -95,10 +95,12 @@ private:
     // Services go before hostPort rules, which match every local address and so also that of the cluster DNS.
     out_.chain("pre", attachment{hook::prerouting, priority_dnat - 1, true}, {{verdict::jump(entry_chain)}});
     out_.chain("out", attachment{hook::output, priority_dnat - 1, true}, {{verdict::jump(entry_chain)}});
+    // Other software uses marks with this bit too, such as wg-quick for the packets of its tunnel.
     const match is_marked{field::mark, {interval(masquerade_mark)}, false, masquerade_mark};
-    out_.chain("post", attachment{hook::postrouting, priority_snat, true},
-               {{is_marked, change_mark{masquerade_mark, true}, source_nat{true}},
-                {lookup{{source_, destination_}, "hairpin"}, source_nat{}}});
+    out_.chain(
+        "post", attachment{hook::postrouting, priority_snat, true},
+        {{is_marked, has_any(field::ct_status, status_dnat), change_mark{masquerade_mark, true}, source_nat{true}},
+         {lookup{{source_, destination_}, "hairpin"}, source_nat{}}});
   }
 
   void add_affinity() {

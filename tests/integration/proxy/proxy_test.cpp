@@ -91,6 +91,14 @@ TEST_F(network, a_client_without_an_affinity_entry_gets_any_endpoint) {
   EXPECT_EQ(std::min(first, next) + " " + std::max(first, next), "5<10.244.0.1 6<10.244.0.1");
 }
 
+TEST_F(network, the_marks_of_other_software_are_left_alone) {
+  // This mark of wg-quick has the bit with which the Service rules select packets for masquerading.
+  ASSERT_EQ(run("node", "nft 'table ip vpn { chain out { type filter hook output priority 0; meta mark set 51820; }; "
+                        "chain post { type filter hook postrouting priority 200; meta mark != 51820 drop; }; }'"),
+            "");
+  EXPECT_EQ(ask("node", "192.0.2.2", 9), "refused");
+}
+
 TEST_F(network, a_node_port_is_there_for_everybody) {
   serve(5);
   serve(6);
