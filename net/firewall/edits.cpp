@@ -126,8 +126,8 @@ nftables::transaction nftables_edits(const filter& table, const std::vector<chai
   return out.take();
 }
 
-std::string legacy_edits(const std::vector<chain_edit>& edits, std::string_view comment) {
-  std::string out = "*filter\n";
+std::string legacy_edits(std::string_view table, const std::vector<chain_edit>& edits, std::string_view comment) {
+  auto out = fmt::format("*{}\n", table);
   for (const auto& edit : edits) {
     // Each command renumbers the rules that follow it.
     auto before = edit.before;
@@ -148,8 +148,10 @@ std::string manual_command(const filter& table, const std::string& chain_name, c
   const auto& base = table.chains.at(chain_name);
   const auto owner = manager_of(table, base);
   if (owner == manager::firewalld) return firewalld_command(traffic, missing);
-  const bool is_iptables = table.table.family != nftables::table_family::inet && table.table.name == "filter" &&
-                           chain_name == text::upper(chain_name);
+  const auto& name = table.table.name;
+  const bool is_iptables = table.table.family != nftables::table_family::inet &&
+                           chain_name == text::upper(chain_name) &&
+                           (table.is_legacy || name == "filter" || name == "mangle" || name == "raw");
   std::vector<std::string> commands;
   for (const auto& each : missing) {
     auto body = each.statements();
@@ -157,8 +159,9 @@ std::string manual_command(const filter& table, const std::string& chain_name, c
     if (owner == manager::ufw)
       commands.push_back(ufw_command(base.at.value_or(hook::input), each));
     else if (is_iptables)
-      commands.push_back(fmt::format("{}tables{} -I {} {}-j ACCEPT", each.family() == ip_family::ipv6 ? "ip6" : "ip",
-                                     table.is_legacy ? "-legacy" : "", chain_name, each.options()));
+      commands.push_back(fmt::format("{}tables{}{} -I {} {}-j ACCEPT", each.family() == ip_family::ipv6 ? "ip6" : "ip",
+                                     table.is_legacy ? "-legacy" : "", name == "filter" ? "" : " -t " + name,
+                                     chain_name, each.options()));
     else
       commands.push_back("nft " + to_text(nftables::command{table.table, nftables::add_rule{chain_name, body, "", 0}}));
   }

@@ -24,7 +24,8 @@ struct chain_edit {
 [[nodiscard]] nftables::transaction nftables_edits(const filter& table, const std::vector<chain_edit>& edits,
                                                    const std::string& comment);
 /// Returns the input for `iptables-legacy-restore --noflush`.
-[[nodiscard]] std::string legacy_edits(const std::vector<chain_edit>& edits, std::string_view comment);
+[[nodiscard]] std::string legacy_edits(std::string_view table, const std::vector<chain_edit>& edits,
+                                       std::string_view comment);
 
 /// Returns a shell command that adds the rules to a base chain, in the terms of the software that manages it.
 [[nodiscard]] std::string manual_command(const filter& table, const std::string& chain_name,

@@ -8,6 +8,18 @@ namespace troupe::net::firewall {
 
 namespace {
 
+/// Marks from the output hook are not set on the packets of pods.
+bool needs_mark(const rule& one) {
+  return std::ranges::any_of(one.conditions, [](const match& each) {
+    return each.left.type() == nftables::data_type::mark && !each.holds_for(0);
+  });
+}
+
+/// Firewalls accept neighbor discovery by its hop limit, and such packets are never forwarded.
+bool is_for_icmpv6(const rule& one) {
+  return std::ranges::count(one.conditions, is(field::l4proto, nftables::proto_icmpv6)) > 0;
+}
+
 /// Copies the output chains of one filter.
 class output_copier {
 public:
@@ -48,6 +60,11 @@ private:
     return out;
   }
 
+  void note_skipped(const std::string& chain_name, const rule& one) {
+    skipped_.push_back(fmt::format("the rule with {} {} in {}", source_.is_legacy ? "number" : "handle", one.place,
+                                   source_.describe(chain_name)));
+  }
+
   bool can_drop(const std::string& name) { // NOLINT(misc-no-recursion): Each chain is visited once.
     const auto found = source_.chains.find(name);
     const auto [known, is_new] = can_drop_.try_emplace(name, false);
@@ -55,11 +72,8 @@ private:
     for (const auto& each : found->second.rules) {
       if (!conditions_for_pods(each) || !(each.result.kind == verdict_kind::drop || can_drop(each.result.chain)))
         continue;
-      if (each.is_opaque)
-        skipped_.push_back(fmt::format("the rule with {} {} in {}", source_.is_legacy ? "number" : "handle", each.place,
-                                       source_.describe(name)));
-      else
-        known->second = true;
+      if (each.is_opaque || needs_mark(each)) note_skipped(name, each);
+      if (!each.is_opaque) known->second = true;
     }
     return known->second;
   }
@@ -78,7 +92,9 @@ private:
     out.chain(own_name);
     for (const auto& each : source_.chains.at(name).rules) {
       auto body = conditions_for_pods(each);
-      if (!body || each.is_opaque) continue;
+      if (!body) continue;
+      if (each.is_opaque && !is_for_icmpv6(each)) note_skipped(name, each);
+      if (each.is_opaque) continue;
       auto result = each.result;
       if (!result.chain.empty()) {
         copy_chain(out, result.chain);

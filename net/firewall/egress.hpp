@@ -10,7 +10,7 @@ namespace troupe::net::firewall {
 
 struct egress_plan {
   nftables::transaction commands;   ///< They replace the table. Empty if the host restricts nothing.
-  std::vector<std::string> skipped; ///< Names the rules that can drop packets but cannot be copied.
+  std::vector<std::string> skipped; ///< Names the rules that matter but cannot be copied.
 };
 [[nodiscard]] egress_plan plan_egress(std::string_view instance, const std::vector<filter>& filters,
                                       const cluster_traffic& traffic);

@@ -49,7 +49,8 @@ bool filter::covers(ip_family family) const {
 
 std::string filter::describe(const std::string& chain_name) const {
   if (is_legacy)
-    return fmt::format("the chain {} of {}tables-legacy", chain_name, covers(ip_family::ipv6) ? "ip6" : "ip");
+    return fmt::format("the chain {} of the table {} of {}tables-legacy", chain_name, table.name,
+                       covers(ip_family::ipv6) ? "ip6" : "ip");
   return fmt::format("the chain {} of the table {}", chain_name, to_text(table));
 }
 

@@ -33,6 +33,8 @@ struct filter {
   nftables::table_id table;
   bool is_legacy = false; ///< It belongs to iptables-legacy, which the kernel keeps beside nftables.
   std::map<std::string, chain> chains{};
+  /// When the first element of its sets expires. The kernel announces no such change.
+  std::chrono::milliseconds expires = std::chrono::hours(24);
 
   [[nodiscard]] bool covers(ip_family family) const;
   /// Returns a phrase such as "the chain forward of the table inet filter".

@@ -34,10 +34,10 @@ error_or<host_filters> read_host_filters(const std::vector<legacy_listing>& lega
     if (!read && read.error().code() != error_code::limit_exceeded) return failure(read.error());
     if (!read) out.unreadable.push_back(read.error().message());
   }
-  for (const auto& [family, rules] : legacy)
+  for (const auto& [family, table, rules] : legacy)
     if (rules)
-      out.filters.push_back(parse_legacy_filter(family, *rules));
-    else
+      out.filters.push_back(parse_legacy_filter(family, *rules, table));
+    else if (std::ranges::count(out.unreadable, rules.error().message()) == 0)
       out.unreadable.push_back(rules.error().message());
   return out;
 }
@@ -63,7 +63,7 @@ error_or<bool> edit_filter(const filter& table, const cluster_traffic& traffic, 
   const auto edits = plan_edits(table, traffic, scope, comment);
   if (edits.empty()) return false;
   const auto family = table.covers(ip_family::ipv4) ? ip_family::ipv4 : ip_family::ipv6;
-  const auto done = table.is_legacy ? change_legacy_filter(family, legacy_edits(edits, comment))
+  const auto done = table.is_legacy ? change_legacy_filter(family, legacy_edits(table.table.name, edits, comment))
                                     : nftables::commit(nftables_edits(table, edits, comment));
   return done.map([] { return true; });
 }
@@ -106,17 +106,19 @@ void reconciler::restrict_pods(std::string_view instance, const std::vector<filt
   auto plan = plan_egress(instance, filters, traffic);
   if (!plan.skipped.empty())
     out.not_applied.push_back(
-        fmt::format("{} restricts outgoing traffic by a condition that Troupe cannot apply to pods; use addresses, "
-                    "ports, interfaces and marks instead",
+        fmt::format("{} does not apply to the outgoing traffic of pods, because Troupe cannot copy "
+                    "its conditions",
                     plan.skipped.front()));
   const auto table = egress_table(instance);
-  const bool is_current = plan.commands.empty() || plan.commands == egress_;
-  if (is_current && nftables::count_rules(table) == plan.commands.count_rules()) return;
+  if (plan.commands.empty() ? nftables::count_rules(table) == 0U
+                            : plan.commands == egress_ && egress_watch_ && egress_watch_->is_unchanged() == true)
+    return;
   const auto done = nftables::commit(plan.commands.empty() ? no_table(table) : plan.commands);
   if (!done)
     return out.not_applied.push_back(
         fmt::format("the host's restrictions of outgoing traffic do not apply to pods: {}", done.error()));
   egress_ = std::move(plan.commands);
+  egress_watch_.emplace(table, "").remember();
   out.changed = true;
 }
 
@@ -128,7 +130,7 @@ error_or<report> reconciler::run(std::string_view instance, const cluster_traffi
     inputs now{nftables::generation(), 0, traffic};
     for (const auto& each : legacy)
       now.legacy_hash = (now.legacy_hash * 31) + std::hash<std::string>()(each.rules.value_or("?"));
-    if (now.generation != 0 && now == checked_) return last_;
+    if (now.generation != 0 && now == checked_ && std::chrono::steady_clock::now() < expires_) return last_;
     checked_.reset();
     const auto host = read_host_filters(legacy);
     if (!host) return failure(host.error());
@@ -141,6 +143,10 @@ error_or<report> reconciler::run(std::string_view instance, const cluster_traffi
     if (!out.blocked.empty() && !edited.errors.empty())
       out.blocked.front() += fmt::format(" (the automatic change failed: {})", edited.errors.front());
     out.blocked.insert(out.blocked.end(), host->unreadable.begin(), host->unreadable.end());
+    auto lifetime = filter().expires;
+    for (const auto& table : host->filters)
+      lifetime = std::min(lifetime, table.expires);
+    expires_ = std::chrono::steady_clock::now() + lifetime;
     last_ = {false, out.blocked, out.not_applied};
     if (!out.changed && edited.errors.empty()) checked_ = std::move(now);
     return out;

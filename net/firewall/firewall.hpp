@@ -1,5 +1,6 @@
 #pragma once
 #include "net/firewall/edits.hpp"
+#include "net/nftables/table_watch.hpp"
 #include "policies/text/error.hpp"
 
 /// Makes the host's filters and the cluster work together, in the network namespace of the calling thread.
@@ -8,7 +9,7 @@ namespace troupe::net::firewall {
 struct report {
   bool changed = false;
   std::vector<std::string> blocked{};     ///< Each names a chain that drops pod traffic, and the command that helps.
-  std::vector<std::string> not_applied{}; ///< Each names a restriction of outgoing traffic that pods evade.
+  std::vector<std::string> not_applied{}; ///< Each names a rule for outgoing traffic that does not apply to pods.
 };
 
 class reconciler {
@@ -32,7 +33,9 @@ private:
   edit_scope scope_;
   std::optional<inputs> checked_; ///< `last_` is the result for these.
   report last_;
-  nftables::transaction egress_; ///< The content of the table, as last written
+  std::chrono::steady_clock::time_point expires_; ///< Of `last_`
+  nftables::transaction egress_;                  ///< The content of the table, as last written
+  std::optional<nftables::table_watch> egress_watch_;
 };
 
 /// Removes everything that `reconciler` has added. Only the CIDRs and the bridge of `traffic` matter. Blocks.

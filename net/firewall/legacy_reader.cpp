@@ -166,8 +166,8 @@ private:
 
 } // namespace
 
-filter parse_legacy_filter(ip_family family, std::string_view listing) {
-  filter out{{nftables::table_family_of(family), "filter"}, true};
+filter parse_legacy_filter(ip_family family, std::string_view listing, std::string table) {
+  filter out{{nftables::table_family_of(family), std::move(table)}, true};
   std::map<std::string, std::uint64_t> rule_counts;
   // The listing declares all chains before the first rule.
   for (const auto line : text::split(listing, '\n')) {
@@ -176,7 +176,9 @@ filter parse_legacy_filter(ip_family family, std::string_view listing) {
     const auto& name = words[1];
     auto& current = out.chains[name];
     if (words[0] == "-P") {
-      current.at = name == "INPUT" ? hook::input : name == "FORWARD" ? hook::forward : hook::output;
+      if (name == "INPUT") current.at = hook::input;
+      if (name == "FORWARD") current.at = hook::forward;
+      if (name == "OUTPUT") current.at = hook::output;
       current.drops = words.back() == "DROP";
     } else if (words[0] == "-A") {
       option_parser(out, family, ++rule_counts[name], std::span(words).subspan(2)).parse_into(current.rules);

@@ -3,7 +3,7 @@
 
 namespace troupe::net::firewall {
 
-/// Parses the output of `iptables-legacy -S`.
-[[nodiscard]] filter parse_legacy_filter(ip_family family, std::string_view listing);
+/// Parses the output of `iptables-legacy -t TABLE -S`.
+[[nodiscard]] filter parse_legacy_filter(ip_family family, std::string_view listing, std::string table = "filter");
 
 } // namespace troupe::net::firewall

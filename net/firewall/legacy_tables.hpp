@@ -8,9 +8,10 @@ namespace troupe::net::firewall {
 
 struct legacy_listing {
   text::ip_family family;
-  error_or<std::string> rules; ///< The output of `iptables-legacy -S`
+  std::string table;
+  error_or<std::string> rules; ///< The output of `iptables-legacy -t TABLE -S`
 };
-/// Lists the families that have such a filter in this network namespace. Most hosts have none.
+/// Lists the tables that can drop packets, in this network namespace. Most hosts have none.
 [[nodiscard]] std::vector<legacy_listing> list_legacy_filters();
 
 /// `commands` is input for `iptables-legacy-restore --noflush`.

@@ -1,4 +1,5 @@
 #include "net/firewall/nftables_reader.hpp"
+#include "net/firewall/loaded_value.hpp"
 #include "net/firewall/xtables.hpp"
 #include "net/nftables/annotations.hpp"
 #include "net/nftables/listing.hpp"
@@ -6,7 +7,6 @@
 #include "net/nftables/syntax.hpp"
 #include <algorithm>
 #include <linux/netfilter/nf_tables.h>
-#include <net/if.h>
 
 namespace troupe::net::firewall {
 
@@ -18,66 +18,6 @@ namespace nft = nftables;
 constexpr std::size_t set_elements_max = 20'000;
 /// For the rules of one table, and again for its sets.
 constexpr std::size_t filter_bytes_max = 32 << 20;
-
-/// What a register holds.
-struct loaded_value {
-  enum class conversion : std::uint8_t { none, interface_index, ether_type, packet_type };
-
-  field id;
-  nft::data_type stored_as = info_of(id).type;
-  conversion converts = conversion::none;
-  uint128 mask = nft::all_bits;
-  bool is_sortable = false;
-  std::optional<field> next{}; ///< nft and iptables compare adjacent fields, such as both ports, in one step.
-
-  [[nodiscard]] uint128 number(std::string_view bytes) const { return from_bytes(stored_as, bytes, is_sortable); }
-  void keep_leading(std::size_t bytes) {
-    if (bytes < info_of(stored_as).size) mask &= number(std::string(bytes, '\xff'));
-  }
-};
-
-void require_value(rule_builder& to, const loaded_value& left, std::vector<nft::interval> ranges, bool negated) {
-  using enum loaded_value::conversion;
-  constexpr unsigned ether_ipv4 = 0x0800, ether_ipv6 = 0x86dd, to_this_host = 0;
-  if (left.next) return to.require_unknown();
-  match condition{left.id, std::move(ranges), negated, left.mask};
-  if (left.converts == packet_type) return to.require(condition.holds_for(to_this_host));
-  for (auto& range : condition.ranges) {
-    if (left.converts == none) break;
-    if (range.first != range.last) return to.require_unknown();
-    std::array<char, IF_NAMESIZE> name{'?'}; // No interface has this name.
-    if (left.converts == interface_index) ::if_indextoname(static_cast<unsigned>(range.first), name.data());
-    if (left.converts == interface_index)
-      range = nft::interface_number(name.data());
-    else if (range.first == ether_ipv4 || range.first == ether_ipv6)
-      range = nft::nfproto_of(range.first == ether_ipv6 ? ip_family::ipv6 : ip_family::ipv4);
-    else
-      range = uint128{0};
-  }
-  to.require(std::move(condition));
-}
-
-struct set_entry {
-  nft::interval keys;
-  std::optional<verdict> result;
-};
-
-/// Returns nothing if the keys are concatenations, or if not all elements were read.
-std::optional<std::vector<set_entry>> entries_of(const nft::stored_set& set, const loaded_value& key) {
-  const auto has_other_key = [&](auto& each) { return each.key.size() != info_of(key.stored_as).size; };
-  if (set.is_truncated || std::ranges::any_of(set.elements, has_other_key)) return std::nullopt;
-  auto sorted = set.elements;
-  std::ranges::sort(sorted, {}, [&](auto& each) { return std::pair(key.number(each.key), !each.ends_interval); });
-  std::vector<set_entry> out;
-  for (const auto& each : sorted) {
-    const auto number = key.number(each.key);
-    if (!each.ends_interval)
-      out.push_back({{number, set.has_intervals ? info_of(key.stored_as).max() : number}, each.result});
-    else if (!out.empty())
-      out.back().keys.last = std::min(out.back().keys.last, number - 1);
-  }
-  return out;
-}
 
 using set_source = std::function<const nft::stored_set&(const std::string& name)>;
 
@@ -94,7 +34,15 @@ public:
       current_ = expression;
       read_expression(name);
     });
-    rule_.add_to(out_);
+    if (!branches_) return rule_.add_to(out_);
+    for (const auto& [ranges, result] : *branches_) {
+      auto branch = rule_;
+      if (ranges.empty()) branch.require_unknown();
+      for (std::size_t part = 0; part < ranges.size(); ++part)
+        branch_key_.at(part).require(branch, ranges[part], false);
+      if (result) branch.set_result(*result);
+      branch.add_to(out_);
+    }
   }
 
 private:
@@ -104,8 +52,12 @@ private:
     return nft::attribute_bytes(nftnl_expr_get, current_, id);
   }
   [[nodiscard]] const char* name_at(std::uint16_t id) const { return nftnl_expr_get_str(current_, id); }
-  /// The kernel reports each register by one number, although it accepts two.
-  std::optional<loaded_value>& register_at(std::uint16_t id) { return registers_[number(id)]; }
+  /// The kernel has one numbering for registers of 16 bytes, and one for those of 4.
+  [[nodiscard]] std::size_t word_at(std::uint16_t id) const {
+    const std::size_t name = number(id);
+    return name >= NFT_REG32_00 ? name - NFT_REG32_00 + 4 : name * 4;
+  }
+  std::optional<loaded_value>& register_at(std::uint16_t id) { return registers_[word_at(id)]; }
 
   void read_expression(std::string_view name) {
     if (name == "payload") return read_payload();
@@ -125,6 +77,9 @@ private:
                                 bytes(NFTNL_EXPR_MT_INFO));
     // Ordinary traffic stays below a rate limit.
     if (name == "limit") return rule_.require((number(NFTNL_EXPR_LIMIT_FLAGS) & NFT_LIMIT_F_INV) == 0);
+    // Ordinary packets have no IPv6 extension headers, for which ufw has rules.
+    if (name == "exthdr" && number(NFTNL_EXPR_EXTHDR_OP) == NFT_EXTHDR_OP_IPV6 && number(NFTNL_EXPR_EXTHDR_FLAGS) == 0)
+      return rule_.require(false);
     if (name == "counter" || name == "log") return;
     registers_.clear();
     rule_.require_unknown();
@@ -197,7 +152,8 @@ private:
 
   void read_byte_order() {
     auto result = register_at(NFTNL_EXPR_BYTEORDER_SREG);
-    if (result && (result->is_sortable || !info_of(result->stored_as).is_host_order)) result.reset();
+    if (result && result->size() > 1 && (result->is_sortable || !info_of(result->stored_as).is_host_order))
+      result.reset();
     if (result) result->is_sortable = true;
     register_at(NFTNL_EXPR_BYTEORDER_DREG) = result;
   }
@@ -214,13 +170,12 @@ private:
       loaded_value second{*next};
       second.keep_leading(rest.size());
       rule_.require(is(left->id, left->number(data)));
-      return require_value(rule_, second, {second.number(rest)}, false);
+      return second.require(rule_, {second.number(rest)}, false);
     }
     nft::interval range = left->number(data);
     if (operation == NFT_CMP_LTE || operation == NFT_CMP_GT) range.first = 0;
     if (operation == NFT_CMP_GTE || operation == NFT_CMP_LT) range.last = info_of(left->stored_as).max();
-    require_value(rule_, *left, {range},
-                  operation == NFT_CMP_NEQ || operation == NFT_CMP_GT || operation == NFT_CMP_LT);
+    left->require(rule_, {range}, operation == NFT_CMP_NEQ || operation == NFT_CMP_GT || operation == NFT_CMP_LT);
   }
 
   void read_range() {
@@ -228,36 +183,34 @@ private:
     if (!left) return rule_.require_unknown();
     const nft::interval range{left->number(bytes(NFTNL_EXPR_RANGE_FROM_DATA)),
                               left->number(bytes(NFTNL_EXPR_RANGE_TO_DATA))};
-    require_value(rule_, *left, {range}, number(NFTNL_EXPR_RANGE_OP) == NFT_RANGE_NEQ);
+    left->require(rule_, {range}, number(NFTNL_EXPR_RANGE_OP) == NFT_RANGE_NEQ);
+  }
+
+  /// Returns nothing if a part of the key is unknown.
+  std::vector<loaded_value> key_at(std::size_t word, std::size_t size) {
+    std::vector<loaded_value> out;
+    for (const auto end = word + ((size + 3) / 4); word < end; word += out.back().words()) {
+      const auto& part = registers_[word];
+      if (!part) return {};
+      out.push_back(*part);
+    }
+    return out;
   }
 
   void read_lookup() {
-    const auto left = register_at(NFTNL_EXPR_LOOKUP_SREG);
-    const auto entries = left ? entries_of(sets_(name_at(NFTNL_EXPR_LOOKUP_SET)), *left) : std::nullopt;
     const bool is_map = has(NFTNL_EXPR_LOOKUP_DREG);
     if (is_map && number(NFTNL_EXPR_LOOKUP_DREG) != NFT_REG_VERDICT) return load(NFTNL_EXPR_LOOKUP_DREG, std::nullopt);
-    if (!left || !entries) {
-      if (is_map) rule_.set_result(verdict::accept());
-      return rule_.require_unknown();
-    }
-    if (is_map) return read_verdict_map(*left, *entries);
-    std::vector<nft::interval> ranges;
-    for (const auto& each : *entries)
-      ranges.push_back(each.keys);
-    require_value(rule_, *left, std::move(ranges), (number(NFTNL_EXPR_LOOKUP_FLAGS) & NFT_LOOKUP_F_INV) != 0);
-  }
-
-  /// Each verdict becomes a rule of its own.
-  void read_verdict_map(const loaded_value& left, const std::vector<set_entry>& entries) {
-    std::map<std::pair<verdict_kind, std::string>, std::vector<nft::interval>> keys;
-    for (const auto& each : entries)
-      if (each.result) keys[{each.result->kind, each.result->chain}].push_back(each.keys);
-    for (auto& [result, ranges] : keys) {
-      auto branch = rule_;
-      require_value(branch, left, std::move(ranges), false);
-      branch.set_result({result.first, result.second});
-      branch.add_to(out_);
-    }
+    const auto& set = sets_(name_at(NFTNL_EXPR_LOOKUP_SET));
+    const bool negated = (number(NFTNL_EXPR_LOOKUP_FLAGS) & NFT_LOOKUP_F_INV) != 0;
+    auto key = key_at(word_at(NFTNL_EXPR_LOOKUP_SREG), set.key_size);
+    auto branches = branches_of(set, key);
+    if (branches.empty()) return rule_.require(negated);
+    if (!is_map && branches.front().ranges.size() == 1)
+      return key.front().require(rule_, std::move(branches.front().ranges.front()), negated);
+    if (negated || branches_) rule_.require_unknown();
+    if (negated) return;
+    branches_ = std::move(branches);
+    branch_key_ = std::move(key);
   }
 
   void read_immediate() {
@@ -272,7 +225,10 @@ private:
   std::vector<rule>& out_;
   rule_builder rule_;
   const nftnl_expr* current_ = nullptr;
-  std::map<std::uint32_t, std::optional<loaded_value>> registers_;
+  std::map<std::size_t, std::optional<loaded_value>> registers_;
+  /// Set if the rule has a verdict map or a concatenation. It then becomes one rule for each branch.
+  std::optional<std::vector<lookup_branch>> branches_;
+  std::vector<loaded_value> branch_key_;
 };
 
 std::size_t bytes_of(const rule& one) {
@@ -287,6 +243,9 @@ public:
   explicit filter_reader(const nft::table_id& table) : out_{table} {}
 
   error_or<filter> read() {
+    const auto status = nft::status_of(out_.table);
+    if (!status) return failure(status.error());
+    if (status->is_dormant) return out_;
     const auto listed = nft::list_chains(out_.table);
     if (!listed) return failure(listed.error());
     for (const auto& [name, base, drops] : *listed)
@@ -312,6 +271,8 @@ private:
     else
       result_ = failure(set.error());
     set_bytes_ += found->second.elements.size() * sizeof(nft::stored_element);
+    for (const auto& each : found->second.elements)
+      if (each.expires.count() > 0 && !found->second.is_truncated) out_.expires = std::min(out_.expires, each.expires);
     return found->second;
   }
 

@@ -49,6 +49,7 @@ stored_element stored_element_of(nftnl_set_elem* one) {
   };
   stored_element out{.key = std::string(attribute_bytes(nftnl_set_elem_get, one, NFTNL_SET_ELEM_KEY)),
                      .data = std::string(attribute_bytes(nftnl_set_elem_get, one, NFTNL_SET_ELEM_DATA)),
+                     .last_key = std::string(attribute_bytes(nftnl_set_elem_get, one, NFTNL_SET_ELEM_KEY_END)),
                      .timeout = time(NFTNL_SET_ELEM_TIMEOUT),
                      .expires = time(NFTNL_SET_ELEM_EXPIRATION)};
   if (nftnl_set_elem_is_set(one, NFTNL_SET_ELEM_VERDICT))
@@ -93,6 +94,22 @@ error_or<std::vector<table_id>> list_tables() {
       .run(
           "the nftables tables", [&] { out.clear(); }, read)
       .map([&] { return std::move(out); });
+}
+
+error_or<table_status> status_of(const table_id& table) {
+  table_status out;
+  const auto read = [&](const nlmsghdr* message) {
+    const auto found = owner_of(nftnl_table_alloc());
+    if (nftnl_table_nlmsg_parse(message, found.get()) == 0)
+      out = {nftnl_table_get_u64(found.get(), NFTNL_TABLE_HANDLE),
+             (nftnl_table_get_u32(found.get(), NFTNL_TABLE_FLAGS) & NFT_TABLE_F_DORMANT) != 0};
+    return true;
+  };
+  return listing_request(NFT_MSG_GETTABLE, table.family, NLM_F_ACK)
+      .with(NFTA_TABLE_NAME, table.name)
+      .run(
+          subject_of(table), [] {}, read)
+      .map([&] { return out; });
 }
 
 error_or<std::vector<listed_chain>> list_chains(const table_id& table) {
@@ -162,6 +179,7 @@ error_or<stored_set> read_set(const table_id& table, const std::string& name, st
   stored_set out;
   const auto read_flags = [&](const nlmsghdr* message) {
     netlink::for_attributes(message, sizeof(nfgenmsg), [&](const nlattr* each) {
+      if (mnl_attr_get_type(each) == NFTA_SET_KEY_LEN) out.key_size = ntohl(mnl_attr_get_u32(each));
       if (mnl_attr_get_type(each) == NFTA_SET_FLAGS)
         out.has_intervals = (ntohl(mnl_attr_get_u32(each)) & NFT_SET_INTERVAL) != 0;
     });

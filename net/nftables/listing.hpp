@@ -13,6 +13,12 @@ namespace troupe::net::nftables {
 /// Returns the tables of the families ip, ip6 and inet.
 [[nodiscard]] error_or<std::vector<table_id>> list_tables();
 
+struct table_status {
+  std::uint64_t handle = 0; ///< Differs each time that the table is created. 0 if there is none.
+  bool is_dormant = false;  ///< Its chains see no packets.
+};
+[[nodiscard]] error_or<table_status> status_of(const table_id& table);
+
 struct listed_chain {
   std::string name;
   std::optional<attachment> base{};
@@ -33,12 +39,14 @@ struct listed_chain {
 /// An element as the kernel stores it.
 struct stored_element {
   std::string key, data;
+  std::string last_key{}; ///< The end of a range of concatenations
   std::optional<verdict> result{};
   bool ends_interval = false;
   std::chrono::milliseconds timeout{}, expires{};
 };
 struct stored_set {
   std::vector<stored_element> elements;
+  std::size_t key_size = 0;
   bool has_intervals = false;
   bool is_truncated = false;
 };

@@ -15,7 +15,14 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 HELP_FLAGS = ("--help", "--help-all")
 OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
 # Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
-FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/api/cli", "net/nftables", "policies/controller_manager/helm")
+FOREIGN_FLAGS = (
+    "tools/doctor/probe_kernel.cpp",
+    "tools/kubectl",
+    "tools/import",
+    "policies/api/cli",
+    "net/firewall",
+    "policies/controller_manager/helm",
+)
 # Flags of etcdctl, systemctl, `troupe import`, kubectl and the kubelet, and a flag prefix.
 OTHER_TOOLS = {
     "--raw",

@@ -7,6 +7,7 @@
 #include "net/netlink/packet_log.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/listing.hpp"
+#include "net/nftables/table_watch.hpp"
 #include "net/policy_table/commands.hpp"
 #include "policies/framework/health/problems/network_policies_not_checked.hpp"
 #include "policies/text/error.hpp"
@@ -54,6 +55,7 @@ struct kernel_state {
     if (const auto done = what.before || what.after->idle() ? run(what) : create_table(self, what); !done)
       return make_error(errc::unavailable, "nftables: " + done.error().message());
     written = what.after;
+    if (!what.before) watch.emplace(net::policy_table::table_of(config.instance), "from_pods").remember();
     // The listing is spared while all changes of the packet filter are known to be ours.
     auto now = net::nftables::generation();
     generation = now == before + 1 && (!what.before || before == generation) ? now : 0;
@@ -67,7 +69,8 @@ struct kernel_state {
     health::reporter(self).set(health::network_policies_not_checked, config.instance,
                                rules ? "" : rules.error().message());
     if (!rules) return true;
-    const bool complete = *rules == net::policy_table::rule_count(config, *written);
+    const bool complete =
+        *rules == net::policy_table::rule_count(config, *written) && watch && watch->is_unchanged() == true;
     generation = complete ? now : 0;
     return complete;
   }
@@ -75,6 +78,7 @@ struct kernel_state {
   net::policy_table::table_config config;
   std::unique_ptr<net::netlink::packet_log> drop_log;
   std::shared_ptr<const policies::network_policy::layout> written;
+  std::optional<net::nftables::table_watch> watch;
   std::uint32_t generation = 0; ///< of the packet filter when the table was known to be complete; 0: never
 };
 

@@ -130,6 +130,9 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
       if (auto done = job.replace ? commit(script) : commit_update(script); !done)
         return make_error(errc::unavailable, "nftables: " + done.error().message());
     }
+    if (!job.replace) continue;
+    const net::nftables::table_watch watch({net::nftables::table_family_of(family), table}, net::nftables::entry_chain);
+    watches.insert_or_assign(family, watch).first->second.remember();
   }
   if (job.replace) raise_conntrack_limits();
   forget_clients(*job.what);
@@ -148,11 +151,11 @@ bool kernel_state::check() {
   auto now = nft::generation();
   if (!has_written || (now != 0 && now == generation)) return true;
   bool there = true;
-  for (const auto& each : writers) {
-    const auto chains = nft::count_rules_by_chain({nft::table_family_of(each.first), table});
-    health::reporter(*self).set(health::service_rules_not_checked, table, chains ? "" : chains.error().message());
-    if (!chains) return true;
-    there = there && chains->contains(nft::entry_chain) && chains->contains("pre");
+  for (const auto& [family, watch] : watches) {
+    const auto unchanged = watch.is_unchanged();
+    health::reporter(*self).set(health::service_rules_not_checked, table, unchanged ? "" : unchanged.error().message());
+    if (!unchanged) return true;
+    there = there && *unchanged;
   }
   const bool masquerades = config.pod_cidr.empty() || keep_masquerade(*self, config);
   generation = masquerades && there ? now : 0;

@@ -4,6 +4,7 @@
 #include "actors/proxy/services/messages.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "net/nftables/script.hpp"
+#include "net/nftables/table_watch.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <string>
 #include <vector>
@@ -27,6 +28,7 @@ struct kernel_state {
   std::uint32_t generation = 0; ///< of the packet filter when both tables were seen; 0: never
   bool has_written = false;
   std::map<text::ip_family, net::nftables::script_writer> writers;
+  std::map<text::ip_family, net::nftables::table_watch> watches;
   std::map<net::nftables::udp_flow, int> fading; ///< Flows to former DNS endpoints, and their remaining seconds
 };
 

@@ -50,7 +50,7 @@ TEST(edits, numbers_are_right_while_rules_go_and_come) {
                                "-A FORWARD -j REJECT --reject-with icmp-port-unreachable\n"
                                "-A FORWARD -s 10.244.0.0/16 -m comment --comment troupe-x -j ACCEPT\n"
                                "-A FORWARD -s 10.2.0.0/16 -m comment --comment troupe-xy -j ACCEPT\n");
-  EXPECT_EQ(legacy_edits(edits, "troupe-x"),
+  EXPECT_EQ(legacy_edits("filter", edits, "troupe-x"),
             "*filter\n-D FORWARD 4\n-D FORWARD 1\n"
             "-I FORWARD 2 -s 10.244.0.0/16 -m comment --comment troupe-x -j ACCEPT\nCOMMIT\n");
 }
@@ -58,7 +58,7 @@ TEST(edits, numbers_are_right_while_rules_go_and_come) {
 TEST(edits, rules_leave_a_chain_that_drops_nothing_any_more) {
   const auto edits =
       edits_for("-P FORWARD ACCEPT\n-A FORWARD -d 10.244.0.0/16 -m comment --comment troupe-x -j ACCEPT\n");
-  EXPECT_EQ(legacy_edits(edits, "troupe-x"), "*filter\n-D FORWARD 1\nCOMMIT\n");
+  EXPECT_EQ(legacy_edits("filter", edits, "troupe-x"), "*filter\n-D FORWARD 1\nCOMMIT\n");
 }
 
 TEST(edits, pods_reach_services_and_the_api_server_of_the_host_but_not_its_other_ports) {

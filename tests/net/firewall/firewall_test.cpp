@@ -163,10 +163,47 @@ TEST(firewall, a_kill_switch_is_not_edited_and_its_advice_keeps_pods_inside) {
 }
 
 TEST(firewall, an_outgoing_rule_that_cannot_be_copied_is_reported) {
+  for (const std::string rules : {"meta length 100 drop", "meta length 100 accept; drop", "meta mark 7 drop",
+                                  "ip daddr . meta length vmap { 1.1.1.1 . 100 : drop }"})
+    in_scratch_network([&] {
+      run_nft("table ip t { chain out { type filter hook output priority 0; " + rules + "; }; }\n");
+      EXPECT_THAT(check_host(edit_scope::recognized).not_applied,
+                  testing::ElementsAre(HasSubstr("in the chain out of the table ip t does not apply")))
+          << rules;
+    });
+}
+
+TEST(firewall, every_legacy_table_restricts_pods_but_a_dormant_table_does_not) {
   in_scratch_network([] {
-    script_output("iptables-nft -A OUTPUT -m ttl --ttl-lt 5 -m length --length 100 -j DROP");
-    EXPECT_THAT(check_host(edit_scope::recognized).not_applied,
-                testing::ElementsAre(HasSubstr("in the chain OUTPUT of the table ip filter restricts outgoing")));
+    run_nft("table ip t { flags dormant; chain out { type filter hook output priority 0; policy drop; }; }\n");
+    const auto dormant = check_host(edit_scope::all);
+    EXPECT_TRUE(!dormant.changed && dormant.blocked.empty());
+    script_output("iptables-legacy -t mangle -A OUTPUT -d 203.0.113.9 -j DROP");
+    check_host(edit_scope::all);
+    EXPECT_THAT(run_nft("list table inet troupe-x-egress\n"), HasSubstr("ip daddr 203.0.113.9 drop"));
+  });
+}
+
+TEST(firewall, a_concatenation_that_opens_other_ports_hides_no_alarm) {
+  in_scratch_network([] {
+    run_nft(std::string(own_rules) +
+            "add rule inet own input meta l4proto . th dport { tcp . 22, udp . 500 } accept\n");
+    EXPECT_EQ(check_host(edit_scope::recognized).blocked.size(), 2U);
+  });
+}
+
+TEST(firewall, the_copy_loses_an_exception_when_that_expires) {
+  in_scratch_network([] {
+    run_nft("table ip t { set ok { type ipv4_addr; flags timeout; elements = { 203.0.113.9 timeout 1s }; }\n"
+            "chain out { type filter hook output priority 0; ip daddr != @ok drop; }; }\n");
+    reconciler running(edit_scope::recognized);
+    const auto has_exception = [&] {
+      EXPECT_TRUE(running.run("x", usual_traffic));
+      return run_nft("list table inet troupe-x-egress\n").find("203.0.113.9") != std::string::npos;
+    };
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+    while (has_exception())
+      ASSERT_LT(std::chrono::steady_clock::now(), deadline);
   });
 }
 

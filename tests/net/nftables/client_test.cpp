@@ -1,4 +1,5 @@
 #include "net/nftables/listing.hpp"
+#include "net/nftables/table_watch.hpp"
 #include "net/process/fd.hpp"
 #include "tests/support/nftables.hpp"
 #include <fcntl.h>
@@ -80,6 +81,20 @@ TEST(client_test, a_large_set_is_written_at_once_and_read_up_to_a_limit) {
     EXPECT_TRUE(part.is_truncated);
     EXPECT_LT(part.elements.size(), 5000U);
   });
+}
+
+TEST(client_test, a_watch_notices_a_saved_ruleset_however_it_is_loaded) {
+  for (const std::string before_loading : {"flush ruleset\n", "flush table ip t\n", ""})
+    in_scratch_network([&] {
+      expect_commit(one_command(add_table{}) + one_command(add_chain{"c"}) + one_command(add_rule{"c", {counter{}}}));
+      table_watch watch(scratch, "c");
+      watch.remember();
+      const auto saved = listed_ruleset();
+      expect_commit(one_command(add_chain{"other"}) + one_command(add_rule{"other", {counter{}}}));
+      EXPECT_EQ(watch.is_unchanged(), true);
+      run_nft(before_loading + saved);
+      EXPECT_EQ(watch.is_unchanged(), false) << before_loading;
+    });
 }
 
 TEST(client_test, what_does_not_exist_is_empty) {
