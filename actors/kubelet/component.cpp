@@ -274,7 +274,7 @@ supervisor::child_spec real_node(const node_inputs_ptr& inputs) {
   // "drivers" finds the sockets for these two, so it must restart with them.
   add("devices", [=](caf::actor_system& system) {
     const devices::devices_config config{.home = standard_directory(data_dir).socket_directory("device-plugins")};
-    return helpers->devices = reported->devices = spawn_blocking(system, *env, devices::devices, env, config);
+    return helpers->devices = reported->devices = devices::spawn_manager(system, env, config);
   });
   add("resource_claims", [=](caf::actor_system& system) {
     const devices::claims_config config{name, data_dir + "/dra"};

@@ -45,7 +45,7 @@ std::string metrics_of(const audit_log& log) { return log.journal ? log.journal-
 
 supervisor::child_spec audit_writer(const audit_log& log, const environment_ptr& env) {
   return {.name = "audit", .make = [=](caf::event_based_actor* parent) {
-            return spawn_blocking(*parent, *env, audit::writer, log.journal, log.file);
+            return audit::spawn_writer(*parent, *env, log.journal, log.file);
           }};
 }
 

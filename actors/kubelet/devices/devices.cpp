@@ -1,14 +1,16 @@
 #include "actors/kubelet/devices/devices.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/handle.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/blocking/blocking_call.hpp"
+#include "actors/framework/blocking/task_lanes.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/kubelet/periodic_call.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "net/asio/guard.hpp"
-#include "net/csi/client.hpp"
+#include "net/devices/socket_server.hpp"
 #include "policies/api/devices/claim.hpp"
-#include "policies/api/json.hpp"
 #include "policies/api/stored_json.hpp"
 #include "policies/framework/events/causes.hpp"
 #include "policies/framework/health/problems/device_allocations_lost.hpp"
@@ -17,8 +19,8 @@
 #include "policies/framework/health/problems/device_plugins_unavailable.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/resources.hpp"
-#include "policies/text/error.hpp"
 #include <algorithm>
+#include <caf/typed_event_based_actor.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
@@ -27,467 +29,360 @@
 namespace troupe::actors::devices {
 
 namespace files = runtime::files;
-namespace json = api::json;
 namespace node = policies::node;
 namespace rules = policies::devices;
 
 namespace {
 
-constexpr std::string_view plugin_api_version = "v1beta1";
-
-error_or<> check_registration(std::string_view version, const std::string& resource) {
-  if (version != plugin_api_version)
-    return failure(fmt::format("requested API version \"{}\" is not supported by kubelet. Supported version is \"{}\"",
-                               version, plugin_api_version));
-  const auto slash = resource.find('/');
-  if (slash == std::string::npos || resource.substr(0, slash).ends_with("kubernetes.io") ||
-      resource.starts_with("requests."))
-    return failure(fmt::format("the ResourceName \"{}\" is invalid", resource));
-  return {};
-}
-
-json::object texts_of(const google::protobuf::Map<std::string, std::string>& from) {
-  json::object out;
-  for (auto& [name, value] : std::map<std::string, std::string>(from.begin(), from.end()))
-    out[name] = value;
-  return out;
-}
-
-std::string text_in(const json::value& entry, std::string_view name) {
-  return std::string(api::string_at(entry, {name}));
-}
-
-/// Converts a response to the form in which the checkpoint stores it.
-json::object document_of(const ::v1beta1::ContainerAllocateResponse& answer) {
-  json::array mounts, nodes, names;
-  for (auto& m : answer.mounts())
-    mounts.push_back(
-        json::object{{"containerPath", m.container_path()}, {"hostPath", m.host_path()}, {"readOnly", m.read_only()}});
-  for (auto& d : answer.devices())
-    nodes.push_back(json::object{
-        {"containerPath", d.container_path()}, {"hostPath", d.host_path()}, {"permissions", d.permissions()}});
-  for (auto& d : answer.cdi_devices())
-    names.emplace_back(d.name());
-  return {{"env", texts_of(answer.envs())},
-          {"annotations", texts_of(answer.annotations())},
-          {"mounts", std::move(mounts)},
-          {"devices", std::move(nodes)},
-          {"cdiDevices", std::move(names)}};
-}
-
-error_or<rules::id_set> preferred_devices(net::devices::client& plugin, const rules::choice& candidates) {
-  ::v1beta1::PreferredAllocationRequest request;
-  auto& container = *request.add_container_requests();
-  for (const auto* ids : {&candidates.given, &candidates.free})
-    container.mutable_available_deviceids()->Add(ids->begin(), ids->end());
-  container.mutable_must_include_deviceids()->Add(candidates.given.begin(), candidates.given.end());
-  container.set_allocation_size(static_cast<std::int32_t>(candidates.count));
-  const auto response = plugin.call(request);
-  if (!response) return failure("device plugin GetPreferredAllocation rpc failed with err", response.error());
-  rules::id_set preferred;
-  for (const auto& each : response->container_responses())
-    preferred.insert(each.deviceids().begin(), each.deviceids().end());
-  return preferred;
-}
-
-template <class T> void add_if_path_is_free(std::vector<T>& all, T added) {
-  if (std::ranges::find(all, added.container_path, &T::container_path) == all.end()) all.push_back(std::move(added));
-}
-
-// The device plugin protocol. Functions that take a client or a socket block. Errors are messages for the user.
-
-/// Validates a request to the kubelet's socket in `directory`.
-error_or<plugin_registration> parse_registration(const std::string& request, const std::string& directory) {
-  ::v1beta1::RegisterRequest parsed;
-  if (!parsed.ParseFromString(request)) return failure("the message is not a valid RegisterRequest");
-  if (const auto valid = check_registration(parsed.version(), parsed.resource_name()); !valid)
-    return failure(valid.error());
-  if (parsed.endpoint().empty() || parsed.endpoint().find('/') != std::string::npos)
-    return failure(fmt::format("the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory",
-                               parsed.endpoint()));
-  return plugin_registration{parsed.resource_name(), directory + "/" + parsed.endpoint(), parsed.options()};
-}
-
-/// Registers the plugin behind a socket in plugins_registry. Returns nothing for another kind of plugin.
-error_or<std::optional<plugin_registration>> register_from_registry(const std::string& socket) {
-  net::csi::client plugin(socket);
-  const auto info = plugin.call(net::csi::registration::InfoRequest{});
-  if (!info) return failure("GetInfo", info.error());
-  if (info->type() != "DevicePlugin") return std::nullopt;
-  std::string_view version;
-  for (const auto& each : info->supported_versions())
-    if (version != plugin_api_version) version = each;
-  net::csi::registration::RegistrationStatus status;
-  const auto valid = check_registration(version, info->name());
-  status.set_error(valid ? "" : valid.error().message());
-  status.set_plugin_registered(valid.has_value());
-  const auto notified = plugin.call(status);
-  if (!valid) return failure(valid.error());
-  if (!notified) return failure("NotifyRegistrationStatus", notified.error());
-  return plugin_registration{info->name(), info->endpoint().empty() ? socket : info->endpoint()};
-}
-
-/// Returns the devices and the plugin's response. The caller fills in the other fields.
-error_or<rules::allocation> allocate_at(net::devices::client& plugin, const ::v1beta1::DevicePluginOptions& options,
-                                        const rules::choice& candidates) {
-  const bool can_prefer = options.get_preferred_allocation_available() && candidates.given.size() < candidates.count;
-  const auto preferred = can_prefer ? preferred_devices(plugin, candidates) : rules::id_set();
-  if (!preferred) return tl::unexpected(preferred.error());
-  rules::allocation out;
-  out.devices = candidates.pick(*preferred);
-  ::v1beta1::AllocateRequest request;
-  request.add_container_requests()->mutable_devices_ids()->Add(out.devices.begin(), out.devices.end());
-  const auto response = plugin.call(request);
-  if (!response) return tl::unexpected(response.error());
-  if (response->container_responses().empty()) return failure("no containers return in allocation response");
-  out.answer = document_of(response->container_responses(0));
-  out.answer["preStart"] = options.pre_start_required();
-  return out;
-}
-
-/// Whether the plugin required PreStartContainer when it allocated the devices.
-bool needs_pre_start(const rules::allocation& allocated) { return api::bool_at(allocated.answer, {"preStart"}); }
-
-error_or<> pre_start(net::devices::client& plugin, const rules::id_set& ids) {
-  ::v1beta1::PreStartContainerRequest request;
-  request.mutable_devices_ids()->Add(ids.begin(), ids.end());
-  if (const auto done = plugin.call(request); !done)
-    return failure(std::string(policies::causes::device_plugin.text) +
-                   " PreStartContainer rpc failed with err: " + done.error().message());
-  return {};
-}
-
-/// If several plugins set the same variable or container path, the first one wins, as in Kubernetes.
-void add_to_grant(const rules::allocation& allocated, kubelet::device_grant& grant) {
-  const auto& document = allocated.answer;
-  for (const auto& variable : api::object_or_empty(document, {"env"}))
-    grant.env.emplace_back(variable.key(), std::string(variable.value().as_string()));
-  for (const auto& annotation : api::object_or_empty(document, {"annotations"}))
-    grant.annotations.emplace(annotation.key(), std::string(annotation.value().as_string()));
-  for (const auto& mount : api::list_at(document, {"mounts"}))
-    add_if_path_is_free(
-        grant.mounts, {text_in(mount, "hostPath"), text_in(mount, "containerPath"), api::bool_at(mount, {"readOnly"})});
-  for (const auto& node : api::list_at(document, {"devices"}))
-    add_if_path_is_free(grant.devices,
-                        {text_in(node, "hostPath"), text_in(node, "containerPath"), text_in(node, "permissions")});
-  for (const auto& name : api::strings_at(document, {"cdiDevices"}))
-    if (std::ranges::count(grant.cdi_devices, name) == 0) grant.cdi_devices.emplace_back(name);
-}
-
-/// The kubelet does not wait longer.
+/// The kubelet does not wait longer. The calls to plugins have shorter timeouts of their own.
 constexpr std::chrono::minutes allocation_timeout{2};
-constexpr std::string_view healthy = "Healthy";
-constexpr unsigned directory_mode = 0750;
 
 /// Plugins register again when the kubelet's socket is new, and some when theirs is gone.
 void remove_sockets(const std::string& directory) {
-  for (auto& name : files::names(directory)) {
-    struct stat s{};
-    auto path = fmt::format("{}/{}", directory, name);
-    if (::lstat(path.c_str(), &s) == 0 && S_ISSOCK(s.st_mode)) ::unlink(path.c_str());
+  for (const auto& name : files::names(directory)) {
+    struct stat status{};
+    const auto path = fmt::format("{}/{}", directory, name);
+    if (::lstat(path.c_str(), &status) == 0 && S_ISSOCK(status.st_mode)) ::unlink(path.c_str());
   }
 }
 
-device_list list_of(const ::v1beta1::ListAndWatchResponse& r) {
-  device_list out;
-  for (auto& d : r.devices()) {
-    (d.health() == healthy ? out.healthy : out.broken).insert(d.id());
-    for (const auto& numa_node : d.topology().nodes())
-      out.topology[d.id()].push_back(numa_node.id());
+request_error device_error(const std::string& message) {
+  return request_error(make_error(errc::runtime_failed, message));
+}
+
+/// One container's request for one resource.
+struct device_request {
+  rules::asker container;
+  std::string resource;
+  std::size_t count = 0;
+  caf::actor_clock::time_point deadline;
+};
+
+/// The actor blocks for its checkpoint file. Calls to plugins run on other threads, so a plugin that hangs delays only
+/// the pods that use its devices.
+class device_manager {
+public:
+  static inline const char* name = "devices";
+  using self_pointer = stateful<device_manager, manager_actor::base>*;
+  explicit device_manager(self_pointer self) : self_(self) {}
+
+  manager_actor::behavior_type start(environment_ptr env, devices_config config);
+
+private:
+  struct plugin {
+    std::uint64_t watch_number = 0;
+    ::v1beta1::DevicePluginOptions options;
+    std::unique_ptr<device_watch> watch;
+    bool has_listed = false;
+  };
+  struct health_subscriber {
+    weak_handle<> pod;
+    kubelet::device_health reported{};
+  };
+
+  void load_checkpoint();
+  void save_checkpoint() const;
+  void listen();
+
+  void on_registry_socket(const std::string& socket, bool exists);
+  void discover(const std::string& socket);
+  task<> register_socket(std::string socket);
+  void add_plugin(const plugin_registration& registration);
+  void on_device_list(std::uint64_t watch_number, const device_list& list);
+  void on_watch_ended(std::uint64_t watch_number);
+  void check_plugins();
+
+  task<> allocate(object_handle pod, shared<kubelet::pod_list> running);
+  task<> allocate_containers(object_handle pod, shared<kubelet::pod_list> running);
+  void require_complete_ledger(const device_request& request, const kubelet::pod_list& running) const;
+  task<> allocate_resource(device_request request);
+  task<shared<kubelet::device_grant>> prepare_container(std::string pod, std::string container);
+  task<> call_pre_start(std::shared_ptr<net::devices::client> client, rules::id_set ids);
+
+  void report_health();
+  void report_devices();
+  [[nodiscard]] api::json::object describe() const;
+  [[nodiscard]] health::reporter problems() const { return health::reporter(*self_); }
+  [[nodiscard]] std::string checkpoint_file() const { return config_.home + "/allocations.json"; }
+  [[nodiscard]] auto plugin_with(std::uint64_t watch_number) {
+    return std::ranges::find(plugins_, watch_number, [](const auto& each) { return each.second.watch_number; });
   }
-  return out;
+
+  self_pointer self_;
+  environment_ptr env_;
+  devices_config config_;
+  rules::ledger ledger_;
+  std::map<std::string, plugin> plugins_; ///< By resource
+  std::uint64_t last_watch_number_ = 0;
+  std::set<std::string> living_pods_;                           ///< UIDs, from the latest request
+  std::set<std::string> unregistered_sockets_;                  ///< In plugins_registry
+  std::map<std::string, health_subscriber> health_subscribers_; ///< By the UID of the pod
+  caf::actor capacity_subscriber_;
+  node::device_amounts reported_capacity_;
+  task_lanes registrations_, allocations_, pre_starts_; ///< By socket, by resource and by container
+  std::unique_ptr<net::devices::socket_server> server_; ///< Destroyed first, so that no plugin registers afterwards
+};
+
+void device_manager::load_checkpoint() {
+  const auto saved = api::parse_stored(files::read(checkpoint_file()).value_or(""));
+  if (!(saved.is_object() && ledger_.restore(saved.get_object())) && files::exists(checkpoint_file()))
+    problems().record(health::device_allocations_lost, checkpoint_file(),
+                      "the file is damaged, so containers may start without their devices");
 }
 
-api::json::object describe_devices(const manager_state& s) {
-  return {{"resources", listed(s.ledger.amounts(), [&](auto& each) {
-             return api::json::object{{"name", each.first},
-                                      {"capacity", each.second.capacity},
-                                      {"allocatable", each.second.allocatable},
-                                      {"plugin", s.plugins.contains(each.first)}};
-           })}};
+void device_manager::save_checkpoint() const {
+  const auto done = files::write_durably(checkpoint_file(), api::json::serialize(ledger_.checkpoint()));
+  if (!done) problems().record(health::device_allocations_not_saved, config_.home, done.error().message());
 }
 
-/// Fails if another pod uses devices of `resource` that the ledger does not list, because those may be any of them.
-error_or<> check_records(const manager_state& s, const rules::asker& who, const std::string& resource,
-                         const kubelet::pod_list& running) {
-  if (s.ledger.has(who.pod, who.container, resource)) return {};
-  for (const auto& other : running) {
-    if (other->uid() == who.pod || s.ledger.accounts_for(*other, resource)) continue;
-    auto cause = fmt::format("no record of which {} devices pod {} uses", resource, other->key().text());
-    health::reporter(*s.self).record(health::device_allocations_lost, "pods/" + other->key().text(), cause);
-    return tl::unexpected(std::move(cause));
-  }
-  return {};
-}
-
-} // namespace
-
-manager_state::~manager_state() {
-  server.reset(); // No plugin may register from here on.
-  for (auto& [resource, p] : plugins)
-    end(p);
-}
-
-void manager_state::end(plugin& p) {
-  if (p.client) p.client->stop();
-  if (p.listener.joinable()) p.listener.join();
-}
-
-void manager_state::prepare() {
-  if (auto made = files::make_directories(config.home, directory_mode); !made)
+void device_manager::listen() {
+  if (const auto made = files::make_directories(config_.home, 0750); !made)
     spdlog::warn("devices: no_directory why=\"{}\"", made.error());
-  const auto file = config.home + "/allocations.json";
-  const auto kept = api::parse_stored(files::read(file).value_or(""));
-  if (!(kept.is_object() && ledger.restore(kept.get_object())) && files::exists(file))
-    health::reporter(*self).record(health::device_allocations_lost, file,
-                                   "the file is damaged, so containers may start without their devices");
-  remove_sockets(config.home);
-  const weak_handle<manager_actor> me(self);
-  const auto on_register = [me, home = config.home](const std::string& request, const auto& respond) {
+  remove_sockets(config_.home);
+  const auto on_register = [manager = weak_handle<manager_actor>(self_),
+                            home = config_.home](const std::string& request, const auto& respond) {
     auto parsed = parse_registration(request, home);
     if (!parsed) return respond(tl::unexpected(net::rpc::status{net::rpc::code::unknown, parsed.error().message()}));
-    me.notify(open_atom::value, share(std::move(*parsed)));
+    manager.notify(open_atom::value, share(std::move(*parsed)));
     respond(std::string());
   };
-  auto opened = net::devices::socket_server::open(config.home + "/kubelet.sock",
+  auto opened = net::devices::socket_server::open(config_.home + "/kubelet.sock",
                                                   {{"/v1beta1.Registration/Register", on_register}});
   if (opened)
-    server = std::move(*opened);
+    server_ = std::move(*opened);
   else
-    health::reporter(*self).set(health::device_plugins_unavailable, config.home, opened.error().message());
+    problems().set(health::device_plugins_unavailable, config_.home, opened.error().message());
 }
 
-void manager_state::discover(const std::string& socket) {
-  if (pool.value().jobs_in(socket) > 1) return;
-  pool.value().submit(socket, [=, this] {
-    return [=, this]() -> std::function<void()> {
-      return [=, this, found = register_from_registry(socket)] {
-        if (!undiscovered.contains(socket)) return;
-        health::reporter(*self).set(health::device_plugin_not_ready, socket, found ? "" : found.error().message());
-        if (!found) return;
-        undiscovered.erase(socket);
-        if (*found) open(**found);
-      };
-    };
-  });
+void device_manager::on_registry_socket(const std::string& socket, bool exists) {
+  problems().clear(health::device_plugin_not_ready, socket);
+  unregistered_sockets_.erase(socket);
+  if (!exists) return;
+  unregistered_sockets_.insert(socket);
+  discover(socket);
 }
 
-void manager_state::check_plugins() {
-  for (const auto& socket : undiscovered)
+/// One more attempt may wait behind a running one, because the socket can have been replaced meanwhile.
+void device_manager::discover(const std::string& socket) {
+  if (registrations_.size(socket) < 2) start_task(registrations_.run(socket, register_socket(socket)));
+}
+
+task<> device_manager::register_socket(std::string socket) {
+  if (!unregistered_sockets_.contains(socket)) co_return;
+  auto handshake = [socket] { return register_from_registry(socket); };
+  const auto found = co_await blocking_call(self_->core(), *env_, allocation_timeout, std::move(handshake));
+  if (!unregistered_sockets_.contains(socket)) co_return;
+  problems().set(health::device_plugin_not_ready, socket, found ? "" : found.error().message());
+  if (!found) co_return;
+  unregistered_sockets_.erase(socket);
+  if (const auto& registration = *found) add_plugin(*registration);
+}
+
+void device_manager::add_plugin(const plugin_registration& registration) {
+  plugins_.erase(registration.resource);
+  const auto number = ++last_watch_number_;
+  const weak_handle<manager_actor> manager(self_);
+  auto watch = std::make_unique<device_watch>(
+      registration, [=](device_list list) { manager.notify(changed_atom::value, number, share(std::move(list))); },
+      [=] { manager.notify(close_atom::value, number); });
+  plugins_.emplace(registration.resource, plugin{number, registration.options, std::move(watch)});
+  spdlog::info("devices: registered resource={} plugin={}", registration.resource, number);
+}
+
+void device_manager::on_device_list(std::uint64_t watch_number, const device_list& list) {
+  const auto found = plugin_with(watch_number);
+  if (found == plugins_.end()) return;
+  auto& [resource, source] = *found;
+  source.options.MergeFrom(list.options);
+  source.has_listed = true;
+  ledger_.list(resource, list.healthy, list.unhealthy, list.topology);
+  problems().clear(health::device_plugin_not_ready, resource);
+  save_checkpoint(); // The next process must know that a plugin provides this resource.
+  report_devices();
+}
+
+void device_manager::on_watch_ended(std::uint64_t watch_number) {
+  const auto found = plugin_with(watch_number);
+  if (found == plugins_.end()) return;
+  spdlog::info("devices: left resource={}", found->first);
+  problems().clear(health::device_plugin_not_ready, found->first);
+  ledger_.leave(found->first, env_->now());
+  plugins_.erase(found);
+  report_devices();
+}
+
+void device_manager::check_plugins() {
+  for (const auto& socket : unregistered_sockets_)
     discover(socket);
-  for (const auto& [resource, p] : plugins)
-    health::reporter(*self).set(health::device_plugin_not_ready, resource,
-                                p.has_listed ? "" : "it has registered, but has listed no devices");
-  ledger.expire(env->now());
-  tell();
+  for (const auto& [resource, each] : plugins_)
+    problems().set(health::device_plugin_not_ready, resource,
+                   each.has_listed ? "" : "it has registered, but has listed no devices");
+  ledger_.expire(env_->now());
+  report_devices();
 }
 
-void manager_state::open(const plugin_registration& a) {
-  auto& p = plugins[a.resource];
-  end(p);
-  p = {.number = ++numbers, .options = a.options, .client = std::make_shared<net::devices::client>(a.socket)};
-  spdlog::info("devices: registered resource={} plugin={}", a.resource, p.number);
-  p.listener = std::thread([client = p.client, number = p.number, me = weak_handle<manager_actor>(self)] {
-    net::guarded("devices", [&] {
-      bool is_first = true;
-      const auto end = client->watch([&](const auto& response) {
-        auto list = list_of(response);
-        if (std::exchange(is_first, false)) {
-          if (auto options = client->options())
-            list.options = std::move(*options);
-          else
-            spdlog::warn("devices: options_unknown plugin={} error=\"{}\"", number, options.error());
-        }
-        me.notify(changed_atom::value, number, share(std::move(list)));
-      });
-      spdlog::info("devices: watch_ended plugin={} status=\"{}\"", number, end);
-    });
-    net::guarded("devices", [&] { me.notify(close_atom::value, number); });
-  });
-}
-
-void manager_state::changed(std::uint64_t number, const device_list& list) {
-  for (auto& [resource, p] : plugins) {
-    if (p.number != number) continue;
-    p.options.MergeFrom(list.options);
-    ledger.list(resource, list.healthy, list.broken, list.topology);
-    p.has_listed = true;
-    health::reporter(*self).set(health::device_plugin_not_ready, resource, "");
+/// The pod gets all of its devices or none.
+task<> device_manager::allocate(object_handle pod, shared<kubelet::pod_list> running) {
+  living_pods_.emplace(pod->uid());
+  ledger_.keep_only(living_pods_);
+  caf::error failure;
+  try {
+    co_await allocate_containers(pod, running);
+  } catch (const request_error& error) {
+    ledger_.release(pod->uid());
+    failure = error.cause();
   }
-  save(); // So that the next process knows whose resources these are.
-  tell();
+  save_checkpoint();
+  report_health();
+  if (failure) throw request_error(failure);
 }
 
-void manager_state::closed(std::uint64_t number) {
-  for (auto p = plugins.begin(); p != plugins.end(); ++p) {
-    if (p->second.number != number) continue;
-    spdlog::info("devices: left resource={}", p->first);
-    health::reporter(*self).set(health::device_plugin_not_ready, p->first, "");
-    ledger.leave(p->first, env->now());
-    end(p->second);
-    plugins.erase(p);
-    return tell();
+task<> device_manager::allocate_containers(object_handle pod, shared<kubelet::pod_list> running) {
+  rules::asker container{std::string(pod->uid()), {}, {}};
+  for (const auto& each : node::containers_of(*pod)) { // Init containers come first.
+    if (each.kind == node::container_kind::init) container.init.emplace_back(each.name());
+    container.container = each.name();
+    for (const auto limit : each.spec.resources().limits()) {
+      const device_request request{container, std::string(limit.first), static_cast<std::size_t>(limit.second.value()),
+                                   self_->clock().now() + allocation_timeout};
+      if (!ledger_.knows(request.resource) || request.count == 0) continue;
+      if (policies::dra::is_provided_by_claim(*pod, request.resource)) continue;
+      require_complete_ledger(request, *running);
+      // The ledger has no entry while the plugin is called, so a concurrent request could get the same devices.
+      co_await allocations_.run(request.resource, allocate_resource(request));
+    }
   }
 }
 
-void manager_state::report_health() {
-  std::erase_if(health_subscribers, [](const auto& each) { return !each.second.pod.lock(); });
-  for (auto& [uid, each] : health_subscribers) {
-    auto current = ledger.health_of(uid);
+/// Fails if another pod uses devices of the resource that the ledger does not list, because those may be any of them.
+void device_manager::require_complete_ledger(const device_request& request, const kubelet::pod_list& running) const {
+  if (ledger_.has(request.container.pod, request.container.container, request.resource)) return;
+  for (const auto& other : running) {
+    if (other->uid() == request.container.pod || ledger_.accounts_for(*other, request.resource)) continue;
+    const auto cause = fmt::format("no record of which {} devices pod {} uses", request.resource, other->key().text());
+    problems().record(health::device_allocations_lost, "pods/" + other->key().text(), cause);
+    throw device_error(cause);
+  }
+}
+
+task<> device_manager::allocate_resource(device_request request) {
+  if (!living_pods_.contains(request.container.pod)) throw device_error("the pod has terminated");
+  if (self_->clock().now() >= request.deadline)
+    throw device_error("the plugin of " + request.resource + " is not responding");
+  const auto choice = ledger_.choose(request.container, request.resource, request.count);
+  if (!choice) throw device_error(choice.error().message());
+  const auto& candidates = *choice;
+  if (!candidates) co_return;
+  const auto found = plugins_.find(request.resource);
+  if (found == plugins_.end()) throw device_error("unknown Device Plugin " + request.resource);
+  auto call = [client = found->second.watch->client(), options = found->second.options, candidates = *candidates] {
+    return allocate_at(*client, options, candidates);
+  };
+  const auto allocated = co_await blocking_call(self_->core(), *env_, allocation_timeout, std::move(call));
+  if (!allocated) throw device_error(allocated.error().message());
+  ledger_.give(
+      {request.container.pod, request.container.container, request.resource, allocated->devices, allocated->answer});
+  ledger_.keep_only(living_pods_);
+}
+
+task<shared<kubelet::device_grant>> device_manager::prepare_container(std::string pod, std::string container) {
+  kubelet::device_grant grant;
+  std::vector<task<>> calls;
+  for (const auto* allocated : ledger_.of(pod, container)) {
+    add_to_grant(*allocated, grant);
+    const auto found = plugins_.find(allocated->resource);
+    const bool is_ready = found != plugins_.end() && found->second.has_listed;
+    if (!is_ready && needs_pre_start(*allocated))
+      throw device_error(
+          fmt::format("the {} of {} has not registered", policies::causes::device_plugin.text, allocated->resource));
+    if (is_ready && found->second.options.pre_start_required())
+      calls.push_back(call_pre_start(found->second.watch->client(), allocated->devices));
+  }
+  const auto lane = pod + " " + container;
+  for (auto& call : calls)
+    co_await pre_starts_.run(lane, std::move(call));
+  co_return share(std::move(grant));
+}
+
+task<> device_manager::call_pre_start(std::shared_ptr<net::devices::client> client, rules::id_set ids) {
+  auto call = [client = std::move(client), ids = std::move(ids)] { return pre_start(*client, ids); };
+  const auto done = co_await blocking_call(self_->core(), *env_, allocation_timeout, std::move(call));
+  if (!done) throw device_error(done.error().message());
+}
+
+void device_manager::report_health() {
+  std::erase_if(health_subscribers_, [](const auto& each) { return !each.second.pod.lock(); });
+  for (auto& [uid, each] : health_subscribers_) {
+    auto current = ledger_.health_of(uid);
     if (current == each.reported.containers) continue;
     each.reported.containers = std::move(current);
     each.pod.notify(kubelet::device_health_atom::value, share(kubelet::device_health(each.reported)));
   }
 }
 
-void manager_state::tell() {
+void device_manager::report_devices() {
   report_health();
-  auto now = ledger.amounts();
-  auto same = std::equal(now.begin(), now.end(), told.begin(), told.end(), [](auto& a, auto& b) {
+  auto capacity = ledger_.amounts();
+  const bool is_unchanged = std::ranges::equal(capacity, reported_capacity_, [](const auto& a, const auto& b) {
     return a.first == b.first && a.second.capacity == b.second.capacity && a.second.allocatable == b.second.allocatable;
   });
-  if (same || !subscriber) return;
-  told = now;
-  actors::notify(subscriber, kubelet::device_capacity_atom::value, std::move(now));
+  if (is_unchanged || !capacity_subscriber_) return;
+  reported_capacity_ = capacity;
+  actors::notify(capacity_subscriber_, kubelet::device_capacity_atom::value, std::move(capacity));
 }
 
-void manager_state::save() const {
-  auto done = files::write_durably(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
-  if (!done) health::reporter(*self).record(health::device_allocations_not_saved, config.home, done.error().message());
+api::json::object device_manager::describe() const {
+  return {{"resources", listed(ledger_.amounts(), [this](const auto& each) {
+             return api::json::object{{"name", each.first},
+                                      {"capacity", each.second.capacity},
+                                      {"allocatable", each.second.allocatable},
+                                      {"plugin", plugins_.contains(each.first)}};
+           })}};
 }
 
-/// Each resource has a lane, so that two pods cannot get one device, and a plugin that hangs delays only its own pods.
-caf::result<void> manager_state::allocate_one(const shared<device_request>& request) {
-  const auto response = self->make_promise<void>();
-  const auto fail = [response](const std::string& error) {
-    response.deliver(make_error(errc::runtime_failed, error));
-    return nullptr;
-  };
-  const auto deadline = self->clock().now() + allocation_timeout;
-  pool.value().submit(request->resource, [=, this]() -> std::function<std::function<void()>()> {
-    if (!living_pods.contains(request->who.pod)) return fail("the pod has terminated");
-    if (self->clock().now() >= deadline) return fail("the plugin of " + request->resource + " is not responding");
-    const auto choice = ledger.choose(request->who, request->resource, request->count);
-    if (!choice) return fail(choice.error().message());
-    if (!*choice) return response.deliver(), nullptr;
-    const auto found = plugins.find(request->resource);
-    if (found == plugins.end()) return fail("unknown Device Plugin " + request->resource);
-    return [=, this, client = found->second.client, options = found->second.options]() -> std::function<void()> {
-      const auto allocated = allocate_at(*client, options, **choice);
-      if (!allocated) return [=] { fail(allocated.error().message()); };
-      return [=, this] {
-        ledger.give(
-            {request->who.pod, request->who.container, request->resource, allocated->devices, allocated->answer});
-        ledger.keep_only(living_pods);
-        response.deliver();
-      };
-    };
-  });
-  return response;
-}
-
-task<> manager_state::allocate(object_handle pod, shared<kubelet::pod_list> running, response_promise<void> response) {
-  const manager_actor me(self);
-  rules::asker who{std::string(pod->uid()), {}, {}};
-  living_pods.insert(who.pod);
-  ledger.keep_only(living_pods);
-  caf::error failure;
-  try {
-    for (auto& c : node::containers_of(*pod)) { // Init containers come first.
-      if (c.kind == node::container_kind::init) who.init.emplace_back(c.name());
-      who.container = c.name();
-      for (const auto limit : c.spec.resources().limits()) {
-        const std::string resource(limit.first);
-        if (!ledger.knows(resource) || limit.second.value() == 0) continue;
-        if (policies::dra::is_provided_by_claim(*pod, resource)) continue;
-        if (const auto known = check_records(*this, who, resource, *running); !known)
-          throw request_error(make_error(errc::runtime_failed, known.error().message()));
-        const auto request = share(device_request{who, resource, static_cast<std::size_t>(limit.second.value())});
-        co_await self->request(me, 2 * allocation_timeout, allocate_one_atom::value, request);
-      }
-    }
-  } catch (const request_error& error) {
-    ledger.release(who.pod);
-    failure = error.cause();
-  }
-  save();
-  report_health();
-  failure ? response.deliver(failure) : response.deliver();
-}
-
-caf::result<shared<kubelet::device_grant>> manager_state::start(const std::string& pod, const std::string& container) {
-  kubelet::device_grant all;
-  std::vector<std::pair<std::shared_ptr<net::devices::client>, rules::id_set>> to_prepare;
-  for (const auto* allocated : ledger.of(pod, container)) {
-    add_to_grant(*allocated, all);
-    const auto found = plugins.find(allocated->resource);
-    const bool is_ready = found != plugins.end() && found->second.has_listed;
-    if (!is_ready && needs_pre_start(*allocated))
-      return make_error(errc::runtime_failed, fmt::format("the {} of {} has not registered",
-                                                          policies::causes::device_plugin.text, allocated->resource));
-    if (is_ready && found->second.options.pre_start_required())
-      to_prepare.emplace_back(found->second.client, allocated->devices);
-  }
-  auto grant = share(std::move(all));
-  if (to_prepare.empty()) return grant;
-  const auto response = self->make_promise<shared<kubelet::device_grant>>();
-  pool.value().submit(pod + " " + container, [=] {
-    return [=]() -> std::function<void()> {
-      for (const auto& [client, ids] : to_prepare)
-        if (const auto done = pre_start(*client, ids); !done)
-          return [=] { response.deliver(make_error(errc::runtime_failed, done.error().message())); };
-      return [=] { response.deliver(grant); };
-    };
-  });
-  return response;
-}
-
-manager_actor::behavior_type devices(manager_state::self_pointer self, environment_ptr env, devices_config config) {
-  self->state.env = std::move(env);
-  self->state.config = std::move(config);
-  self->state.pool.emplace(self, self->state.env);
-  self->state.prepare();
-  const auto check = [self] { self->state.check_plugins(); };
-  kubelet::periodic_call{self->core(), "check_plugins", self->state.config.interval, check}.start();
-  tell_state(self, [self] { return describe_devices(self->state); });
+manager_actor::behavior_type device_manager::start(environment_ptr env, devices_config config) {
+  env_ = std::move(env);
+  config_ = std::move(config);
+  load_checkpoint();
+  listen();
+  kubelet::periodic_call{self_->core(), "check_plugins", config_.interval, [this] { check_plugins(); }}.start();
+  tell_state(self_, [this] { return describe(); });
   return {
-      [self](watch_atom, const caf::actor& who) {
-        self->state.subscriber = who;
-        self->state.told.clear();
-        self->state.tell();
+      [this](watch_atom, const caf::actor& subscriber) {
+        capacity_subscriber_ = subscriber;
+        reported_capacity_.clear();
+        report_devices();
       },
-      [self](kubelet::watch_health_atom, const std::string& uid, const caf::actor& pod) {
-        self->state.health_subscribers[uid] = {pod};
-        self->state.report_health();
+      [this](kubelet::watch_health_atom, const std::string& uid, const caf::actor& pod) {
+        health_subscribers_[uid] = {pod};
+        report_health();
       },
-      [self](make_atom, const object_handle& pod, const std::vector<std::string>& living,
+      [this](make_atom, const object_handle& pod, const std::vector<std::string>& living,
              const shared<kubelet::pod_list>& running) -> caf::result<void> {
-        const auto response = self->make_promise<void>();
-        self->state.living_pods = {living.begin(), living.end()};
-        start_task(self->state.allocate(pod, running, response));
-        return response;
+        living_pods_ = {living.begin(), living.end()};
+        return self_->respond_with(allocate(pod, running));
       },
-      [self](start_atom, const std::string& pod, const std::string& container) {
-        return self->state.start(pod, container);
+      [this](start_atom, const std::string& pod,
+             const std::string& container) -> caf::result<shared<kubelet::device_grant>> {
+        return self_->respond_with(prepare_container(pod, container));
       },
-      [self](read_atom) { return share(rules::ledger(self->state.ledger)); },
-      [self](allocate_one_atom, const shared<device_request>& request) { return self->state.allocate_one(request); },
-      [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
-        self->state.pool.value().done(worker, lane, next);
-      },
-      [self](offer_atom, const std::string& socket, bool exists) {
-        health::reporter(*self).set(health::device_plugin_not_ready, socket, "");
-        self->state.undiscovered.erase(socket);
-        if (!exists) return;
-        self->state.undiscovered.insert(socket);
-        self->state.discover(socket);
-      },
-      [self](open_atom, const shared<plugin_registration>& a) { self->state.open(*a); },
-      [self](changed_atom, std::uint64_t number, const shared<device_list>& list) {
-        self->state.changed(number, *list);
-      },
-      [self](close_atom, std::uint64_t number) { self->state.closed(number); },
+      [this](read_atom) { return share(rules::ledger(ledger_)); },
+      [this](offer_atom, const std::string& socket, bool exists) { on_registry_socket(socket, exists); },
+      [this](open_atom, const shared<plugin_registration>& registration) { add_plugin(*registration); },
+      [this](changed_atom, std::uint64_t number, const shared<device_list>& list) { on_device_list(number, *list); },
+      [this](close_atom, std::uint64_t number) { on_watch_ended(number); },
   };
+}
+
+manager_actor::behavior_type run_device_manager(device_manager::self_pointer self, environment_ptr env,
+                                                devices_config config) {
+  return self->state.start(std::move(env), std::move(config));
+}
+
+} // namespace
+
+manager_actor spawn_manager(caf::actor_system& system, const environment_ptr& env, const devices_config& config) {
+  return spawn_blocking(system, *env, run_device_manager, env, config);
 }
 
 } // namespace troupe::actors::devices

@@ -26,7 +26,7 @@ struct audit_fixture : actor_fixture {
   std::shared_ptr<lines> out = std::make_shared<lines>();
 
   void start_writer() {
-    own(sys.spawn(writer, log, out));
+    own(spawn_writer(*self.ptr(), *env, log, out));
     run();
   }
   static policies::audit::event event(std::string uri) {

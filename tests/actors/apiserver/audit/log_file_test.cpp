@@ -1,4 +1,4 @@
-#include "actors/apiserver/audit/writer.hpp"
+#include "actors/apiserver/audit/log_file.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>

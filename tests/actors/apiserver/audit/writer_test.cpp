@@ -36,7 +36,7 @@ TEST_F(writer_test, a_full_disk_loses_events_and_no_more) {
 }
 
 TEST_F(writer_test, writes_the_rest_at_its_end) {
-  auto it = own(sys.spawn(writer, log, out));
+  auto it = own(spawn_writer(*self.ptr(), *env, log, out));
   run();
   log->serve({}); // Nobody wakes it any more.
   log->add(event("/last"));

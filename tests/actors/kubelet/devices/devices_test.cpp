@@ -38,7 +38,7 @@ struct device_plugins : testing::Test {
   }
   void start() {
     auto env = environment::production();
-    manager = spawn_blocking(sys, *env, devices, env, devices_config{.home = dir.string()});
+    manager = spawn_manager(sys, env, devices_config{.home = dir.string()});
     self->send(manager, watch_atom::value, caf::actor_cast<caf::actor>(self));
     (void)given("nobody"); // Its answer says that there is a directory for sockets.
   }
