@@ -10,8 +10,6 @@ namespace troupe::policies::cluster {
 
 namespace {
 
-constexpr std::string_view clone_marker = "this data directory is a copy";
-
 health::problem unreachable_node(const node_record& node) {
   return {health::node_unreachable, "nodes/" + node.name,
           fmt::format("there is no link to this member at {}", node.address)};
@@ -83,13 +81,12 @@ health::problem clone_incident(const std::string& name, const std::string& addre
           fmt::format("a second process at {} has this node's identity, and was rejected", address)};
 }
 
+/// Releases up to 0.3.0 recognize this error by its text.
 std::string clone_error(const std::string& name) {
-  return fmt::format("node {} is already running elsewhere, so {} (for example, of a cloned VM); if this is the "
-                     "original, stop the other host instead; otherwise run 'troupe node reset' here, and then "
-                     "'troupe join TOKEN --node-name NEW-NAME'",
-                     name, clone_marker);
+  return fmt::format("node {} is already running elsewhere, so this data directory is a copy (for example, of a cloned "
+                     "VM); if this is the original, stop the other host instead; otherwise run 'troupe node reset' "
+                     "here, and then 'troupe join TOKEN --node-name NEW-NAME'",
+                     name);
 }
-
-bool is_clone_error(std::string_view message) { return message.find(clone_marker) != std::string_view::npos; }
 
 } // namespace troupe::policies::cluster

@@ -23,6 +23,5 @@ namespace troupe::policies::cluster {
 [[nodiscard]] health::problem clone_incident(const std::string& name, const std::string& address);
 /// The error for the copy.
 [[nodiscard]] std::string clone_error(const std::string& name);
-[[nodiscard]] bool is_clone_error(std::string_view message);
 
 } // namespace troupe::policies::cluster

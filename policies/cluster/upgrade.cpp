@@ -1,5 +1,6 @@
 #include "policies/cluster/upgrade.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -96,7 +97,7 @@ node decode_node(const api::json::object& member, const api::json::object& statu
     out.control_plane = std::ranges::any_of(*components, [](auto& c) { return c == "store" || c == "apiserver"; });
   const auto* running = api::object_at(status, {"running"});
   out.supported = running != nullptr;
-  out.reachable = out.supported || api::string_at(status, {"error"}).starts_with("this version does not support");
+  out.reachable = out.supported || peer_error_in(status) == peer_error::unsupported_query;
   out.running = running ? decode_build(*running) : build{std::string(api::string_at(member, {"program"})), {}};
   if (const auto* previous = api::object_at(status, {"previous"})) out.previous = decode_build(*previous);
   out.ready = api::bool_at(status, {"ready"}, out.reachable);

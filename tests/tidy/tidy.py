@@ -92,7 +92,7 @@ def unowned_calls():
 def raw_renames():
     """Renames that bypass storage/files, and so do not state which failures they survive."""
     allowed = {
-        ("actors/apiserver/audit/writer.cpp", "rename(path_"): "rotates a log",
+        ("actors/apiserver/audit/log_file.cpp", "rename(path_"): "rotates a log",
         ("actors/runtime/embedded/log_rotation.cpp", "rotated.c_str()"): "rotates a log",
         ("actors/runtime/images/layer_store.cpp", "work.path()"): "hides a layer before it is deleted",
         ("actors/kubelet/pod/pod_files.cpp", "::renameat2("): "exchanges a link and a directory",
@@ -102,9 +102,26 @@ def raw_renames():
     return calls_outside("storage/files/", r"(?<![\w.>])rename(at2?)?\(|SYS_rename", allowed)
 
 
-def calls_outside(home, calls, allowed):
+def message_matches():
+    """Code that searches the message of an error."""
+    allowed = {
+        ("actors/framework/api_client/client.cpp", '.find("UID")'): "Kubernetes defines this text, and has no code for it",
+        ("actors/framework/api_client/client.cpp", '.find("conversion webhook for")'): "the same",
+        ("tools/chaos/run_context.cpp", '"definition is terminating"'): "the same",
+        ("actors/runtime/cri/pod_cgroup.cpp", "systemd cgroup manager"): "the text comes from CRI-O",
+        ("net/cni/network.cpp", "error.find("): "the texts come from CNI plugins",
+        ("policies/diagnostics/why/addon_rules.cpp", "event.message()"): "the Events come from add-ons",
+        ("policies/cluster/awaited.cpp", "p.address"): "it only avoids printing an address twice",
+        ("tools/chaos/run_context.cpp", "causes::store_full"): "both sides use one constant",
+        ("tools/local_cluster/rootless.cpp", '"/etc/sub"'): "the text comes from unshare",
+    }
+    search = r"""(\bmessage\(\)|\bwhat\(\)|\berror|\{"error"\}\))\.(find|starts_with|ends_with)\(["a-z]"""
+    return calls_outside("policies/framework/peer_error.", search, allowed, ("policies/",))
+
+
+def calls_outside(home, calls, allowed, more_layers=()):
     """Calls outside the directory `home` that have no exception, and exceptions that are unused."""
-    found = [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith(home)]
+    found = [x for x in matching(("actors/", "net/", "storage/", "tools/", *more_layers), calls) if not x.startswith(home)]
     permitted = {key: [x for x in found if x.startswith(key[0] + ":") and key[1] in x] for key in allowed}
     unused = [f"{f} no longer needs its exception for {call}" for (f, call), uses in permitted.items() if not uses]
     return [x for x in found if not any(x in uses for uses in permitted.values())] + unused
@@ -144,6 +161,7 @@ held = [
     rule("RocksDB outside storage/", list(matching(("policies/", "net/", "actors/", "tools/"), r"#include\s*<rocksdb"))),
     rule("use net/owned for this call", unowned_calls()),
     rule("use storage/files to replace or move a file", raw_renames()),
+    rule("branch on a code, not on a message; see peer_error.hpp", message_matches()),
     rule("sleep in tests", list(matching(("tests/",), r"sleep_for|sleep_until|\busleep\("))),
     rule("detached spawn outside actors/framework/base", [x for x in matching(("actors/", "tools/"), r"spawn<caf::detached") if not x.startswith("actors/framework/base/")]),
     rule("test of its name", [f for f in cpp if f.startswith(("policies/", "storage/")) and f.endswith(".cpp") and pathlib.Path(f).stem not in test_names]),

@@ -200,6 +200,7 @@ void measure_syncs(rules::disk_facts& out) {
     out.syncs.push_back(result.took);
     if (result.error_number == 0) continue;
     out.error = "write: " + std::generic_category().message(static_cast<int>(result.error_number));
+    out.is_full = result.error_number == ENOSPC || result.error_number == EDQUOT;
     out.syncs.clear();
   }
   ::waitpid(child, nullptr, 0);

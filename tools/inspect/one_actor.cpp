@@ -2,6 +2,7 @@
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/inspect/harvest.hpp"
@@ -58,8 +59,8 @@ int order_nodes(const inspect_settings& s, const std::string& what, std::chrono:
   json::array concerned;
   for (auto& each : all) {
     // A node without the store or the shard is a failure only if no other node has it.
-    const auto error = api::string_at(each, {"error"});
-    if (error != policies::inspection::no_store && !error.starts_with(policies::inspection::not_a_member))
+    const auto error = policies::peer_error_in(each);
+    if (error != policies::peer_error::no_store && error != policies::peer_error::not_a_member)
       concerned.push_back(each);
   }
   return tell_done(concerned.empty() ? all : concerned, s.where.format);

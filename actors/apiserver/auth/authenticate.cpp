@@ -1,6 +1,7 @@
 #include "actors/apiserver/auth/authenticate.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/authorization/impersonation.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 
@@ -11,7 +12,8 @@ namespace {
 api::result<credentials> by_certificate(const net::tls::identity& certificate, const server_context& context) {
   if (!certificate.verified) return api::failure(api::unauthorized());
   if (context.removed && context.removed->has(certificate))
-    return api::failure(api::unauthorized("this node was removed from the cluster"));
+    return api::failure(
+        with_code(api::unauthorized("this node was removed from the cluster"), policies::peer_error::node_removed));
   const auto& uids = certificate.uids;
   if (uids.size() > 1 || (uids.size() == 1 && uids[0].empty())) return api::failure(api::unauthorized());
   user who{certificate.common_name, uids.empty() ? "" : uids[0], certificate.organizations, {}};

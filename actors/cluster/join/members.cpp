@@ -9,6 +9,7 @@
 #include "policies/cluster/join/serving_address.hpp"
 #include "policies/cluster/member_health.hpp"
 #include "policies/framework/health/problems/node_not_readmitted.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/digest.hpp"
 #include <spdlog/spdlog.h>
 
@@ -21,8 +22,9 @@ namespace joining = policies::joining;
 using policies::cluster::node_record;
 
 api::status removed() {
-  return api::unauthorized("this node was removed from the cluster; to join it again, run 'troupe node reset' and "
-                           "then 'troupe join TOKEN'");
+  return with_code(api::unauthorized("this node was removed from the cluster; to join it again, run 'troupe node "
+                                     "reset' and then 'troupe join TOKEN'"),
+                   policies::peer_error::node_removed);
 }
 
 /// Null unless the secret is right: a stranger learns nothing about tokens.
@@ -111,7 +113,7 @@ task<> reject_clone(const registrar_context& context, const policies::cluster::n
   const bool is_clone = co_await link::has_other_process(context.core, context.directory, node.id, process);
   if (!is_clone) co_return;
   health::reporter(context.core.self()).record(policies::cluster::clone_incident(node.name, request.address));
-  reject(api::bad_request(policies::cluster::clone_error(node.name)));
+  reject(with_code(api::bad_request(policies::cluster::clone_error(node.name)), policies::peer_error::node_cloned));
 }
 
 /// Creates the record of a node that joined after the backup from which the cluster was restored.

@@ -11,7 +11,7 @@ enum class standing {
   member,
   removed,
   cloned,     ///< Another process runs as this node.
-  unrecorded, ///< It is a member, but its record lacks its placement or its --disable flag.
+  unrecorded, ///< It is a member, but its record is outdated.
   unanswered, ///< nobody who could be asked has answered: that says nothing
   alone       ///< there is nobody to ask
 };

@@ -9,9 +9,9 @@
 #include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
 #include "policies/cluster/interface/join_messages.hpp"
-#include "policies/cluster/member_health.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/identity.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/address.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -62,8 +62,12 @@ task<error_or<cluster_response>> post_renew(node_context context, const joining:
   return context.send({server, credentials, "POST", "renew", joining::encode(request), timeout});
 }
 
+policies::peer_error error_of(const cluster_response& response) {
+  return policies::peer_error_in(api::parse_or_null(response.body));
+}
+
 void throw_if_clone(const error_or<cluster_response>& response) {
-  if (response && response->code == 400 && policies::cluster::is_clone_error(response->message()))
+  if (response && response->code == 400 && error_of(*response) == policies::peer_error::node_cloned)
     throw command_error(troupe::error(error_code::cloned, response->message()));
 }
 
@@ -81,8 +85,8 @@ task<> check_former_address(node_context context, const cluster_config& c, const
 
 } // namespace
 
-bool says_removed(const cluster_response& a) {
-  return a.code == 401 && a.message().find("removed") != std::string::npos;
+bool says_removed(const cluster_response& response) {
+  return response.code == 401 && error_of(response) == policies::peer_error::node_removed;
 }
 
 std::vector<joining::address> api_servers(const cluster_config& c, bool own, node_disk& disk) {
@@ -243,7 +247,7 @@ task<join::standing> ask_standing(node_context context, cluster_config c,
   try {
     const auto reply = co_await request_renewal(context, c, false, request, check_in_timeout);
     received(reply.nodes);
-    co_return is_recorded(c, reply.node) ? standing::member : standing::unrecorded;
+    co_return is_recorded(c, context.host, reply.node) ? standing::member : standing::unrecorded;
   } catch (const node_removed&) {
     co_return standing::removed;
   } catch (const command_error& error) {
@@ -264,8 +268,12 @@ bool has_credentials_for(const cluster_config& c, node_disk& disk) {
   return identity && identity->control_plane == c.control_plane;
 }
 
-bool is_recorded(const cluster_config& c, const policies::cluster::node_record& record) {
-  return record.placed && record.placed->disabled == c.disabled && (c.node_ip.empty() || record.address == c.node_ip);
+bool is_recorded(const cluster_config& config, node_host& host, const policies::cluster::node_record& record) {
+  const auto own = renew_request_of(config, host);
+  // A request leaves out what the node does not know yet.
+  return record.placed && record.placed->disabled == config.disabled && record.version == own.program &&
+         (own.address.empty() || record.address == own.address) &&
+         (own.link_port == 0 || record.link_port == own.link_port);
 }
 
 error_or<join::renewal_config> renewal_of(const cluster_config& c, node_host& host) {

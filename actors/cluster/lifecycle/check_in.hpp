@@ -45,8 +45,10 @@ task<> fetch_credentials(node_context context, const cluster_config& config, std
 /// Records in the cluster that this node serves with that version of the keys.
 task<> report_key_version(node_context context, const cluster_config& config, policies::cluster::key_version version);
 
-/// Whether the record shows that the node supports placement, and has its address and its --disable flag.
-[[nodiscard]] bool is_recorded(const cluster_config& config, const policies::cluster::node_record& record);
+/// Whether the record has the node's release, address, link port and --disable flag. Until then, the node repeats its
+/// check-in.
+[[nodiscard]] bool is_recorded(const cluster_config& config, node_host& host,
+                               const policies::cluster::node_record& record);
 /// Asks the other API servers whether this node is still a member. `received` gets the records in the response.
 task<join::standing> ask_standing(node_context context, cluster_config config,
                                   std::function<void(const node_list&)> received);

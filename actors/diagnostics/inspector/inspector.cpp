@@ -11,6 +11,7 @@
 #include "actors/framework/metrics/process.hpp"
 #include "policies/api/untrusted_json.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
@@ -219,7 +220,9 @@ task<json::object> inspector_state::execute(const json::object& question) {
   json::object out;
   if (kind == "problems") out["problems"] = inspection::problem_documents(health::problems_of(self_->home_system()));
   else if (kind == "steps") out["steps"] = steps_of(question);
-  else out["error"] = "this version does not support the query \"" + kind + "\"";
+  else
+    out = error_report("this version does not support the query \"" + kind + "\"",
+                       policies::peer_error::unsupported_query);
   co_return out;
 }
 
@@ -299,7 +302,9 @@ inspector_actor::behavior_type inspector_state::start(const directory::directory
       [this](call_atom, const std::string& question) -> caf::result<std::string> {
         if (auto& caller = self_->current_sender(); !trusts(caller)) {
           spdlog::warn("inspector: refused asker={}", caf::to_string(caller));
-          return json::serialize(error_result("the node accepts queries only from control-plane nodes"));
+          return json::serialize(
+              error_report("the node accepts queries only from control-plane nodes",
+                           policies::peer_error::untrusted_caller));
         }
         return self_->respond_with(serve_peer(parse_object(question).value_or(json::object())));
       },

@@ -10,6 +10,7 @@
 #include "policies/diagnostics/inspector/component_tree.hpp"
 #include "policies/diagnostics/inspector/redact.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
+#include "policies/framework/peer_error.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fstream>
@@ -259,7 +260,7 @@ caf::actor local_actors::own_member(std::uint32_t shard) const {
 
 task<json::object> local_actors::describe_store() const {
   const auto first = own_member(0);
-  if (!first) co_return error_result(inspection::no_store);
+  if (!first) co_return error_report("it has no store", policies::peer_error::no_store);
   json::object out;
   if (shards_) {
     const shards::client manager(self_->core(), shards_, config_.actor_timeout);
@@ -284,9 +285,11 @@ task<json::object> local_actors::describe_store() const {
 }
 
 task<json::object> local_actors::take_snapshot(std::uint32_t shard, std::string by) const {
-  if (!own_member(0)) co_return error_result(inspection::no_store);
+  if (!own_member(0)) co_return error_report("it has no store", policies::peer_error::no_store);
   const auto member = own_member(shard);
-  if (!member) co_return error_result(fmt::format("{} {}", inspection::not_a_member, shard));
+  if (!member)
+    co_return error_report(fmt::format("the node is not a member of shard {}", shard),
+                           policies::peer_error::not_a_member);
   spdlog::warn("inspector: snapshot shard={} by=\"{}\"", shard, by);
   try {
     const store::command_request snapshot = store::snapshot_request{};

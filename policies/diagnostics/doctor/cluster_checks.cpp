@@ -42,7 +42,7 @@ findings check_store(const api::json::object& inspection) {
   std::set<std::pair<std::uint32_t, std::string>> reported; // Hosts without a member relay the status of another.
   for (const auto& member : inspection::members_of(inspection)) {
     // A new store host does not know the other inspectors until it can read the node records.
-    if (member.error.ends_with("accepts queries only from control-plane nodes"))
+    if (member.error_code == peer_error::untrusted_caller)
       links.push_back({"links", verdict::warning,
                        fmt::format("Node {} is running, but has not loaded the current list of nodes", member.node),
                        "Wait until it has copied the store. If this lasts, run 'troupe status' on that host."});

@@ -110,7 +110,7 @@ findings check_disk(disk_facts disk) {
     return {check_disk_space(disk),
             {"disk-latency", verdict::failed, "A test write in " + disk.directory + " has not returned",
              "Check the disk and the kernel log."}};
-  if (disk.error.ends_with("No space left on device") || disk.error.ends_with("Disk quota exceeded"))
+  if (disk.is_full)
     return {{"disk-space", verdict::failed, "The disk of " + disk.directory + " has no free space or no free inodes",
              "Delete files on that disk. Check it with 'df -h' and 'df -i'.", disk.error}};
   if (disk.syncs.empty())

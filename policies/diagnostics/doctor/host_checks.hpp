@@ -42,6 +42,7 @@ struct disk_facts {
   std::vector<api::duration> syncs; ///< How long each test write took to become durable
   std::string error;                ///< Why `syncs` is empty
   bool is_hung = false;             ///< A test write has not returned.
+  bool is_full = false;             ///< A test write found no space.
 };
 [[nodiscard]] findings check_disk(disk_facts disk);
 /// `where` names a directory or a store member.

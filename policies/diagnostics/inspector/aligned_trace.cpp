@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/aligned_trace.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/framework/tracing/traceparent.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
@@ -85,7 +86,7 @@ clock_bounds read_span_report(const api::json::value& report, std::size_t clock,
     spans.push_back({std::move(span), clock});
   }
   const auto reason = api::string_at(report, {"error"});
-  if (reason.starts_with("this version does not support")) trace.old_nodes.push_back(node);
+  if (!reason.empty() && peer_error_in(report) == peer_error::unsupported_query) trace.old_nodes.push_back(node);
   if (!reason.empty())
     trace.warnings.push_back(fmt::format("node {} is missing from the trace: {}", node, trace_label(reason)));
   const auto dropped = static_cast<std::size_t>(std::max<std::int64_t>(api::int_at(report, {"dropped"}), 0)) +

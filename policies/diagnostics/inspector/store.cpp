@@ -88,7 +88,8 @@ std::vector<shard_member> members_of(const json::object& answer) {
   for (auto& n : *nodes) names[api::int_at(n, {"node"})] = api::string_at(n, {"name"});
   for (auto& n : *nodes) {
     std::string name(api::string_at(n, {"name"})), error(api::string_at(n, {"error"}));
-    if (!error.empty() && error != no_store) out.push_back({.node = name, .error = error});
+    if (const auto code = peer_error_in(n); !error.empty() && code != peer_error::no_store)
+      out.push_back({.node = name, .error = error, .error_code = code});
     if (auto* shards = api::array_at(n, {"shards"}))
       for (auto& s : *shards) {
         out.push_back(read(s, names));

@@ -1,12 +1,8 @@
 #pragma once
 #include "policies/diagnostics/inspector/table.hpp"
+#include "policies/framework/peer_error.hpp"
 
 namespace troupe::policies::inspection {
-
-/// What a node without a store says.
-inline constexpr std::string_view no_store = "it has no store";
-/// A node with a store responds with this and the number of a shard that is placed elsewhere.
-inline constexpr std::string_view not_a_member = "the node is not a member of shard";
 
 /// A node's member of a shard of the store.
 struct shard_member {
@@ -26,6 +22,7 @@ struct shard_member {
   bool in_memory = false; ///< the shard is volatile
   std::string error;      ///< why there is nothing else; workers have no store and are left out
   std::string scrubbed_at{}; ///< When the last clean scrub ended, or empty
+  peer_error error_code = peer_error::other;
   std::vector<std::string> missing{}; ///< Known to the leader: the nodes whose replica does not work
 };
 

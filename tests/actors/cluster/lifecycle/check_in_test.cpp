@@ -30,6 +30,19 @@ TEST(check_in, a_node_tells_where_it_is_and_learns_where_the_others_are) {
   EXPECT_EQ(policies::cluster::decode_nodes(it.m.file("roster.json"))->at(0).address, "127.0.0.2");
 }
 
+TEST(check_in, is_repeated_until_the_record_has_the_release_and_the_link_port) {
+  const member it;
+  const auto own = renew_request_of(it.config, local_host());
+  const policies::cluster::node_record current{
+      .address = own.address, .link_port = own.link_port, .version = own.program, .placed = own.placed};
+  auto before_upgrade = current, other_port = current;
+  before_upgrade.version = "0.0.1";
+  ++other_port.link_port;
+  EXPECT_TRUE(is_recorded(it.config, local_host(), current));
+  EXPECT_FALSE(is_recorded(it.config, local_host(), before_upgrade));
+  EXPECT_FALSE(is_recorded(it.config, local_host(), other_port));
+}
+
 TEST(check_in, outdated_records_do_not_replace_an_address_from_the_operator) {
   member it;
   // The server listens at this address, but its record says 127.0.0.2.

@@ -126,6 +126,8 @@ private:
     auto r = joining::decode_renew_request(body).value();
     auto node = first();
     node.id = 7;
+    node.version = r.program;
+    node.link_port = r.link_port;
     node.place(assigned_.components);
     node.placed = older_ ? std::nullopt : std::optional(assigned_);
     joining::renew_reply reply{node, {}, ca_.certificate_pem, {first(), node}};
