@@ -79,8 +79,11 @@ static int map_segment(long file, char* base, const Elf64_Phdr* segment, size_t 
                           (segment->p_flags & PF_X ? PROT_EXEC : 0);
   const size_t skew = segment->p_vaddr % page, from_file = skew + segment->p_filesz, whole = skew + segment->p_memsz;
   char* start = base + segment->p_vaddr - skew;
-  if (system_call(SYS_mmap, (long)start, (long)whole, protection, MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1, 0) < 0 ||
-      system_call(SYS_mmap, (long)start, (long)from_file, protection, MAP_PRIVATE | MAP_FIXED, file,
+  /* Only data segments need anonymous memory. SELinux can deny it if it is executable. */
+  if (whole > from_file &&
+      system_call(SYS_mmap, (long)start, (long)whole, protection, MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1, 0) < 0)
+    return 0;
+  if (system_call(SYS_mmap, (long)start, (long)from_file, protection, MAP_PRIVATE | MAP_FIXED, file,
                   (long)(segment->p_offset - skew)) < 0)
     return 0;
   /* The last page from the file continues with other content, where the segment has zeros. */
