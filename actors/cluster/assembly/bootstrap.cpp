@@ -317,6 +317,10 @@ task<bool> bootstrap_state::ensure_first() {
   const auto create = calls.front();
   const auto created = co_await admin_client(*this).execute(create);
   if (created->ok() || created->reason() == "AlreadyExists") co_return true;
+  // During a slow start, `api_endpoints` creates this Service first. It also reports if the address belongs to another.
+  if (subject_of(*create) == "services/default/kubernetes" &&
+      created->message().find("already allocated") != std::string::npos)
+    co_return true;
   // Caches start in any order, so these errors are temporary.
   co_return is_settled(*this, *created, is_temporary(*created) || created->code == 403 || created->code == 404);
 }
