@@ -15,6 +15,8 @@ namespace rules = policies::doctor;
 [[nodiscard]] rules::kernel_facts probe_kernel(bool uses_ipv6);
 /// Reports which programs and CA certificates a node uses. `node_pid` is unset if it is not running.
 [[nodiscard]] rules::findings examine_programs(std::optional<int> node_pid);
+/// Reports how SELinux affects the embedded runtime and its pods. Returns nothing on a host without SELinux.
+[[nodiscard]] rules::findings examine_selinux();
 /// The checks of this host that apply to the local cluster in `directory`. They do not need root.
 [[nodiscard]] rules::findings examine_local_cluster_host(const std::string& directory);
 /// Checks whether this host can join the cluster of the token. It does not send the token's secret.

@@ -269,6 +269,7 @@ rules::findings examine_host(const cluster_config& node, bool is_member) {
     rules::append(out, rules::check_kernel(probe_kernel(node.uses_ipv6())));
     rules::append(out, examine_cgroups());
     rules::append(out, examine_runtime(node));
+    if (node.container_runtime().kind != runtime_kind::cri) rules::append(out, examine_selinux());
     if (!node.disables(component::network)) rules::append(out, rules::check_network(read_network(node, is_member)));
   }
   rules::append(out, examine_programs(is_running ? running_in(node.data_dir) : std::nullopt));

@@ -38,6 +38,15 @@ void remove_entry(const fs::path& path) {
   unwrap(net::owned::directory(path.parent_path()).remove(path.filename().string()));
 }
 
+/// New files inherit the SELinux label of their directory. With that of a library, systemd may not start them.
+void restore_labels(const fs::path& path) {
+  if (::access("/sys/fs/selinux/enforce", F_OK) != 0) return;
+  const auto done = net::process::run({.argv = {"restorecon", "-R", path.string()}});
+  if (!done.ok())
+    throw command_error(fmt::format("cannot set the SELinux labels of {}: restorecon: {}", path.string(),
+                                    net::process::error_of(done)));
+}
+
 } // namespace
 
 policies::upgrade::build own_build() {
@@ -128,6 +137,7 @@ void installation::unpack(const std::string& sha256) const {
        .limit = std::chrono::seconds(90)});
   remove_entry(upload());
   if (!tar.ok()) throw command_error("cannot unpack the tarball: " + net::process::error_of(tar));
+  restore_labels(target);
   // The marker must not reach the disk before the files do.
   const net::process::fd directory(::open(target.c_str(), O_RDONLY | O_CLOEXEC));
   check_call(::syncfs(directory.number()) == 0, "sync", target);
