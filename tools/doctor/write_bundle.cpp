@@ -12,6 +12,7 @@
 #include "tools/doctor/checks.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
+#include "tools/troupe/openrc.hpp"
 #include <archive.h>
 #include <archive_entry.h>
 #include <deque>
@@ -89,6 +90,8 @@ void add_node(bundle_files& to, const std::string& data_dir) {
     to["troupe.log"] = log;
   const auto journal = net::process::run({.argv = {"journalctl", "-u", "troupe", "-o", "cat", "-n", "5000"}});
   if (const auto log = rules::log_outline(journal.out); !log.empty()) to["journal.log"] = log;
+  if (const auto log = rules::log_outline(read_or_empty(openrc::log_file, text_file_max)); !log.empty())
+    to["openrc.log"] = log;
 }
 
 void add_cluster(bundle_files& to, api_client& cluster) {

@@ -108,7 +108,8 @@ command_runner declare_logs(CLI::App& app) {
                 "  troupe logs --level warning --since 10m\n  troupe logs host2 --component kubelet -f\n"
                 "  troupe logs --actor controller/deployment --tail 20 -o json\n  troupe logs --direct host2");
   c->footer("Each node keeps its latest lines in memory, except for the audit lines of allowed inspection reads.\n"
-            "Lines from before a restart are only on that host: see 'journalctl -u troupe' or <data-dir>/troupe.log.\n"
+            "Lines from before a restart are only on that host: see 'journalctl -u troupe', or troupe.log in\n"
+            "/var/log or <data-dir>.\n"
             "For the log of a pod, use 'troupe kubectl logs'.\n\n" +
             c->get_footer());
   c->add_option("node,--node", s->node, "Name of the node (default: all nodes)")->transform(bare_node_name);

@@ -110,6 +110,7 @@ def add_documents(path: Path) -> None:
     for name in ("README.md", "LICENSE"):
         copy(TREE / name, path / DOCUMENTS / name)
     copy(HERE / "troupe.service", path / "share/troupe.service.in")
+    copy(HERE / "troupe.openrc", path / "share/troupe.openrc.in")
 
 
 def add_licenses(path: Path, root: DebianRoot, packages: list[Package]) -> None:

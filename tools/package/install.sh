@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs Troupe from a tarball, and sets up its systemd service without starting it. It must also run under busybox.
+# Installs Troupe from a tarball, and sets up its systemd or OpenRC service without starting it.
+# It must also run under busybox.
 set -eu
 
 usage() {
@@ -8,7 +9,7 @@ Usage: install.sh [--sha256 HEX] [--prefix DIR] [--no-service] PATH-OR-URL
 
   --sha256 HEX   Checksum of the tarball (default: read it from PATH-OR-URL.sha256)
   --prefix DIR   Install to DIR/lib/troupe, with a link in DIR/bin (default: /usr/local)
-  --no-service   Do not write or enable the systemd unit
+  --no-service   Do not write or enable the systemd or OpenRC service
 END
 }
 fail() { echo "install.sh: $*" >&2; exit 1; }
@@ -29,6 +30,17 @@ is_running() {
     ! [ "$program" -ef "$1" ] || return 0
   done
   return 1
+}
+
+# New files inherit the SELinux label of their directory. With that of a library, systemd may not start them.
+restore_labels() {
+  [ ! -e /sys/fs/selinux/enforce ] || restorecon -R "$@" || fail "cannot set the SELinux labels of $*; install policycoreutils"
+}
+
+print_next_steps() {
+  echo "Start a cluster with: $1"
+  echo "Or join a cluster with: troupe join TOKEN"
+  echo "Or restart this host's node with this version: troupe restart"
 }
 
 sha256="" prefix=/usr/local service=yes source=""
@@ -91,19 +103,34 @@ for file in man/man1/troupe.1 bash-completion/completions/troupe; do
   mkdir -p "$prefix/share/${file%/*}"
   ln -sfT "$home/share/$file" "$prefix/share/$file"
 done
+restore_labels "$home" "$link"
 echo "Installed $version in $home"
 
 [ -n "$service" ] || exit 0
+if [ -f /run/openrc/softlevel ] && [ ! -d /run/systemd/system ] && [ -f "$home/share/troupe.openrc.in" ]; then
+  script=$prefix/etc/init.d/troupe
+  [ "$prefix" != /usr/local ] || script=/etc/init.d/troupe
+  mkdir -p "${script%/*}"
+  sed "s|@TROUPE_PROGRAM@|$link|" "$home/share/troupe.openrc.in" >"$script"
+  chmod 755 "$script"
+  if [ "$prefix" = /usr/local ]; then
+    mkdir -p /etc/default
+    rc-update add troupe default
+    print_next_steps "rc-service troupe start"
+  else
+    echo "Enable and start the service: ln -s $script /etc/init.d && rc-update add troupe default && rc-service troupe start"
+  fi
+  exit
+fi
 mkdir -p "${unit%/*}"
 sed "s|@TROUPE_PROGRAM@|$link|" "$home/share/troupe.service.in" >"$unit"
+restore_labels "${unit%/*}"
 if [ "$prefix" = /usr/local ] && [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   systemctl enable troupe.service
-  echo "Start a cluster with: systemctl start troupe"
-  echo "Or join a cluster with: troupe join TOKEN"
-  echo "Or restart this host's node with this version: troupe restart"
+  print_next_steps "systemctl start troupe"
 elif ! command -v systemctl >/dev/null; then
-  echo "This host has no systemd. Start a cluster with: $link up --detach"
+  echo "This host has neither systemd nor OpenRC. Start a cluster with: $link up --detach"
   echo "Or join a cluster with: $link join TOKEN"
 else
   echo "Enable and start the service: systemctl enable --now $unit"

@@ -190,10 +190,10 @@ command_runner declare_join(CLI::App& app) {
                    "Output of 'troupe token create', or - to read it from standard input")
       ->configurable(false)
       ->excludes("--join", "--join-file");
-  command->add_flag("--no-service", given->no_service, "Run in the background even if the systemd unit is installed")
+  command->add_flag("--no-service", given->no_service, "Run in the background even if the service is installed")
       ->configurable(false);
   command->footer(
-      R"(If troupe.service is installed, the flags are added to /etc/default/troupe, and systemd runs the node.
+      R"(If the service is installed, the flags are added to /etc/default/troupe, and systemd or OpenRC runs the node.
 Otherwise the node runs in the background. The command returns when the node is ready. The token is not stored.
 
 Examples:

@@ -1,3 +1,4 @@
+#include "tools/troupe/openrc.hpp"
 #include "tools/troupe/subcommands.hpp"
 
 /// jemalloc reads this before MALLOC_CONF. See docs/internals/decisions.md#jemalloc.
@@ -6,4 +7,8 @@ const char* malloc_conf =
     "narenas_ratio:1,dirty_decay_ms:1000,tcache_max:8192,tcache_nslots_small_min:8,tcache_nslots_small_max:32";
 }
 
-int main(int argc, char** argv) { return troupe::tools::run_troupe(argc, argv); }
+int main(int argc, char** argv) {
+  const int status = troupe::tools::run_troupe(argc, argv);
+  troupe::tools::openrc::prevent_useless_restart(status);
+  return status;
+}

@@ -211,7 +211,7 @@ int run_troupe(int argc, char** argv) {
 
   start_command up(app, "up", "Start a cluster on this machine", declare_up);
   start_command node(app, "node", "Manage nodes, or run a node that joins a cluster", declare_node);
-  start_command service(app, "service", "Run this machine's node as a systemd service", declare_service);
+  start_command service(app, "service", "Run this machine's node as a systemd or OpenRC service", declare_service);
 
   std::string format = "text";
   bool as_json = false;

@@ -27,6 +27,7 @@
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/listener_check.hpp"
+#include "tools/troupe/openrc.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
 #include "tools/troupe/subcommands.hpp"
@@ -291,7 +292,11 @@ error_or<> check_input_files(start_settings settings) {
 
 int restart_service(const std::string& unit, const std::string& data_dir) {
   control_unit("restart", unit);
-  const auto log = fmt::format("'journalctl -eu {}'", unit);
+  const auto log = unit_log(unit);
+  // Unlike systemd, OpenRC does not wait for the node to start.
+  if (openrc::is_running())
+    (void)actors::cluster::await_lock_file(data_dir + "/lock", std::chrono::minutes(1),
+                                           [&] { return running_in(data_dir).has_value(); });
   const auto node = node_process(running_in(data_dir).value_or(0), data_dir);
   return node ? await_next_run(*node, data_dir, "", log) : complain("the node is not running; see " + log);
 }
@@ -306,7 +311,7 @@ command_runner declare_restart(CLI::App& app) {
   group.add("--config", "FILE", flags->config_file, "YAML file that the node was started with; only data-dir is read");
   command->add_flag("--force", flags->force, "Check only the syntax of the settings, not their files and addresses");
   command->footer(
-      "The node keeps its flags, and reads its --config file again. If systemd runs it, it also reads\n"
+      "The node keeps its flags, and reads its --config file again. As a service, it also reads\n"
       "/etc/default/troupe. If the settings are invalid, the node keeps running. A stopped node is started.\n"
       "The exit status is 3 if the node is running but not yet ready.\n\n"
       "Examples:\n  troupe restart\n  troupe restart --data-dir /var/lib/troupe-test");

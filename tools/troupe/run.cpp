@@ -38,6 +38,7 @@
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/node_command.hpp"
+#include "tools/troupe/openrc.hpp"
 #include <algorithm>
 #include <atomic>
 #include <csignal>
@@ -62,7 +63,7 @@ using actors::cluster::cluster_config;
 bool serves_api(const cluster_config& c) { return c.components().has(policies::cluster::component::apiserver); }
 
 bool host_is_stopping() {
-  if (actors::cluster::runs_under_own_init()) return true;
+  if (actors::cluster::runs_under_own_init() || openrc::is_shutting_down()) return true;
   std::error_code error;
   if (!std::filesystem::exists("/run/systemd/system", error)) return false;
   return net::process::run({.argv = {"systemctl", "is-system-running"}}).out.starts_with("stopping");

@@ -4,6 +4,7 @@
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include "tools/options/text_file.hpp"
+#include "tools/troupe/openrc.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -80,6 +81,15 @@ std::vector<std::string> unit_arguments(std::string_view property, const variabl
   return out;
 }
 
+std::optional<service_unit> find_openrc_service(const std::string& unit) {
+  const auto name = unit == default_unit_name ? "troupe" : unit;
+  if (::access(("/etc/init.d/" + name).c_str(), X_OK) != 0) return std::nullopt;
+  service_unit out{.name = name, .reads_settings_file = true};
+  out.command.arguments = {"troupe", "service", "--unit", name};
+  read_unit_variables(read_or_empty(service_settings_file), out.command.variables);
+  return out;
+}
+
 } // namespace
 
 std::optional<service_unit> parse_service_unit(const std::string& name, std::string_view properties) {
@@ -105,7 +115,9 @@ std::optional<service_unit> parse_service_unit(const std::string& name, std::str
 }
 
 std::optional<service_unit> find_service_unit(const std::string& name) {
-  if (name.empty() || ::geteuid() != 0 || ::access("/run/systemd/system", F_OK) != 0) return std::nullopt;
+  if (name.empty() || ::geteuid() != 0) return std::nullopt;
+  if (openrc::is_running()) return find_openrc_service(name);
+  if (::access("/run/systemd/system", F_OK) != 0) return std::nullopt;
   const auto shown = net::process::run(
       {.argv = {"systemctl", "show", "--property=LoadState,ExecStart,WorkingDirectory,Environment,EnvironmentFiles",
                 name}});
@@ -126,7 +138,10 @@ error_or<std::string> missing_service_settings(const service_unit& unit, const v
     if (!unit.reads_settings_file)
       return failure(
           fmt::format("{} does not read {}; set {} in the unit instead", unit.name, service_settings_file, flag));
-    const auto escaped = text::replace_all(text::replace_all(value, "\\", "\\\\"), "\"", "\\\"");
+    auto escaped = value;
+    // Under OpenRC, a shell reads the value.
+    for (const std::string special : {"\\", "\"", "$", "`"})
+      escaped = text::replace_all(escaped, special, "\\" + special);
     out += fmt::format("{}=\"{}\"\n", name, escaped);
   }
   return out;
@@ -146,12 +161,23 @@ void append_service_settings(const std::string& lines) {
       storage::files::replace(path, content, storage::files::durability::power_failure, with)));
 }
 
+text::command_line unit_control_command(const std::string& verb, const std::string& unit) {
+  if (!openrc::is_running()) return {"systemctl", verb, unit};
+  if (verb == "enable") return {"rc-update", "add", unit, "default"};
+  return {"rc-service", unit, verb};
+}
+
 void control_unit(const std::string& verb, const std::string& unit) {
+  const auto command = unit_control_command(verb, unit);
   // A start has no timeout in the unit, because a large store can take long to load.
-  const auto done = net::process::run({.argv = {"systemctl", verb, unit}, .limit = std::chrono::hours(1)});
+  const auto done = net::process::run({.argv = command, .limit = std::chrono::hours(1)});
   if (!done.ok())
-    throw command_error(fmt::format("systemctl {0} {1}: {2}\nSee the node's log with: journalctl -eu {1}", verb, unit,
-                                    net::process::error_of(done)));
+    throw command_error(fmt::format("{}: {}\nFor the node's log, see {}", text::join(command.words(), " "),
+                                    net::process::error_of(done), unit_log(unit)));
+}
+
+std::string unit_log(const std::string& unit) {
+  return openrc::is_running() ? openrc::log_file : fmt::format("'journalctl -eu {}'", unit);
 }
 
 } // namespace troupe::tools

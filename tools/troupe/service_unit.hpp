@@ -1,8 +1,9 @@
 #pragma once
+#include "policies/text/command_line.hpp"
 #include "tools/troupe/node_command.hpp"
 #include <string_view>
 
-/// Reads and controls the systemd unit of a node. Errors are thrown as `command_error`.
+/// Reads and controls the systemd unit or the OpenRC service of a node. Errors are thrown as `command_error`.
 namespace troupe::tools {
 
 inline constexpr const char* default_unit_name = "troupe.service";
@@ -14,7 +15,7 @@ struct service_unit {
   bool reads_settings_file = false;
 };
 
-/// Returns nothing if systemd is not running, if the unit is missing or masked, or if the user is not root.
+/// Returns nothing without a service manager, if the unit is missing or masked, or if the user is not root.
 [[nodiscard]] std::optional<service_unit> find_service_unit(const std::string& name);
 /// Takes the output of `systemctl show`, and reads the environment files that it names.
 [[nodiscard]] std::optional<service_unit> parse_service_unit(const std::string& name, std::string_view properties);
@@ -23,7 +24,10 @@ struct service_unit {
 [[nodiscard]] error_or<std::string> missing_service_settings(const service_unit& unit, const variable_map& wanted);
 void append_service_settings(const std::string& lines);
 
-/// Runs `systemctl VERB UNIT`.
+/// Returns `systemctl VERB UNIT`, or its equivalent under OpenRC.
+[[nodiscard]] text::command_line unit_control_command(const std::string& verb, const std::string& unit);
 void control_unit(const std::string& verb, const std::string& unit);
+/// Returns the command or the file that has the unit's log, for a message.
+[[nodiscard]] std::string unit_log(const std::string& unit);
 
 } // namespace troupe::tools

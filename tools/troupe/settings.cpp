@@ -234,13 +234,13 @@ Examples:
 void declare_service(CLI::App& app, start_settings& s) {
   declare_start_flags(app, s, true);
   app.remove_option(app.get_option("--detach"));
-  app.add_option("--unit", s.unit, "Name of the systemd unit, so that 'troupe down' can stop it")
+  app.add_option("--unit", s.unit, "Name of the service, so that 'troupe down' can stop it")
       ->type_name("NAME")
       ->configurable(false);
-  app.footer(
-      "troupe.service runs this command. It acts as 'troupe node' if this machine has joined a cluster or has a\n"
-      "join setting, and as 'troupe up' otherwise. Set TROUPE_* variables in /etc/default/troupe.\n\nExamples:\n"
-      "  systemctl enable --now troupe\n  troupe service --data-dir /srv/troupe");
+  app.footer("The service runs this command. It acts as 'troupe node' if this machine has joined a cluster or has a\n"
+             "join setting, and as 'troupe up' otherwise. Set TROUPE_* variables in /etc/default/troupe.\n\nExamples:\n"
+             "  systemctl enable --now troupe    # With systemd\n  rc-service troupe start          # With OpenRC\n"
+             "  troupe service --data-dir /srv/troupe");
 }
 
 namespace {

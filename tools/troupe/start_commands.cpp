@@ -1,23 +1,25 @@
-#include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
-#include "actors/cluster/lifecycle/node_host.hpp"
-#include "actors/cluster/process/data_dir_lock.hpp"
-#include "actors/cluster/process/local_host.hpp"
-#include "net/owned/process.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/lifecycle/key_step.hpp"
+#include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/lifecycle/node_join.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/cluster/process/local_host.hpp"
 #include "actors/cluster/process/machine.hpp"
 #include "actors/cluster/process/servers.hpp"
+#include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/text/error.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/service_unit.hpp"
 #include <csignal>
 #include <filesystem>
 #include <fmt/format.h>
@@ -245,9 +247,10 @@ bool stop_process(pid_t pid, const std::string& data_dir) {
 void stop_unit(const std::string& instance) {
   std::string unit;
   if (!(std::ifstream(unit_file(instance)) >> unit)) return;
-  auto done = net::process::run({.argv = {"systemctl", "stop", unit}, .limit = unit_limit});
+  const auto command = unit_control_command("stop", unit);
+  auto done = net::process::run({.argv = command, .limit = unit_limit});
   // The process is ended all the same.
-  if (!done.ok()) fmt::print(stderr, "troupe: systemctl stop {}: {}\n", unit, done.err);
+  if (!done.ok()) fmt::print(stderr, "troupe: {}: {}\n", text::join(command.words(), " "), done.err);
   note_unit(instance, "");
 }
 

@@ -138,7 +138,8 @@ node_log_reader::batch node_log_reader::accept(const api::json::object& response
     if (!reason.empty()) {
       out.failed = true;
       if (errors_[id] != reason)
-        add_notice(fmt::format("{}; on that host, see 'journalctl -u troupe' or <data-dir>/troupe.log", reason));
+        add_notice(fmt::format("{}; on that host, see 'journalctl -u troupe', or troupe.log in /var/log or <data-dir>",
+                               reason));
       errors_[id] = reason;
       continue;
     }

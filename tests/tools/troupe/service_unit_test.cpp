@@ -36,6 +36,7 @@ TEST(ServiceUnit, AddsSettingsButNeverReplacesThem) {
   unit.reads_settings_file = true;
   EXPECT_EQ(unit_with_settings(missing_service_settings(unit, wanted).value()).command.variables,
             (variable_map{{"A", "unit"}, {"B", "two words"}, {"TROUPE_CONFIG", odd}}));
+  EXPECT_EQ(missing_service_settings(unit, {{"TROUPE_CONFIG", "$a`b`"}}).value(), "TROUPE_CONFIG=\"\\$a\\`b\\`\"\n");
   EXPECT_FALSE(missing_service_settings(unit, {{"TROUPE_RUNTIME", "embedded"}}));
   EXPECT_FALSE(missing_service_settings(unit, {{"TROUPE_MAX_PODS", "8"}}));
 }
