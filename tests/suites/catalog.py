@@ -174,7 +174,8 @@ def sources() -> Iterator[Step]:
 
 
 def vm() -> Iterator[Step]:
-    for run, minutes in (("tarball", 15), ("image", 10), ("arm64-4k", 10), ("arm64-16k", 10), ("package", 40)):
+    hosts = {"docker": 10, "lxc": 10, "openrc": 10, "selinux": 10}
+    for run, minutes in {"tarball": 15, "image": 10, **hosts, "arm64-4k": 10, "arm64-16k": 10, "package": 40}.items():
         release = "tools/release", f"--arch={'arm64' if run.startswith('arm64') else 'amd64'}"
         command = sys.executable, "tests/vm/run.py", "--dir=build/vm", run
         yield Step(f"vm-{run}", command, minutes, "summary", (("tools/packages", "vm"), release))

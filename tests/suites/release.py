@@ -68,8 +68,8 @@ def asan_and_conformance() -> list[Step]:
 
 
 def machines() -> Iterator[Step]:
-    setup = ("tools/packages", "vm"), ("tools/release", "--fast", "--format=tarball", "--format=deb")
-    for step in check("vm", catalog.vm(), "vm-(package|arm64-16k)"):
+    setup = ("tools/packages", "vm"), ("tools/release", "--fast")
+    for step in check("vm", catalog.vm(), "vm-(package|docker|lxc|openrc|selinux|arm64-16k)"):
         yield dataclasses.replace(step, setup=setup, parallel=True, obstacle=needs_root)
 
 

@@ -137,7 +137,7 @@ class Machine:
         """As a user does it. What is asked while it goes down may be lost, so it is asked again."""
         identity = "cat /proc/sys/kernel/random/boot_id"
         before = self.run(identity)
-        self.run("systemctl reboot --no-block")
+        self.run("if [ -d /run/systemd/system ]; then systemctl reboot --no-block; else reboot; fi")
         end = time.monotonic() + 1800
         while time.monotonic() < end:
             try:

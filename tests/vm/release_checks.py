@@ -1,4 +1,4 @@
-"""The checks of the tarball, of the container image and of arm64. Each list runs in order, on a machine of its own."""
+"""The checks of the tarball under systemd and of arm64. Each list runs in order, on a machine of its own."""
 
 from collections.abc import Callable
 
@@ -88,11 +88,12 @@ def upgrade_bundle(m: Machine, home: str) -> None:
     tarball = bytearray((m.share / "troupe.tar.gz").read_bytes())
     tarball[4] ^= 1  # This byte belongs to gzip's timestamp.
     (m.share / "next.tar.gz").write_bytes(tarball)
-    node = m.run("systemctl show -P MainPID troupe").strip()
+    node = m.run("cat /var/lib/troupe/lock").strip()
     before = m.run(f"stat -Lc %i /proc/{node}/exe")
     m.run("troupe upgrade /mnt/next.tar.gz --timeout 15m", 1800)
     m.run(f'echo "$(cat {home}/tarball.sha256)  /mnt/next.tar.gz" | sha256sum --check')
-    m.run(f"systemctl is-active troupe && test /proc/{node}/exe -ef {home}/bin/troupe")
+    m.run("if [ -d /run/systemd/system ]; then systemctl is-active troupe; else rc-service troupe status; fi")
+    m.run(f"test /proc/{node}/exe -ef {home}/bin/troupe")
     expect(m.run(f"stat -Lc %i /proc/{node}/exe") != before, "the node still runs the old bundle")
 
 
@@ -120,36 +121,6 @@ TARBALL: Checks = {
     "upgrade": check_upgrade,
     "reboot": check_reboot,
     **from_script(TARBALL_EXAMPLES, ["survived"]),
-}
-
-
-def wait_until_healthy(m: Machine) -> None:
-    m.wait_for("podman healthcheck run troupe", WAIT_SECONDS)
-
-
-def check_start_container(m: Machine) -> None:
-    image = m.run("podman load --quiet --input /mnt/image.tar").split()[-1]
-    # Podman does not load br_netfilter, so the node needs the host's modules.
-    volumes = "--volume troupe:/var/lib/troupe --volume /lib/modules:/lib/modules:ro"
-    m.run(f"podman run --detach --name troupe --privileged --hostname troupe {volumes} {image}")
-    wait_until_healthy(m)
-
-
-def check_restart_container(m: Machine) -> None:
-    m.run("podman stop --time 90 troupe")
-    status = m.run("podman inspect --format '{{.State.ExitCode}}' troupe").strip()
-    expect(status == "0", f"the container exited with status {status}")
-    expect(m.run(PODS) == "", "pods are still running")
-    m.run("podman start troupe")
-    wait_until_healthy(m)
-
-
-IMAGE: Checks = {
-    "host": check_debian_host,
-    "start": check_start_container,
-    **from_script("/examples", ["sample"], "podman exec troupe"),
-    "restart": check_restart_container,
-    **from_script("/examples", ["survived"], "podman exec troupe"),
 }
 
 

@@ -19,13 +19,17 @@ sys.path += [str(TESTS / "support"), str(TESTS / "fresh")]
 import arm64_machine  # noqa: E402
 import checks  # noqa: E402
 import debian_machine  # noqa: E402
+import host_checks  # noqa: E402
+import image_checks  # noqa: E402
 import release_checks  # noqa: E402
 from containerd import pause_image  # noqa: E402
 from machine import Image, Machine, MachineFailure  # noqa: E402
 
 # All other checks depend on these.
-REQUIRED = "host", "install", "start", "sample"
+REQUIRED = "host", "install", "start", "boolean", "sample"
 AMD64_TARBALL = {"troupe.tar.gz": "troupe-*-linux-x86_64.tar.gz"}
+INSTALLER = AMD64_TARBALL | {"troupe.tar.gz.sha256": "troupe-*-linux-x86_64.tar.gz.sha256", "install.sh": "install.sh"}
+AMD64_IMAGE = {"image.tar": "troupe-*-image-amd64.tar"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,21 +38,40 @@ class Run:
     files: dict[str, str]  # Maps a name in the shared directory to a pattern in the release.
     log_command: str = "journalctl -u troupe -n 40 --no-pager"
     packages: str = ""
+    variant: debian_machine.Variant = debian_machine.with_systemd
     arm64_page_kib: int = 0
     cpus: int = 1  # A second CPU makes emulation less efficient.
 
 
 RUNS = {
-    "tarball": Run(
-        release_checks.TARBALL,
-        AMD64_TARBALL | {"troupe.tar.gz.sha256": "troupe-*-linux-x86_64.tar.gz.sha256", "install.sh": "install.sh"},
-        packages="busybox",
+    "tarball": Run(release_checks.TARBALL, INSTALLER, packages="busybox"),
+    "image": Run(image_checks.PODMAN, AMD64_IMAGE, "podman logs --tail 40 troupe", packages="podman crun nftables"),
+    "docker": Run(
+        image_checks.DOCKER,
+        AMD64_IMAGE | {"compose.yaml": "compose.yaml"},
+        "for id in $(docker ps --all --quiet); do docker logs --tail 20 $id; done",
+        packages="docker.io docker-cli docker-compose",
     ),
-    "image": Run(
-        release_checks.IMAGE,
-        {"image.tar": "troupe-*-image-amd64.tar"},
-        "podman logs --tail 40 troupe",
-        packages="podman crun nftables",
+    "lxc": Run(
+        host_checks.LXC,
+        INSTALLER,
+        f"{host_checks.IN_CONTAINER} journalctl -u troupe -n 40 --no-pager",
+        packages="lxc uidmap dnsmasq-base nftables busybox",
+        variant=debian_machine.with_lxc_container,
+    ),
+    "openrc": Run(
+        host_checks.OPENRC,
+        INSTALLER,
+        "tail -n 40 /var/log/troupe.log",
+        packages="systemd-sysv- sysvinit-core openrc ifupdown busybox",
+        variant=debian_machine.with_openrc,
+    ),
+    "selinux": Run(
+        host_checks.SELINUX,
+        INSTALLER,
+        "journalctl -u troupe -n 40 --no-pager; dmesg | grep avc: | tail",
+        packages="selinux-policy-default policycoreutils busybox",
+        variant=debian_machine.with_selinux,
     ),
     **{
         f"arm64-{kib}k": Run(
@@ -83,7 +106,7 @@ def fill_share(share: pathlib.Path, run: Run, release: pathlib.Path) -> None:
 def create_image(run: Run, cache: pathlib.Path, directory: pathlib.Path) -> Image:
     if run.arm64_page_kib:
         return arm64_machine.create_image(directory, run.arm64_page_kib, directory / "share/troupe.tar.gz")
-    return debian_machine.create_image(cache, directory, run.packages.split())
+    return debian_machine.create_image(cache, directory, run.packages.split(), run.variant)
 
 
 def run_checks(machine: Machine, run: Run, words: list[str]) -> dict[str, str]:
