@@ -29,6 +29,7 @@ MODULES = {
         "kubelet_differential": 35,
         "roundtrip": 5,
     },
+    "neighbors": {"neighbors": 8},
     "chaos": {"chaos_harness": 3, "chaos_harness_nodes": 3, "chaos_healing": 2},
     "crash": {
         "multi_host_failure": 5,
@@ -150,6 +151,12 @@ def clusters() -> Iterator[Step]:
             yield step
 
 
+def neighbors() -> Iterator[Step]:
+    root = ("tools/packages", "run", "test", "neighbors"), (sys.executable, "-B", "tests/fresh/neighbors_root.py")
+    for step in end_to_end(MODULES["neighbors"]):
+        yield dataclasses.replace(step, setup=(*step.setup, *root))
+
+
 def crash() -> Iterator[Step]:
     yield gtest("crash-store", "release", "store_kill_test", "*", 2, **NIGHTLY)
     parts = {"steps": "*any_step*", "user-namespace": "*user_namespace", "files": "-*any_step*:*user_namespace"}
@@ -201,6 +208,7 @@ def suites() -> dict[str, list[Step]]:
         "sanitizers": list(sanitizers()),
         "fuzz": list(fuzz()),
         "peers": list(end_to_end(MODULES["peers"])),
+        "neighbors": list(neighbors()),
         "chaos": list(end_to_end(MODULES["chaos"])),
         "crash": list(crash()),
         "vm": list(vm()),

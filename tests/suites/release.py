@@ -29,6 +29,8 @@ def end_to_end() -> Iterator[Step]:
     run = *PYTHON, "tests/e2e/run.py", "--max-failures=0"
     yield Step("end-to-end-variants", (*run, "--release"), 15, "summary", CLUSTER_BUILD, obstacle=needs_root)
     yield Step("end-to-end-runc", (*run, "--oci-runtime=runc"), 12, "summary", CLUSTER_BUILD, obstacle=needs_root)
+    for step in check("neighbors", catalog.neighbors()):
+        yield dataclasses.replace(step, obstacle=needs_root)
     yield Step(
         "upgrade-and-rollback",
         (*run, f"--previous={previous_release.BINARY}", "--upgrades"),

@@ -211,6 +211,7 @@ class ReleaseTest(unittest.TestCase):
             [
                 "end-to-end-variants",
                 "end-to-end-runc",
+                "neighbors",
                 "upgrade-and-rollback",
                 "tsan",
                 "asan",

@@ -32,7 +32,9 @@ def with_root(host: Host, lower: pathlib.Path, shared: Iterable[str] = (), hidde
     other.folder = os.path.join(host.folder, f"root-{host.started}")
     layers = os.path.join(other.folder, "layers")
     os.makedirs(layers)
-    holder = host.start("unshare", "--mount", "sh", "-ec", SET_UP, "sh", layers, lower, ":".join(shared), *hidden)
+    script = pathlib.Path(other.folder, "set-up.sh")
+    script.write_text(SET_UP)
+    holder = host.start("unshare", "--mount", "sh", "-e", script, layers, lower, ":".join(shared), *hidden)
     holder.says("ready")
     other.pid = holder.pid
     return other

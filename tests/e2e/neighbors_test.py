@@ -1,0 +1,70 @@
+"""A node beside Debian 13's firewalls, Docker, a VPN and network managers. Run these tests with `tests/run neighbors`."""
+
+from harness import Skipped, expect_not_in
+from long_tests import long_only
+from neighbors.advice import expect_no_problem, follow_advice
+from neighbors.docker import Docker
+from neighbors.firewalls import Fail2ban, Firewalld, StrictUfw, Ufw
+from neighbors.lab import DEBIAN_13, Lab
+from neighbors.links import Bridge, NetworkManager
+from neighbors.resolved import Resolved
+from neighbors.rulesets import check_tools
+from neighbors.sample import Sample
+from neighbors.vpn import NftablesKillSwitch, WgQuickKillSwitch
+
+RUNS = "hosts"
+in_suite = long_only("host_changes.the_manual_lists_every_change_to_the_host")
+
+
+def check_both_sides(sample, neighbors):
+    sample.check()
+    expect_no_problem(sample)
+    for neighbor in neighbors:
+        neighbor.check()
+    check_tools(sample.lab, with_old_nft=not any(neighbor.crashes_old_nft for neighbor in neighbors))
+
+
+def run_beside(c, *kinds, troupe_first):
+    if not DEBIAN_13.exists():
+        raise Skipped("needs the Debian 13 root that tests/fresh/neighbors_root.py creates")
+    with Lab(c, worker_subnet=0 if troupe_first else 1) as lab:
+        neighbors = [kind(lab) for kind in kinds]
+        if troupe_first:
+            sample = Sample(lab)
+            sample.check()
+        for neighbor in neighbors:
+            neighbor.start()
+        if not troupe_first:
+            for neighbor in neighbors:
+                neighbor.check()
+            sample = Sample(lab)
+        if any(neighbor.refuses_pods for neighbor in neighbors):
+            follow_advice(sample)
+        check_both_sides(sample, neighbors)
+        for neighbor in neighbors:
+            neighbor.reload()
+        check_both_sides(sample, neighbors)
+        sample.remove()
+        expect_not_in("troupe", lab.run("nft list ruleset; iptables-save"))
+        for neighbor in neighbors:
+            neighbor.check()
+
+
+def add_tests(name, *kinds):
+    for order, troupe_first in (("before", False), ("after", True)):
+        test = in_suite(lambda c, troupe_first=troupe_first: run_beside(c, *kinds, troupe_first=troupe_first))
+        globals()[f"test_{name}_{order}_troupe"] = test
+
+
+add_tests("firewalld", Firewalld)
+add_tests("ufw", Ufw)
+add_tests("strict_ufw", StrictUfw)
+add_tests("fail2ban", Fail2ban)
+add_tests("docker", Docker)
+add_tests("wg_quick_kill_switch", WgQuickKillSwitch)
+add_tests("nftables_kill_switch", NftablesKillSwitch)
+add_tests("bridge", Bridge)
+add_tests("systemd_resolved", Resolved)
+add_tests("network_manager", NetworkManager)
+add_tests("workstation", NetworkManager, Resolved, Firewalld, Docker)
+add_tests("server", Bridge, Ufw, Fail2ban, Docker)
