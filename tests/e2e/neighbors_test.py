@@ -1,11 +1,11 @@
 """A node beside Debian 13's firewalls, Docker, a VPN and network managers. Run these tests with `tests/run neighbors`."""
 
-from harness import Skipped, expect_not_in
+from harness import expect_not_in
 from long_tests import long_only
 from neighbors.advice import expect_no_problem, follow_advice
 from neighbors.docker import Docker
 from neighbors.firewalls import Fail2ban, Firewalld, StrictUfw, Ufw
-from neighbors.lab import DEBIAN_13, Lab
+from neighbors.lab import CLOSED_PORT, Lab, expect_closed
 from neighbors.links import Bridge, NetworkManager
 from neighbors.resolved import Resolved
 from neighbors.rulesets import check_tools
@@ -25,8 +25,6 @@ def check_both_sides(sample, neighbors):
 
 
 def run_beside(c, *kinds, troupe_first):
-    if not DEBIAN_13.exists():
-        raise Skipped("needs the Debian 13 root that tests/fresh/neighbors_root.py creates")
     with Lab(c, worker_subnet=0 if troupe_first else 1) as lab:
         neighbors = [kind(lab) for kind in kinds]
         if troupe_first:
@@ -68,3 +66,30 @@ add_tests("systemd_resolved", Resolved)
 add_tests("network_manager", NetworkManager)
 add_tests("workstation", NetworkManager, Resolved, Firewalld, Docker)
 add_tests("server", Bridge, Ufw, Fail2ban, Docker)
+
+
+def run_without_edits(c, kind):
+    with Lab(c, worker_subnet=1) as lab:
+        kind(lab).start()
+        sample = Sample(lab, "--firewall-edits", "none")
+        follow_advice(sample)
+        sample.check()
+        expect_closed(lab.outside, lab.host.address, CLOSED_PORT)
+
+
+@in_suite
+def test_the_advice_for_firewalld_works_if_edits_are_off(c):
+    run_without_edits(c, Firewalld)
+
+
+@in_suite
+def test_the_advice_for_ufw_works_if_edits_are_off(c):
+    run_without_edits(c, Ufw)
+
+
+@in_suite
+def test_a_kill_switch_holds_if_troupe_may_edit_all_firewalls(c):
+    with Lab(c, worker_subnet=1) as lab:
+        vpn = NftablesKillSwitch(lab)
+        vpn.start()
+        check_both_sides(Sample(lab, "--firewall-edits", "all"), [vpn])

@@ -26,7 +26,10 @@ class Firewalld(Neighbor):
         lab = self.lab
         expect_open(lab.outside, lab.host.address, OPEN_PORT)
         expect_closed(lab.outside, lab.host.address, CLOSED_PORT)
-        expect_not_in("troupe", lab.run("nft list table inet firewalld; cat /etc/firewalld/zones/*"))
+        if not lab.pod:
+            expect_not_in("tr-", lab.run("firewall-cmd --get-active-zones"))
+        expect_not_in("troupe", lab.run("nft list table inet firewalld"))
+        expect_not_in("tr-", lab.run("cat /etc/firewalld/zones/*"))
         expect_equal(lab.run("firewall-cmd --zone=trusted --list-sources").split(), ["10.244.0.0/16"] if lab.pod else [])
         expect_equal(lab.run("ls /etc/firewalld/zones/*.xml").split(), ["/etc/firewalld/zones/public.xml"])
 

@@ -8,7 +8,7 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from harness import expect, report, run_command, wait_for
+from harness import Skipped, expect, report, run_command, wait_for
 from hosts import Host, Hosts
 from hosts.root import with_root
 from pod_sockets import Pod, socket_in
@@ -78,6 +78,8 @@ class Lab(contextlib.ExitStack):
 
     def __init__(self, bench: Any, worker_subnet: int) -> None:
         super().__init__()
+        if not DEBIAN_13.exists():
+            raise Skipped("needs the Debian 13 root that tests/fresh/neighbors_root.py creates")
         self.bench = bench
         self.pod: Pod | None = None  # A pod on `host`, while Troupe runs
         self.after_hosts = self.enter_context(contextlib.ExitStack())
@@ -91,6 +93,11 @@ class Lab(contextlib.ExitStack):
         shell(self.host, DEFAULTS)
         self.debian = with_root(self.host, DEBIAN_13, (bench.home,))
         self.run("mkdir /run/dbus; dbus-daemon --system --fork")
+
+    def __exit__(self, kind: Any, error: BaseException | None, traceback: Any) -> bool | None:
+        if isinstance(error, Exception):
+            error.args = (f"{error}\n--- nft list ruleset\n{run_command(self.debian.inside('nft', 'list', 'ruleset')).stdout}",)
+        return super().__exit__(kind, error, traceback)
 
     def run(self, script: str, stdin: str = "") -> str:
         return shell(self.debian, script, stdin)

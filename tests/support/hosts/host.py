@@ -87,7 +87,7 @@ class Process:
     def tail(self, lines=30):
         return "\n".join(self.text().splitlines()[-lines:])
 
-    def says(self, words, seconds=60):
+    def says(self, words: str, seconds: float = 60) -> str:
         """Waits until the log has these words; returns the log."""
         def look():
             text = self.text()
@@ -165,7 +165,7 @@ class Host:
         """The same without its processes: what is killed here, ends. For clients, such as kubectl."""
         return ["nsenter", f"--target={self.pid}", "--uts", "--net", "--", *map(str, command)]
 
-    def start(self, *command, env=None):
+    def start(self, *command: object, env: dict[str, str] | None = None) -> Process:
         process = Process(self, command, env)
         self.processes.append(process)
         return process
