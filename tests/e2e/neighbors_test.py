@@ -1,6 +1,6 @@
 """A node beside Debian 13's firewalls, Docker, a VPN and network managers. Run these tests with `tests/run neighbors`."""
 
-from harness import expect_not_in
+from harness import expect_in, expect_not_in, wait_for
 from long_tests import long_only
 from neighbors.advice import expect_no_problem, follow_advice
 from neighbors.docker import Docker
@@ -16,7 +16,9 @@ RUNS = "hosts"
 in_suite = long_only("host_changes.the_manual_lists_every_change_to_the_host")
 
 
-def check_both_sides(sample, neighbors):
+def check_both_sides(sample, neighbors, edits_all=False):
+    if not edits_all and any(neighbor.refuses_pods for neighbor in neighbors):
+        follow_advice(sample)
     sample.check()
     expect_no_problem(sample)
     for neighbor in neighbors:
@@ -36,8 +38,6 @@ def run_beside(c, *kinds, troupe_first):
             for neighbor in neighbors:
                 neighbor.check()
             sample = Sample(lab)
-        if any(neighbor.refuses_pods for neighbor in neighbors):
-            follow_advice(sample)
         check_both_sides(sample, neighbors)
         for neighbor in neighbors:
             neighbor.reload()
@@ -92,4 +92,13 @@ def test_a_kill_switch_holds_if_troupe_may_edit_all_firewalls(c):
     with Lab(c, worker_subnet=1) as lab:
         vpn = NftablesKillSwitch(lab)
         vpn.start()
-        check_both_sides(Sample(lab, "--firewall-edits", "all"), [vpn])
+        check_both_sides(Sample(lab, "--firewall-edits", "all"), [vpn], edits_all=True)
+
+
+@in_suite
+def test_inspect_problems_shows_the_advice(c):
+    with Lab(c, worker_subnet=1) as lab:
+        NftablesKillSwitch(lab).start()
+        Sample(lab)
+        problems = c.troupe, "inspect", "problems", "--data-dir", lab.host.data
+        wait_for("the advice", lambda: expect_in("nft insert rule inet killswitch", lab.host.call(*problems).stdout) is None, 30)

@@ -2,7 +2,7 @@
 
 import re
 
-from harness import expect, expect_in, expect_not_in, wait_for
+from harness import expect, expect_not_in, wait_for
 
 from .rulesets import foreign_tables
 from .sample import Sample
@@ -20,7 +20,6 @@ def expect_no_problem(sample: Sample) -> None:
 def follow_advice(sample: Sample) -> None:
     lab = sample.lab
     message = wait_for("the problem FirewallClosed", lambda: firewall_problem(sample), 30)
-    expect_in("FirewallClosed", lab.host.call(lab.bench.troupe, "inspect", "problems", "--data-dir", lab.host.data).stdout)
     expect_not_in("troupe", foreign_tables(lab))
     commands = re.findall(r"run '(.*?)'(?:;|$)", message)
     expect(commands, f"the message names no command: {message}")

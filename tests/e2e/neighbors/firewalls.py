@@ -31,7 +31,7 @@ class Firewalld(Neighbor):
         expect_not_in("troupe", lab.run("nft list table inet firewalld"))
         expect_not_in("tr-", lab.run("cat /etc/firewalld/zones/*"))
         expect_equal(lab.run("firewall-cmd --zone=trusted --list-sources").split(), ["10.244.0.0/16"] if lab.pod else [])
-        expect_equal(lab.run("ls /etc/firewalld/zones/*.xml").split(), ["/etc/firewalld/zones/public.xml"])
+        expect_equal(lab.run("firewall-cmd --permanent --zone=trusted --list-sources").split(), [])
 
 
 class Ufw(Neighbor):

@@ -56,9 +56,9 @@ class Vpn(Neighbor):
         sources = [source for source in (lab.host, lab.pod) if source]
         for source in sources:
             wait_for(f"the tunnel for {source.name}", lambda source=source: public_address(source) == TUNNEL_ADDRESS, 30)
-        lab.run("ip link set wg0 down")
+        lab.run("ip route delete default table 51820")
         expect_equal({source.name: public_address(source) for source in sources}, {source.name: "" for source in sources})
-        lab.run("ip link set wg0 up; ip route add default dev wg0 table 51820")
+        lab.run("ip route add default dev wg0 table 51820")
 
 
 class WgQuickKillSwitch(Vpn):
