@@ -74,6 +74,14 @@ def cgroups(host: Host, instance: str) -> Entries:
             yield ("Cgroup", directory[directory.rindex("/", 0, directory.index(instance)) :]), ""
 
 
+def is_unchanged_copy(directory: os.DirEntry[str], original: str) -> bool:
+    """An overlay copies a directory when a file in it changes, even a temporary one."""
+    if "trusted.overlay.origin" not in os.listxattr(directory):
+        return False
+    ours, theirs = directory.stat(), os.stat(original)
+    return (ours.st_mode, ours.st_uid, ours.st_gid) == (theirs.st_mode, theirs.st_uid, theirs.st_gid)
+
+
 def files_below(top: str, name: str) -> Entries:
     device = os.stat(top).st_dev
     for entry in os.scandir(top):
@@ -81,7 +89,8 @@ def files_below(top: str, name: str) -> Entries:
             found, path = entry.stat(follow_symlinks=False), f"{name}/{entry.name}"
             is_directory = stat.S_ISDIR(found.st_mode)
             content = "" if is_directory else f"{found.st_size} {found.st_mtime_ns}"
-            yield ("File", path + "/" * is_directory), f"{found.st_mode:o} {found.st_uid}:{found.st_gid} {content}"
+            if not (is_directory and is_unchanged_copy(entry, path)):
+                yield ("File", path + "/" * is_directory), f"{found.st_mode:o} {found.st_uid}:{found.st_gid} {content}"
             if is_directory and found.st_dev == device:
                 yield from files_below(entry.path, path)
 
