@@ -35,6 +35,8 @@ class NetworkManager(Neighbor):
         lab = self.lab
         # The test host has no udev, whose rules exclude veth devices. With a read-only /sys, NetworkManager does not wait for udev.
         lab.write("/etc/NetworkManager/conf.d/veth.conf", "[keyfile]\nunmanaged-devices=interface-name:veth*\n")
+        # NetworkManager would otherwise overwrite the name servers that `Resolved` sets for the interface.
+        lab.write("/etc/NetworkManager/conf.d/dns.conf", "[main]\ndns=none\nsystemd-resolved=false\n")
         lab.write(
             "/etc/NetworkManager/system-connections/lan.nmconnection",
             "[connection]\nid=lan\ntype=ethernet\ninterface-name=eth0\n"
