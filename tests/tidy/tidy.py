@@ -107,6 +107,7 @@ def message_matches():
     allowed = {
         ("actors/framework/api_client/client.cpp", '.find("UID")'): "Kubernetes defines this text, and has no code for it",
         ("actors/framework/api_client/client.cpp", '.find("conversion webhook for")'): "the same",
+        ("actors/cluster/assembly/bootstrap.cpp", '"already allocated"'): "the same",
         ("tools/chaos/run_context.cpp", '"definition is terminating"'): "the same",
         ("actors/runtime/cri/pod_cgroup.cpp", "systemd cgroup manager"): "the text comes from CRI-O",
         ("net/cni/network.cpp", "error.find("): "the texts come from CNI plugins",
