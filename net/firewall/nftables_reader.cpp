@@ -34,8 +34,8 @@ public:
       current_ = expression;
       read_expression(name);
     });
-    if (!branches_) return rule_.add_to(out_);
-    for (const auto& [ranges, result] : *branches_) {
+    if (branches_.empty()) return rule_.add_to(out_);
+    for (const auto& [ranges, result] : branches_) {
       auto branch = rule_;
       if (ranges.empty()) branch.require_unknown();
       for (std::size_t part = 0; part < ranges.size(); ++part)
@@ -207,7 +207,7 @@ private:
     if (branches.empty()) return rule_.require(negated);
     if (!is_map && branches.front().ranges.size() == 1)
       return key.front().require(rule_, std::move(branches.front().ranges.front()), negated);
-    if (negated || branches_) rule_.require_unknown();
+    if (negated || !branches_.empty()) rule_.require_unknown();
     if (negated) return;
     branches_ = std::move(branches);
     branch_key_ = std::move(key);
@@ -227,7 +227,7 @@ private:
   const nftnl_expr* current_ = nullptr;
   std::map<std::size_t, std::optional<loaded_value>> registers_;
   /// Set if the rule has a verdict map or a concatenation. It then becomes one rule for each branch.
-  std::optional<std::vector<lookup_branch>> branches_;
+  std::vector<lookup_branch> branches_;
   std::vector<loaded_value> branch_key_;
 };
 

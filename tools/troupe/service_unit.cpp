@@ -140,8 +140,8 @@ error_or<std::string> missing_service_settings(const service_unit& unit, const v
           fmt::format("{} does not read {}; set {} in the unit instead", unit.name, service_settings_file, flag));
     auto escaped = value;
     // Under OpenRC, a shell reads the value.
-    for (const std::string special : {"\\", "\"", "$", "`"})
-      escaped = text::replace_all(escaped, special, "\\" + special);
+    for (const char special : {'\\', '"', '$', '`'})
+      escaped = text::replace_all(escaped, {&special, 1}, std::string{'\\', special});
     out += fmt::format("{}=\"{}\"\n", name, escaped);
   }
   return out;
