@@ -225,7 +225,8 @@ supervisor::child_spec network_policies_of(const process_config& host, const env
   }
   return {.name = "network_policy", .make = [=, name = host.node_name](caf::event_based_actor* parent) {
             auto kernel = network_policy::real_kernel(env, table);
-            return network_policy::spawn_enforcer(*parent, directory, {name, kernel});
+            const auto has_table = [instance = table.instance] { return network_policy::has_table(instance); };
+            return network_policy::spawn_enforcer(*parent, directory, {name, kernel, has_table});
           }};
 }
 

@@ -35,17 +35,20 @@ public:
       read_expression(name);
     });
     if (branches_.empty()) return rule_.add_to(out_);
-    for (const auto& [ranges, result] : branches_) {
-      auto branch = rule_;
-      if (ranges.empty()) branch.require_unknown();
-      for (std::size_t part = 0; part < ranges.size(); ++part)
-        branch_key_.at(part).require(branch, ranges[part], false);
-      if (result) branch.set_result(*result);
-      branch.add_to(out_);
-    }
+    for (const auto& each : branches_)
+      add_branch(each);
   }
 
 private:
+  void add_branch(const lookup_branch& branch) const {
+    auto own = rule_;
+    if (branch.result) own.set_result(*branch.result);
+    if (branch.ranges.empty()) own.require_unknown();
+    for (std::size_t part = 0; part < branch.ranges.size(); ++part)
+      branch_key_.at(part).require(own, branch.ranges[part], false);
+    own.add_to(out_);
+  }
+
   [[nodiscard]] bool has(std::uint16_t id) const { return nftnl_expr_is_set(current_, id); }
   [[nodiscard]] std::uint32_t number(std::uint16_t id) const { return nftnl_expr_get_u32(current_, id); }
   [[nodiscard]] std::string_view bytes(std::uint16_t id) const {

@@ -33,10 +33,14 @@ public:
   [[nodiscard]] std::vector<traffic_sample> samples(host_access access) const {
     // If the host has a kill switch, the rules must not suggest a way around it.
     const allowance from_pods{own_.pods, access.internet ? "" : own_.pods}, to_pods{"", own_.pods};
-    const auto responses = access.internet ? from_pods : allowance{.from = own_.pods, .is_service_response = true};
+    const auto responses =
+        access.internet ? from_pods : allowance{.from = own_.pods, .is_response = true, .is_from_service = true};
     const flow_end neighbor{pod_.address + 1, cluster_.bridge};
-    std::vector<traffic_sample> out{{hook::forward, connection(pod_, neighbor, 8080), from_pods},
-                                    {hook::output, connection({pod_.address - 1}, pod_, 8080), to_pods}};
+    const flow_end gateway{pod_.address - 1};
+    std::vector<traffic_sample> out{
+        {hook::forward, connection(pod_, neighbor, 8080), from_pods},
+        {hook::output, connection(gateway, pod_, 8080), to_pods},
+        {hook::input, established(connection(pod_, gateway, client_port)), {.from = own_.pods, .is_response = true}}};
     if (own_.peer)
       out.push_back({hook::forward, connection({own_.peer->number(), cluster_.uplink}, pod_, 8080), to_pods});
     if (access.internet) {
@@ -112,9 +116,8 @@ std::vector<match> portless_conditions(const allowance& wanted) {
   std::vector<match> out;
   if (!wanted.from.empty()) out.push_back(is(nftables::saddr(wanted.family()), nftables::addresses_of(wanted.from)));
   if (!wanted.to.empty()) out.push_back(is(nftables::daddr(wanted.family()), nftables::addresses_of(wanted.to)));
-  if (wanted.is_service_response)
-    out.insert(out.end(), {has_any(field::ct_status, nftables::status_dnat),
-                           has_any(field::ct_state, nftables::state_established)});
+  if (wanted.is_from_service) out.push_back(has_any(field::ct_status, nftables::status_dnat));
+  if (wanted.is_response) out.push_back(has_any(field::ct_state, nftables::state_established));
   return out;
 }
 
@@ -139,7 +142,8 @@ std::string allowance::options() const {
   if (!from.empty()) out += fmt::format("-s {} ", from);
   if (!to.empty()) out += fmt::format("-d {} ", to);
   if (tcp_port != 0) out += fmt::format("-p tcp -m tcp --dport {} ", tcp_port);
-  if (is_service_response) out += "-m conntrack --ctstate DNAT -m conntrack --ctstate ESTABLISHED ";
+  if (is_from_service) out += "-m conntrack --ctstate DNAT ";
+  if (is_response) out += "-m conntrack --ctstate ESTABLISHED ";
   return out;
 }
 

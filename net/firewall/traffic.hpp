@@ -30,7 +30,8 @@ struct cluster_traffic {
 struct allowance {
   std::string from, to{};
   std::uint16_t tcp_port = 0;
-  bool is_service_response = false; ///< Matches only established connections to a Service.
+  bool is_response = false;     ///< Matches only established connections.
+  bool is_from_service = false; ///< Matches only connections to a Service.
 
   [[nodiscard]] ip_family family() const { return text::family_of(from.empty() ? to : from); }
   /// Whether `one` is this rule.

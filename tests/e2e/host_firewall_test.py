@@ -17,7 +17,7 @@ CLOSED_INPUT = """table inet own {
   chain input { type filter hook input priority 0; policy drop; ct state established accept; iifname { lo, eth0 } accept; }
 }
 """
-NETLINK_NETFILTER, NEW_TABLE, NEW_SET, TABLE_HAS_OWNER = 12, 0xA00, 0xA09, 2
+NETLINK_NETFILTER, NEW_TABLE, DELETE_TABLE, NEW_SET, TABLE_HAS_OWNER = 12, 0xA00, 0xA02, 0xA09, 2
 # nft 1.1.2 and later annotate a plain address set in this way, and nft 1.0.6 crashes when it reads that.
 NEWER_ANNOTATIONS = bytes.fromhex("00040200000003080004040000000100")
 
@@ -32,8 +32,8 @@ def netfilter_socket(host):
         return socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER)
 
 
-def create(kernel, kind, *attributes):
-    """Creates an object in the family inet."""
+def change(kernel, kind, *attributes):
+    """Creates or deletes an object in the family inet."""
 
     def message(kind, flags, header, body=b""):
         return struct.pack("IHHII", 20 + len(body), kind, flags, 0, 0) + struct.pack(">BBH", *header) + body
@@ -50,9 +50,9 @@ def fetches(k, address):
 def test_rules_follow_the_api_beside_a_newer_nft_and_pods_wait_for_their_policy(c):
     with Hosts(1) as hosts, netfilter_socket(hosts[0]) as kernel:
         host, table = hosts[0], attribute(1, b"banned\0")
-        create(kernel, NEW_TABLE, table)
+        change(kernel, NEW_TABLE, table)
         key = attribute(4, 7), attribute(5, 4)
-        create(kernel, NEW_SET, table, attribute(2, b"s\0"), *key, attribute(10, 1), attribute(13, NEWER_ANNOTATIONS))
+        change(kernel, NEW_SET, table, attribute(2, b"s\0"), *key, attribute(10, 1), attribute(13, NEWER_ANNOTATIONS))
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(host)
         fleet.load_image(host)
@@ -60,7 +60,7 @@ def test_rules_follow_the_api_beside_a_newer_nft_and_pods_wait_for_their_policy(
 
         # Only the socket that owns a table can change it, so the node cannot write its policies until that closes.
         instance = json.loads(pathlib.Path(host.data, "cluster.json").read_text())["instance"]
-        create(kernel, NEW_TABLE, attribute(1, f"troupe-{instance}-policies\0".encode()), attribute(2, TABLE_HAS_OWNER))
+        change(kernel, NEW_TABLE, attribute(1, f"troupe-{instance}-policies\0".encode()), attribute(2, TABLE_HAS_OWNER))
         policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "closed"}}
         k.apply(policy | {"spec": {"podSelector": {"matchLabels": {"app": "secret"}}}})
         wait_for("the failure", lambda: "NotEnforced" in k.run("get", "events"))
@@ -75,6 +75,16 @@ def test_rules_follow_the_api_beside_a_newer_nft_and_pods_wait_for_their_policy(
         address = k.json("get", "pod", "secret")["status"]["podIP"] + ":8080"
         wait_for("the server", lambda: host.call("busybox", "wget", "-qO-", address).stdout == "hello\n")
         expect_equal(fetches(k, address), False)
+
+        # A saved ruleset has the rules of its time. The set of the newer nft would crash this one.
+        with netfilter_socket(host) as other:
+            change(other, DELETE_TABLE, table)
+        saved = host.run("nft", "list", "ruleset")
+        k.run("delete", "networkpolicy", "closed")
+        k.apply(service("later", "secret"))
+        wait_for("the policy to end", lambda: fetches(k, "later") and "-policies" not in host.run("nft", "list", "tables"))
+        host.run("nft", "-f", "-", stdin="flush ruleset\n" + saved)
+        wait_for("the current rules", lambda: fetches(k, "later"), 30)
 
 
 def test_a_new_node_only_reports_an_unknown_firewall_and_the_advice_ends_the_alarm(c):

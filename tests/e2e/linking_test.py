@@ -7,7 +7,7 @@ from harness import Skipped, expect_equal, expect_in, run_command
 
 RUNS = "clusters"
 ALLOWED = """acl bz2 c caf_core caf_io cares crypto fmt gcc_s isal jemalloc lz4 lzma m mnl netfilter_conntrack nfnetlink
-    nghttp2 pthread re2 snappy spdlog ssl stdc++ xxhash yaml-0 z zstd""".split()
+    nftnl nghttp2 pthread re2 snappy spdlog ssl stdc++ xxhash yaml-0 z zstd""".split()
 
 
 def test_a_new_node_has_loaded_only_the_listed_libraries(k):

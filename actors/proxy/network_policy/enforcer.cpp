@@ -3,6 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
@@ -46,6 +47,7 @@ struct enforcer_state {
   void report_skipped(const api::object& policy);
   void report_limited();
   void check();
+  void check_idle();
   void answered(bool was_write, bool there);
   void failed(const caf::error& e);
   template <class... Ts> void ask_kernel(bool is_write, Ts&&... xs);
@@ -133,7 +135,7 @@ void enforcer_state::write() {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void enforcer_state::check() {
-  if (!kernel) return;
+  if (!kernel) return check_idle();
   check_timer.start(config.check);
   if (!known || !loop.is_idle()) return;
   ask_kernel(false, status_atom::value);
@@ -142,6 +144,15 @@ void enforcer_state::check() {
     report_skipped(*policy);
   limited.clear();
   report_limited();
+}
+
+/// Loading a saved ruleset can bring back the table of policies that were deleted since.
+void enforcer_state::check_idle() {
+  if (!config.has_table) return;
+  if (!config.has_table()) return check_timer.start(tick_delay(self->clock(), config.idle_check));
+  spdlog::warn("network_policy: outdated_table_found");
+  known = false;
+  settle();
 }
 
 void enforcer_state::answered(bool was_write, bool there) {
@@ -157,6 +168,7 @@ void enforcer_state::answered(bool was_write, bool there) {
     caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
   }
   if (kernel) check_timer.start(config.check);
+  if (!kernel && config.has_table) check_timer.restart(tick_delay(self->clock(), config.idle_check));
   settle();
 }
 

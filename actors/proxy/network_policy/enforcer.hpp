@@ -15,13 +15,16 @@ using enforcer_actor = informer::follower_actor::extend_with<kubelet::sandbox_ho
 struct enforcer_config {
   std::string node_name;
   kernel_maker make_kernel;
+  /// Whether the kernel has the table. It must be quick. If it is null, the table is not watched without policies.
+  std::function<bool()> has_table{};
+  caf::timespan idle_check = std::chrono::seconds(5);  ///< How often `has_table` is called while there are no policies
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
   caf::timespan check = std::chrono::seconds(2);       ///< how often it looks at the table, while there is one
   caf::timespan kernel_timeout = std::chrono::seconds(60);
   caf::timespan retry_min = std::chrono::milliseconds(200), retry_max = std::chrono::seconds(30);
 };
 
-/// Keeps the node's packet filter like the cluster's network policies. Without any it has neither timer nor thread.
+/// Keeps the node's packet filter like the cluster's network policies. Without any it has no thread.
 [[nodiscard]] enforcer_actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
                                             enforcer_config config);
 

@@ -100,6 +100,11 @@ kernel_maker real_kernel(environment_ptr env, const net::policy_table::table_con
   };
 }
 
+bool has_table(const std::string& instance) {
+  const auto status = net::nftables::status_of(net::policy_table::table_of(instance));
+  return status && status->handle != 0;
+}
+
 std::vector<std::string> purge(const std::string& instance) {
   if (auto done = net::nftables::commit(no_table(net::policy_table::table_of(instance))); !done)
     return {"nftables table for NetworkPolicies: " + done.error().message()};

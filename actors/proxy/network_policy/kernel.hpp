@@ -27,6 +27,8 @@ using kernel_maker = std::function<kernel_actor(caf::local_actor& parent)>;
 
 /// Of the actor that programs the packet filter of this network namespace.
 [[nodiscard]] kernel_maker real_kernel(environment_ptr env, const net::policy_table::table_config& config);
+/// Whether the kernel has the table of an instance. This is one short netlink request.
+[[nodiscard]] bool has_table(const std::string& instance);
 
 /// Removes the table of a stopped instance. Blocks; fine if there is none. What could not be removed.
 [[nodiscard]] std::vector<std::string> purge(const std::string& instance);

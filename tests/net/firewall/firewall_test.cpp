@@ -100,6 +100,16 @@ TEST(firewall, the_alarm_ends_whichever_way_the_administrator_opens_the_filter) 
     });
 }
 
+TEST(firewall, the_responses_of_pods_to_probes_must_reach_the_host) {
+  in_scratch_network([] {
+    run_nft("table inet vpn { chain input { type filter hook input priority 0; policy drop; }; }\n");
+    const auto advice = check_host(edit_scope::recognized);
+    EXPECT_THAT(advice.blocked, testing::ElementsAre(HasSubstr("ip saddr 10.244.0.0/16 ct state established accept")));
+    follow_advice(advice);
+    EXPECT_THAT(check_host(edit_scope::recognized).blocked, IsEmpty());
+  });
+}
+
 TEST(firewall, an_open_port_53_does_not_reach_the_cluster_dns) {
   in_scratch_network([] {
     run_nft(std::string(own_rules) +
@@ -111,7 +121,8 @@ TEST(firewall, an_open_port_53_does_not_reach_the_cluster_dns) {
 TEST(firewall, the_scope_all_opens_every_filter_in_front_of_its_final_reject) {
   in_scratch_network([] {
     run_nft(own_rules);
-    script_output("iptables-legacy -A INPUT -s 192.0.2.7 -j DROP; iptables-legacy -A INPUT -j REJECT");
+    script_output("iptables-legacy -A INPUT -m state --state ESTABLISHED -j ACCEPT; "
+                  "iptables-legacy -A INPUT -s 192.0.2.7 -j DROP; iptables-legacy -A INPUT -j REJECT");
     const auto rules = [] { return listed_ruleset() + script_output("iptables-legacy -S"); };
     const auto before = rules();
     EXPECT_THAT(check_host(edit_scope::all).blocked, IsEmpty());
@@ -129,7 +140,7 @@ TEST(firewall, docker_is_opened_for_forwarding_only_and_iptables_understands_the
                   "iptables-nft -P INPUT DROP");
     const auto blocked = check_host(edit_scope::recognized).blocked;
     ASSERT_EQ(blocked.size(), 1U);
-    EXPECT_THAT(blocked[0], HasSubstr("run 'iptables -I INPUT -s 10.244.0.0/16 -d 10.96.0.0/16 -j ACCEPT"));
+    EXPECT_THAT(blocked[0], HasSubstr("&& iptables -I INPUT -s 10.244.0.0/16 -d 10.96.0.0/16 -j ACCEPT"));
     EXPECT_THAT(script_output("iptables-nft -S FORWARD"),
                 HasSubstr("-s 10.244.0.0/16 -m comment --comment troupe-x -j ACCEPT"));
     script_output("iptables-nft-save | iptables-nft-restore");

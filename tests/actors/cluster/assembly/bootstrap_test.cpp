@@ -51,7 +51,9 @@ TEST_F(bootstrap_test, the_api_service_may_be_created_between_the_read_and_the_c
   const auto other_directory = own(sys.spawn(directory::directory));
   actors::notify(other_directory, offer_atom::value, std::string("apiserver"),
                  caf::actor_cast<caf::strong_actor_ptr>(late));
-  own(sys.spawn(bootstrap, cluster_config{}, other_directory, [] {}, env, nullptr, trusted_authorities{}));
+  cluster_config config;
+  config.node_ip = "192.0.2.1";
+  own(sys.spawn(bootstrap, config, other_directory, [] {}, env, nullptr, trusted_authorities{}));
   pass(100ms);
   EXPECT_EQ(hidden, 1);
   EXPECT_FALSE(lists_problem(sys, "DefaultObjectRejected"));
