@@ -64,7 +64,7 @@ TEST(readers, nftables_rules_are_copied_with_their_sets) {
       {"oif != lo", "oifname != \"lo\" drop"},
       {"oifname { eth0, wlan0 }", "oifname { \"eth0\", \"wlan0\" } drop"},
       {"tcp dport > 1023", "meta l4proto tcp th dport != 0-1023 drop"},
-      {"meta mark 5-9", "meta mark 0x5-0xffffffff meta mark 0x0-0x9 drop"},
+      {"meta mark >= 5 meta mark <= 9", "meta mark 0x5-0xffffffff meta mark 0x0-0x9 drop"},
       {"ip protocol icmp icmp type echo-request", "meta l4proto 1 th sport 2048-2303 drop"},
       {"ct state { new, invalid }", "ct state { 1, 8 } drop"},
       {"meta protocol ip limit rate 5/second log prefix \"x\" counter", "drop"},
