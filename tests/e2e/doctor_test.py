@@ -50,6 +50,31 @@ def test_a_host_is_checked_before_it_joins(c):
         expect_in("overlaps this host's route to 10.244.7.0/24", results(findings, "routes"))
 
 
+def test_an_unreadable_data_directory_is_not_taken_for_an_empty_one(c):
+    with Hosts(1) as (host,):
+        data = pathlib.Path(host.data)
+        data.mkdir(mode=0o700, parents=True)
+        shutil.chown(data, user=65534)
+        unprivileged = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
+        done = host.call(*unprivileged, c.troupe, "doctor", "--data-dir", host.data, "--skip", "cluster", "-o", "json")
+        findings = json.loads(done.stdout)["findings"]
+        expect_equal(results(findings, "node"), f"failed: Cannot read the node in {host.data}")
+        expect_equal(results(findings, "ports"), "")
+
+
+def test_log_lines_are_not_part_of_the_report(c):
+    with Hosts(1) as (host,):
+        # The overlay probe logs a warning if it cannot write to the data directory.
+        data = pathlib.Path(host.data)
+        data.mkdir(parents=True)
+        data.chmod(0o755)
+        shutil.chown(data, user=65534)
+        unprivileged = ["setpriv", "--bounding-set=-dac_override"]
+        done = host.call(*unprivileged, c.troupe, "doctor", "--data-dir", host.data, "-o", "json")
+        expect_in("overlay_test_incomplete", done.stderr)
+        expect_in("passed: ", results(json.loads(done.stdout)["findings"], "node"))
+
+
 def test_pod_traffic_is_checked_without_a_registry(c):
     with Hosts(2, subnets=2) as hosts:
         server, worker = hosts

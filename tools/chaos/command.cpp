@@ -29,6 +29,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
+#include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
 
 namespace troupe::tools::chaos {
@@ -299,6 +300,7 @@ int run(const run_settings& s) {
   // Elections and lost links by the hundred are what is wanted here, and no news.
   spdlog::set_level(s.log ? spdlog::level::trace : spdlog::level::off);
   const bool text = s.format == "text";
+  if (s.log && text) spdlog::default_logger()->sinks() = {std::make_shared<spdlog::sinks::stdout_color_sink_mt>()};
   json::array runs, failed;
   std::vector<report> all;
   std::uint64_t violated = 0, unproven = 0;

@@ -14,6 +14,7 @@
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
+#include <filesystem>
 #include <fmt/format.h>
 
 namespace troupe::tools::doctor {
@@ -31,10 +32,16 @@ struct doctor_settings : cluster_choice {
   [[nodiscard]] bool skips(std::string_view part) const { return std::ranges::count(skip, part) > 0; }
 };
 
+bool is_unreadable(const std::string& data_dir) {
+  std::error_code error;
+  return !std::filesystem::exists(data_dir + "/cluster.json", error) && error == std::errc::permission_denied;
+}
+
 rules::findings examine_local_node(const doctor_settings& s, const std::string& data_dir, bool is_member) {
   bench::progress progress;
   progress.say("Checking this host");
-  if (is_member) {
+  // An unreadable directory may hold a running node, whose ports are no conflict.
+  if (is_member || is_unreadable(data_dir)) {
     const auto node = load_instance(data_dir);
     if (node) return examine_host(*node, true);
     return {{"node", verdict::failed, "Cannot read the node in " + data_dir, "Run the command as root.",

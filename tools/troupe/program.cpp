@@ -23,6 +23,8 @@
 #include <cstdlib>
 #include <fmt/format.h>
 #include <memory>
+#include <spdlog/sinks/stdout_color_sinks.h>
+#include <spdlog/spdlog.h>
 #include <sys/prctl.h>
 
 namespace troupe::tools {
@@ -197,6 +199,9 @@ int run_troupe(int argc, char** argv) {
   if (argc > 1 && arguments[1] == actors::dns::standby_command)
     std::_Exit(actors::dns::run_standby(
         arguments, [](const std::string& address) { return actors::kubelet::resolv_conf_for_host(address); }));
+  // spdlog's default is standard output, where a warning would corrupt the result of `-o json`.
+  spdlog::set_default_logger(
+      std::make_shared<spdlog::logger>("", std::make_shared<spdlog::sinks::stderr_color_sink_mt>()));
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};
