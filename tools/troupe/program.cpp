@@ -202,6 +202,7 @@ int run_troupe(int argc, char** argv) {
   // spdlog's default is standard output, where a warning would corrupt the result of `-o json`.
   spdlog::set_default_logger(
       std::make_shared<spdlog::logger>("", std::make_shared<spdlog::sinks::stderr_color_sink_mt>()));
+  spdlog::default_logger()->set_level(spdlog::level::warn); // Commands with a log level setting override this.
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};
