@@ -56,7 +56,7 @@ set(hot_actors actors/apiserver actors/framework/base actors/store/interface act
 set(cold_apiserver actors/apiserver/audit actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/types)
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
-  SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/cluster/process/version.cpp
+  SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/process/version.cpp
   LINKS hot_actors policies storage net net_adapters net_grpc troupe_caf troupe_libarchive isal)
 
 # The commands that need no actors, so that their tests can run under sanitizers.

@@ -97,7 +97,7 @@ def raw_renames():
         ("actors/runtime/images/layer_store.cpp", "work.path()"): "hides a layer before it is deleted",
         ("actors/kubelet/pod/pod_files.cpp", "::renameat2("): "exchanges a link and a directory",
         ("actors/kubelet/volumes/directory_volumes.cpp", "::renameat2("): "exchanges a volume and its restored copy",
-        ("actors/cluster/process/installation.cpp", "::renameat2("): "exchanges two installations",
+        ("actors/process/installation.cpp", "::renameat2("): "exchanges two installations",
     }
     return calls_outside("storage/files/", r"(?<![\w.>])rename(at2?)?\(|SYS_rename", allowed)
 

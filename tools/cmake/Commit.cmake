@@ -1,4 +1,4 @@
-# cmake -DFROM=SOURCE_DIRECTORY -DTO=FILE -P Commit.cmake: defines `source_commit` of actors/cluster/process/version.hpp.
+# cmake -DFROM=SOURCE_DIRECTORY -DTO=FILE -P Commit.cmake: defines `source_commit` of actors/process/version.hpp.
 cmake_minimum_required(VERSION 3.25)
 
 set(commit "$Format:%H$") # `git archive` fills this in.

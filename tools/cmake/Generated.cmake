@@ -102,7 +102,7 @@ set(build_type ${CMAKE_BUILD_TYPE})
 if(TROUPE_SANITIZE)
   set(build_type "${TROUPE_SANITIZE} sanitized")
 endif()
-set_source_files_properties(tools/bench/machine.cpp actors/cluster/process/version.cpp PROPERTIES
+set_source_files_properties(tools/bench/machine.cpp actors/process/version.cpp PROPERTIES
   COMPILE_DEFINITIONS "TROUPE_VERSION=\"${PROJECT_VERSION}\";TROUPE_BUILD_TYPE=\"${build_type}\"")
 
 # Every build looks up the commit. Its file is in no library, so that a new commit does not relink the tests.

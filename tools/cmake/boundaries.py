@@ -26,7 +26,7 @@ LAYERS_WITH_COMPONENTS = ("policies", "actors")
 # Everything in these components is public.
 SHARED = ("text", "api", "framework")
 # This code assembles processes from components, so it may include their implementations.
-PROCESS = "actors/cluster/process/"
+PROCESS = "actors/process/"
 ASSEMBLY = ("actors/cluster/assembly/", "actors/cluster/lifecycle/", PROCESS, "actors/diagnostics/simulation/", "tools/")
 # The only types that an interface may declare as not serializable. docs/internals/actors.md gives the reason for each.
 LOCAL_MESSAGES = ("troupe::actors::apiserver::http_exchange_ptr",)
@@ -65,8 +65,7 @@ def problems(includes: dict[str, list[str]]) -> Iterator[str]:
             if reason := violation(file, header):
                 yield f"{file} includes {header}: {reason}"
             user, used = ("/".join(path.split("/")[:2]) for path in (file, header))
-            # No component can include the process, so it cannot be part of a cycle.
-            if component_of(file) and component_of(header) and user != used and not file.startswith(PROCESS):
+            if component_of(file) and component_of(header) and user != used:
                 uses[user].add(used)
     try:
         graphlib.TopologicalSorter(uses).prepare()

@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
-#include "actors/cluster/process/data_dir_lock.hpp"
-#include "actors/cluster/process/machine.hpp"
+#include "actors/process/data_dir_lock.hpp"
+#include "actors/process/machine.hpp"
 #include "policies/diagnostics/doctor/cluster_checks.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/system.hpp"

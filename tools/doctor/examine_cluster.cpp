@@ -1,5 +1,5 @@
-#include "actors/cluster/process/https_client.hpp"
-#include "actors/cluster/process/version.hpp"
+#include "actors/process/https_client.hpp"
+#include "actors/process/version.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"

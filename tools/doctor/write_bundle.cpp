@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
-#include "actors/cluster/process/version.hpp"
 #include "actors/diagnostics/inspector/recording_files.hpp"
+#include "actors/process/version.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/http/target.hpp"
 #include "net/process/process.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/process/data_directory.hpp"
+#include "actors/process/data_directory.hpp"
 #include "policies/diagnostics/inspector/aligned_trace.hpp"
 #include "policies/diagnostics/inspector/waterfall_text.hpp"
 #include "policies/text/strings.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/process/version.hpp"
+#include "actors/process/version.hpp"
 #include "policies/api/cli/yaml_output.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>

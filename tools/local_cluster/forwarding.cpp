@@ -1,5 +1,5 @@
 #include "tools/local_cluster/forwarding.hpp"
-#include "actors/cluster/process/machine.hpp"
+#include "actors/process/machine.hpp"
 #include "net/asio/operations.hpp"
 #include "net/netlink/namespace.hpp"
 #include "policies/framework/command_error.hpp"

@@ -1,6 +1,6 @@
 #include "tools/local_cluster/lifecycle.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
-#include "actors/cluster/process/admin_kubeconfig.hpp"
+#include "actors/process/admin_kubeconfig.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/user_namespace.hpp"

@@ -1,5 +1,5 @@
 #include "tools/troupe/discovery.hpp"
-#include "actors/cluster/process/restart.hpp"
+#include "actors/process/restart.hpp"
 #include "net/certificates/files.hpp"
 #include "net/discovery/message.hpp"
 #include "policies/cluster/join/discovery.hpp"

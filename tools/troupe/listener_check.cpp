@@ -1,5 +1,5 @@
 #include "tools/troupe/listener_check.hpp"
-#include "actors/cluster/process/machine.hpp"
+#include "actors/process/machine.hpp"
 #include "net/netlink/socket_address.hpp"
 #include "net/process/fd.hpp"
 #include "policies/text/tcp_socket.hpp"

@@ -1,6 +1,6 @@
 #include "tools/troupe/node_command.hpp"
-#include "actors/cluster/process/data_directory.hpp"
-#include "actors/cluster/process/restart.hpp"
+#include "actors/process/data_directory.hpp"
+#include "actors/process/restart.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
 #include "policies/text/strings.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/process/process.hpp"
+#include "actors/process/process.hpp"
 #include "net/owned/process.hpp"
 #include "tools/troupe/settings.hpp"
 #include <chrono>

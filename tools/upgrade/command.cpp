@@ -1,4 +1,4 @@
-#include "actors/cluster/process/installation.hpp"
+#include "actors/process/installation.hpp"
 #include "policies/api/time.hpp"
 #include "policies/cluster/upgrade.hpp"
 #include "policies/diagnostics/inspector/store.hpp"

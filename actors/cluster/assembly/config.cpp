@@ -1,7 +1,7 @@
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/capacity/monitor.hpp"
 #include "actors/cloud_controller/component.hpp"
 #include "actors/cluster/backup/schedule.hpp"
-#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/cluster/settings/discovery.hpp"
 #include "actors/controller_manager/component.hpp"
 #include "actors/dns/component.hpp"
@@ -158,7 +158,7 @@ void declare_settings(settings::table& table) {
        {runtime::declare_settings, proxy::declare_settings, store::declare_settings, controller::declare_settings,
         cloud::declare_settings, scheduler::declare_settings, metrics::declare_settings, dns::declare_settings})
     declare(table);
-  declare_capacity_settings(table);
+  capacity::declare_capacity_settings(table);
   declare_discovery_setting(table);
 }
 

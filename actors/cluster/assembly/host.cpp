@@ -1,13 +1,13 @@
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/apiserver/node_api/excerpts.hpp"
 #include "actors/apiserver/node_api/node_api.hpp"
+#include "actors/capacity/monitor.hpp"
 #include "actors/cloud_controller/component.hpp"
 #include "actors/cluster/assembly/api_endpoints.hpp"
 #include "actors/cluster/assembly/bootstrap.hpp"
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/assembly/fitness_monitor.hpp"
 #include "actors/cluster/assembly/placement.hpp"
-#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/controller_manager/component.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
@@ -285,16 +285,17 @@ child_spec fitness_child(const cluster_config& config, const node_parts& node) {
           }};
 }
 
-child_spec capacity_child(const cluster_config& config, const host_parts& parts, const disk_monitor_config& disk) {
-  const capacity_config settings{.node_id = config.node_id,
-                                 .node_name = config.node_name,
-                                 .serves_api = config.runs(component::apiserver),
-                                 .has_store = config.runs(component::store) && config.sync,
-                                 .options = config.options.get<capacity_options>(),
-                                 .probe = parts.machine_capacity,
-                                 .free_store_bytes = disk.probe ? disk.free_store_bytes : nullptr};
+child_spec capacity_child(const cluster_config& config, const host_parts& parts,
+                          const capacity::disk_monitor_config& disk) {
+  const capacity::capacity_config settings{.node_id = config.node_id,
+                                           .node_name = config.node_name,
+                                           .serves_api = config.runs(component::apiserver),
+                                           .has_store = config.runs(component::store) && config.sync,
+                                           .options = config.options.get<capacity::capacity_options>(),
+                                           .probe = parts.machine_capacity,
+                                           .free_store_bytes = disk.probe ? disk.free_store_bytes : nullptr};
   return {.name = "capacity_monitor", .make = [node = parts.node, settings](caf::event_based_actor* parent) {
-            return spawn_capacity_monitor(*parent, node.env, node.directory, settings);
+            return capacity::spawn_capacity_monitor(*parent, node.env, node.directory, settings);
           }};
 }
 
@@ -307,10 +308,10 @@ std::vector<child_spec> assemble(const cluster_config& config, host_parts parts)
   // Until the definitions are read, a type that is not there may still exist.
   parts.node.env->serve(policies::schema::registry::extended({.complete = false}));
   auto out = config.control_plane ? control_plane(config, parts) : std::vector<child_spec>{};
-  const disk_monitor_config monitored_disk{config.node_name, config.runs(component::store), parts.data_disk};
+  const capacity::disk_monitor_config monitored_disk{config.node_name, config.runs(component::store), parts.data_disk};
   if (parts.machine_capacity) out.push_back(capacity_child(config, parts, monitored_disk));
   out.push_back(fitness_child(config, parts.node));
-  if (parts.data_disk) out.push_back(disk_monitor_child(parts.node.env, monitored_disk));
+  if (parts.data_disk) out.push_back(capacity::disk_monitor_child(parts.node.env, monitored_disk));
   out.push_back(event_recorder(parts.node));
   if (!config.runs(component::apiserver)) {
     // An API server may be waiting for this host's store.

@@ -1,17 +1,19 @@
 #pragma once
+#include "actors/capacity/disk_monitor.hpp"
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/cluster/assembly/control_plane.hpp"
 #include "actors/cluster/assembly/node.hpp"
-#include "actors/cluster/capacity/disk_monitor.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/kubelet/offline/offline_state.hpp"
 #include <functional>
 #include <vector>
 
-namespace troupe::actors::cluster {
-
+namespace troupe::actors::capacity {
 class capacity_probe;
+}
+
+namespace troupe::actors::cluster {
 
 /// What a process is assembled from. `troupe` and the simulation differ only in these parts.
 struct host_parts {
@@ -29,8 +31,8 @@ struct host_parts {
   /// Where a host without an API server saves its last known objects. A simulated host uses a `memory_state_disk`.
   kubelet::offline_parts offline{};
   /// If it is null, the host has a fixed memory budget and never runs short.
-  std::shared_ptr<capacity_probe> machine_capacity{};
-  disk_probe data_disk{}; ///< If it is null, the data directory is not monitored.
+  std::shared_ptr<capacity::capacity_probe> machine_capacity{};
+  capacity::disk_probe data_disk{}; ///< If it is null, the data directory is not monitored.
 };
 
 /// Returns the children of a process's main supervisor, in start order.

@@ -1,6 +1,6 @@
 #include "actors/cluster/assembly/placement.hpp"
+#include "actors/capacity/monitor.hpp"
 #include "actors/cluster/assembly/host.hpp"
-#include "actors/cluster/capacity/monitor.hpp"
 #include "actors/cluster/interface/placement.hpp"
 #include "actors/cluster/settings/host_settings.hpp"
 #include "actors/framework/base/inspect.hpp"
@@ -25,7 +25,7 @@ using local_placement_actor = caf::typed_actor<
     /// The resource types have changed.
     caf::reacts_to<changed_atom, types::type_set>,
     /// The controllers may have been paused or resumed.
-    caf::reacts_to<pause_changed_atom>,
+    caf::reacts_to<capacity::pause_changed_atom>,
     /// See `placement_actor`.
     caf::replies_to<status_atom>::with<std::uint64_t, std::string>>;
 
@@ -139,7 +139,7 @@ local_placement_actor::behavior_type placement(placement_state::self_pointer sel
   return {
       [&s](nodes_atom, const shared<node_list>& nodes) { s.nodes_changed(*nodes); },
       [&s](changed_atom, const types::type_set&) { s.apply(); },
-      [&s](pause_changed_atom) { s.apply(); },
+      [&s](capacity::pause_changed_atom) { s.apply(); },
       [&s](status_atom) -> caf::result<std::uint64_t, std::string> {
         const auto promise = s.self->make_promise<std::uint64_t, std::string>();
         start_task(s.report(promise));

@@ -1,7 +1,7 @@
 #include "actors/cluster/interface/placement.hpp"
 #include "actors/cluster/join/handover.hpp"
+#include "actors/cluster/join/manifest_handover.hpp"
 #include "actors/cluster/join/services.hpp"
-#include "actors/cluster/manifests/transfer.hpp"
 #include "actors/cluster/settings/records.hpp"
 #include "policies/cluster/join/component_move.hpp"
 #include "policies/cluster/join/placement_change.hpp"
@@ -113,7 +113,7 @@ task<answer> component_service::list() const {
 /// Returns a warning for the user, or an empty string.
 static task<std::string> require_moved_manifests(const registrar_context& context, const registry& all,
                                                  std::uint64_t node) {
-  auto moved = co_await actors::cluster::hand_over_manifests(context, all, node);
+  auto moved = co_await hand_over_manifests(context, all, node);
   co_return or_bad_request(std::move(moved));
 }
 

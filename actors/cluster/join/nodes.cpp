@@ -1,6 +1,6 @@
 #include "actors/cluster/join/handover.hpp"
 #include "actors/cluster/join/services.hpp"
-#include "actors/cluster/manifests/transfer.hpp"
+#include "actors/cluster/join/manifest_handover.hpp"
 #include "actors/cluster/settings/records.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/join/admission.hpp"
@@ -127,7 +127,7 @@ task<answer> node_service::remove(std::string name, registry_session session) {
       auto record = member->value;
       if (record.has(policies::cluster::component::apiserver) && !std::exchange(is_checked, true)) {
         // A host must not be able to prevent its removal, so a failure is only a warning.
-        const auto moved = co_await actors::cluster::hand_over_manifests(context_, all, record.id);
+        const auto moved = co_await hand_over_manifests(context_, all, record.id);
         warning = moved ? *moved : moved.error().message();
         flags_warning = co_await lost_flags_warning(context_, record);
       }

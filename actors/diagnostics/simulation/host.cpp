@@ -181,7 +181,8 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
 
   parts.data_disk = disk_probe_of(machine_);
   parts.machine_capacity = capacity_probe_of(machine_);
-  cluster::initialize_budget(*env_->memory(), config.options.get<cluster::capacity_options>(), *parts.machine_capacity);
+  capacity::initialize_budget(*env_->memory(), config.options.get<capacity::capacity_options>(),
+                              *parts.machine_capacity);
   parts.authority_pem = node_->loaded->authority_pem();
   if (runs(cluster::component::apiserver)) parts.api = api_parts();
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };

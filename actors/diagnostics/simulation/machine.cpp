@@ -171,7 +171,7 @@ private:
   guarded_clock clock_;
 };
 
-class simulated_capacity final : public cluster::capacity_probe {
+class simulated_capacity final : public capacity::capacity_probe {
 public:
   explicit simulated_capacity(const machine& hardware) : machine_(hardware) {}
 
@@ -191,15 +191,15 @@ private:
 
 } // namespace
 
-std::shared_ptr<cluster::capacity_probe> capacity_probe_of(const machine& hardware) {
+std::shared_ptr<capacity::capacity_probe> capacity_probe_of(const machine& hardware) {
   return std::make_shared<simulated_capacity>(hardware);
 }
 
-cluster::disk_probe disk_probe_of(const machine& hardware) {
-  return [&hardware]() -> error_or<cluster::disk_space> {
+capacity::disk_probe disk_probe_of(const machine& hardware) {
+  return [&hardware]() -> error_or<capacity::disk_space> {
     if (hardware.limits.is_disk_hung) return troupe::failure("the simulated disk hangs");
     const std::uint64_t available = hardware.limits.is_disk_full ? 0 : simulated_disk_bytes;
-    return cluster::disk_space{simulated_disk_bytes, available, available};
+    return capacity::disk_space{simulated_disk_bytes, available, available};
   };
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/cluster/capacity/disk_monitor.hpp"
-#include "actors/cluster/capacity/monitor.hpp"
+#include "actors/capacity/disk_monitor.hpp"
+#include "actors/capacity/monitor.hpp"
 #include "actors/cluster/lifecycle/start.hpp"
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/diagnostics/simulation/store_disks.hpp"
@@ -79,8 +79,8 @@ struct machine {
 };
 
 /// The machine must outlive these probes.
-[[nodiscard]] std::shared_ptr<cluster::capacity_probe> capacity_probe_of(const machine& hardware);
-[[nodiscard]] cluster::disk_probe disk_probe_of(const machine& hardware);
+[[nodiscard]] std::shared_ptr<capacity::capacity_probe> capacity_probe_of(const machine& hardware);
+[[nodiscard]] capacity::disk_probe disk_probe_of(const machine& hardware);
 
 /// Returns the machine as the lifecycle of one process sees it. `uptime` returns the virtual time.
 [[nodiscard]] std::unique_ptr<cluster::node_host> node_host_of(machine& hardware, network& wires, process_ptr port,

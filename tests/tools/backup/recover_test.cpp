@@ -1,4 +1,4 @@
-#include "actors/cluster/process/stopped_store.hpp"
+#include "actors/process/stopped_store.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/store/interface/shard_map.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/process/data_dir_lock.hpp"
+#include "actors/process/data_dir_lock.hpp"
 #include "tools/backup/restore_cluster.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/store/member/shard_files.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/process/stopped_store.hpp"
+#include "actors/process/stopped_store.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "storage/backup/reader.hpp"
 #include "storage/raft/encoding.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/process/restart.hpp"
+#include "actors/process/restart.hpp"
 #include "tools/troupe/confidential.hpp"
 #include <cstdlib>
 #include <filesystem>

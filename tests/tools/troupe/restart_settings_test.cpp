@@ -1,6 +1,6 @@
 #include "actors/cluster/lifecycle/instance.hpp"
-#include "actors/cluster/process/local_host.hpp"
 #include "actors/framework/settings/table.hpp"
+#include "actors/process/local_host.hpp"
 #include "policies/framework/command_error.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
 #include "tools/troupe/settings.hpp"

@@ -1,4 +1,4 @@
-#include "actors/cluster/process/local_host.hpp"
+#include "actors/process/local_host.hpp"
 #include "actors/diagnostics/component.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/kubelet/context.hpp"

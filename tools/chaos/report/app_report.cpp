@@ -17,7 +17,9 @@ using policies::chaos::app::seconds_text;
 using run_verdict = policies::chaos::app::verdict;
 
 std::string_view verdict_text(const run_result& run) {
-  return run.outcome() == run_verdict::passed ? "passed" : run.outcome() == run_verdict::failed ? "failed" : "inconclusive";
+  return run.outcome() == run_verdict::passed   ? "passed"
+         : run.outcome() == run_verdict::failed ? "failed"
+                                                : "inconclusive";
 }
 
 std::string_view verdict_remark(const run_result& run) {

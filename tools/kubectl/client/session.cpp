@@ -1,5 +1,5 @@
 #include "tools/kubectl/client/session.hpp"
-#include "actors/cluster/process/version.hpp"
+#include "actors/process/version.hpp"
 #include "policies/framework/command_error.hpp"
 #include "tools/local_cluster/spec.hpp"
 #include <algorithm>

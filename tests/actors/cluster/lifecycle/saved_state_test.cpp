@@ -2,9 +2,9 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/pki_check.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
-#include "actors/cluster/process/data_dir_lock.hpp"
-#include "actors/cluster/process/data_directory.hpp"
-#include "actors/cluster/process/saved_store.hpp"
+#include "actors/process/data_dir_lock.hpp"
+#include "actors/process/data_directory.hpp"
+#include "actors/process/saved_store.hpp"
 #include "actors/runtime/component.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
 #include <fstream>

@@ -1,9 +1,9 @@
 #include "actors/cloud_controller/load_balancer/speaker.hpp"
 #include "actors/cluster/backup/schedule.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
-#include "actors/cluster/manifests/applier.hpp"
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/manifests/applier.hpp"
 #include "net/certificates/certificate.hpp"
 #include "tests/actors/backup/memory_archive.hpp"
 #include "tests/support/problems.hpp"
@@ -17,10 +17,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct memory_manifests final : cluster::manifest_source {
+struct memory_manifests final : manifests::manifest_source {
   [[nodiscard]] bool exists() const override { return !content.empty(); }
   [[nodiscard]] std::string version() const override { return content; }
-  [[nodiscard]] std::vector<policies::cluster::manifest_file> read() const override { return {{"a.yaml", content}}; }
+  [[nodiscard]] std::vector<policies::manifests::manifest_file> read() const override { return {{"a.yaml", content}}; }
   std::string content;
 };
 
@@ -97,8 +97,8 @@ TEST_F(host_maintenance_test, backups_continue_after_a_host_fails_and_report_the
 TEST_F(host_maintenance_test, manifests_are_applied_restored_and_reported) {
   const auto source = std::make_shared<memory_manifests>();
   auto& host = *w.at(2);
-  const auto applier = cluster::spawn_manifest_applier(*caf::scoped_actor(host.system()).ptr(), host.env(),
-                                                       host.directory(), {host.name(), source});
+  const auto applier = manifests::spawn_manifest_applier(*caf::scoped_actor(host.system()).ptr(), host.env(),
+                                                         host.directory(), {host.name(), source});
   w.pass(1s);
   EXPECT_FALSE(host.actor_names().contains("manifest_applier"));
   source->content = "{apiVersion: example.com/v1, kind: Unknown, metadata: {name: u}}\n---\n"
