@@ -31,6 +31,8 @@ enum class bug : std::uint8_t {
   stale_permissions,   ///< The authorizer ignores the deletion of a binding.
   impaired_leader,     ///< A store member keeps the leadership while its disk hangs or is full.
   unreported_disk,     ///< No health problem reports a disk that hangs.
+  pruned_last_backup,  ///< Retention deletes a backup that it must keep.
+  early_volume_move,   ///< A volume move continues although the previous step has not finished.
 };
 
 #ifdef TROUPE_MUTATIONS
