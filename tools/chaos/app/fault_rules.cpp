@@ -12,7 +12,7 @@ net::nftables::transaction network_rules(const policies::chaos::app::order& faul
   table_writer out({table_family::inet, table});
   out.recreate();
   // The kernel's own multicast and neighbor messages must not count as traffic of the application.
-  const statements spare_kernel{is(field::icmpv6_type, {130, 143}), verdict::accept()};
+  const statements spare_kernel{is(field::icmpv6_type, {130, 143}), net::nftables::verdict::accept()};
   out.chain("incoming", attachment{hook::input, priority_raw}, {spare_kernel});
   out.chain("outgoing", attachment{hook::output, priority_raw}, {spare_kernel});
   for (const auto family : {ip_family::ipv4, ip_family::ipv6}) {
@@ -34,9 +34,9 @@ net::nftables::transaction network_rules(const policies::chaos::app::order& faul
       hit(false, {match{field::l4proto, {interval(proto_tcp), interval(proto_udp)}}, is(field::dport, 53)}, reject{});
     // A sender notices when its own kernel drops a packet, so only incoming packets can be lost silently.
     if (fault.type == fault_type::loss)
-      hit(true, {share_of_packets(static_cast<std::uint32_t>(fault.amount))}, verdict::drop());
+      hit(true, {share_of_packets(static_cast<std::uint32_t>(fault.amount))}, net::nftables::verdict::drop());
     for (const bool is_incoming : {true, false})
-      if (fault.type == fault_type::partition) hit(is_incoming, {}, verdict::drop());
+      if (fault.type == fault_type::partition) hit(is_incoming, {}, net::nftables::verdict::drop());
   }
   return out.take();
 }
@@ -49,7 +49,8 @@ net::nftables::transaction node_partition_rules(const std::vector<std::string>& 
         text::parse_integer<std::uint64_t>(text::replace_all(each, ":", ""), 16).value_or(0));
   table_writer out({table_family::inet, table});
   out.recreate();
-  out.chain("incoming", attachment{hook::prerouting, priority_raw}, {{from_senders, counter{}, verdict::drop()}});
+  out.chain("incoming", attachment{hook::prerouting, priority_raw},
+            {{from_senders, counter{}, net::nftables::verdict::drop()}});
   return out.take();
 }
 

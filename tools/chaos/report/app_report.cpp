@@ -14,17 +14,15 @@ using policies::chaos::app::check_result;
 using policies::chaos::app::event;
 using policies::chaos::app::run_result;
 using policies::chaos::app::seconds_text;
-using run_verdict = policies::chaos::app::verdict;
+using policies::chaos::app::verdict;
 
 std::string_view verdict_text(const run_result& run) {
-  return run.outcome() == run_verdict::passed   ? "passed"
-         : run.outcome() == run_verdict::failed ? "failed"
-                                                : "inconclusive";
+  return run.outcome() == verdict::passed ? "passed" : run.outcome() == verdict::failed ? "failed" : "inconclusive";
 }
 
 std::string_view verdict_remark(const run_result& run) {
   if (run.interrupted) return " (interrupted)";
-  if (run.outcome() != run_verdict::passed) return "";
+  if (run.outcome() != verdict::passed) return "";
   if (run.events.empty()) return " (no fault was tested)";
   return run.remaining_problems.empty() ? "" : " (but 'troupe inspect why' still reports problems)";
 }
@@ -223,7 +221,7 @@ api::json::object app_document(const std::string& scenario, const app_runs& runs
   api::json::array documents;
   std::ranges::transform(runs, std::back_inserter(documents), run_document);
   const bool passed =
-      !runs.empty() && std::ranges::all_of(runs, [](const auto& run) { return run.outcome() == run_verdict::passed; });
+      !runs.empty() && std::ranges::all_of(runs, [](const auto& run) { return run.outcome() == verdict::passed; });
   return {{"scenario", scenario},
           {"passed", passed},
           {"runs", std::move(documents)},
@@ -256,7 +254,7 @@ std::string app_page(const policies::chaos::app::scenario& scenario, const app_r
   const auto css_class = [](bool passed) { return passed ? "held" : "violated"; };
   for (const auto& run : runs) {
     out += fmt::format("<h2 class=\"{}\">Seed {}: {}</h2>\n{}<h3>Checks</h3>\n<table class=\"list\">\n",
-                       css_class(run.outcome() == run_verdict::passed), run.seed, verdict_text(run), timeline_of(run));
+                       css_class(run.outcome() == verdict::passed), run.seed, verdict_text(run), timeline_of(run));
     for (const auto& each : run.checks)
       out += fmt::format("<tr><td class=\"{}\">{}</td><td>{}</td><td>{}</td></tr>\n", css_class(has_passed(each)),
                          has_passed(each)       ? "passed"
