@@ -1,35 +1,13 @@
 #pragma once
+#include "policies/framework/health/fitness_notice.hpp"
 #include "policies/framework/health/host_rank.hpp"
 #include <chrono>
 #include <map>
 #include <set>
 #include <span>
 #include <string>
-#include <string_view>
 
 namespace troupe::policies::cluster {
-
-/// A fact about a node. Hosts publish it by offering a role, which an older release ignores.
-enum class fitness_notice : std::uint8_t {
-  reporting,       ///< The node's process publishes notices.
-  stopping,        ///< The process stops on purpose.
-  impaired,        ///< The node has an impairment.
-  no_quorum,       ///< The node cannot read the store. A control-plane node also reports this of a stuck worker.
-  restarting,      ///< From a peer: the node is in a restart loop.
-  impaired_worker, ///< From a control-plane node: repeats `impaired`, because workers have no links to each other.
-  linked,          ///< From a control-plane node: it has a link to this control-plane node.
-  partitioned,     ///< The control-plane node lacks a link to a node that is `linked`, or that link has stalled.
-  responsive,      ///< From a control-plane node: this control-plane node has responded to its recent pings.
-};
-inline constexpr fitness_notice fitness_notices[] = {
-    fitness_notice::reporting, fitness_notice::stopping,    fitness_notice::impaired,
-    fitness_notice::no_quorum, fitness_notice::restarting,  fitness_notice::impaired_worker,
-    fitness_notice::linked,    fitness_notice::partitioned, fitness_notice::responsive};
-inline constexpr std::string_view notice_role_prefix = "fitness/";
-
-[[nodiscard]] std::string notice_role(std::uint64_t node, fitness_notice notice);
-/// Returns whether the role is a notice that this worker may publish.
-[[nodiscard]] bool is_worker_notice(std::uint64_t worker, std::string_view role);
 
 /// Detects a restart loop from the links to one peer. A new link to the same process is not a restart.
 class restart_history {
@@ -54,7 +32,7 @@ private:
 
 /// What a host knows about one peer.
 struct peer_fitness {
-  std::set<fitness_notice> notices;
+  std::set<health::notice_kind> notices; ///< From all publishers
   restart_history restarts;
   /// Counts pings and not time, so that a process that was paused does not blame its peers.
   std::uint64_t unanswered_pings = 0;
@@ -74,13 +52,16 @@ struct peer_fitness {
 struct ranked_peer {
   std::uint64_t id = 0;
   peer_fitness fitness{};
-  bool is_linked = false, serves_api = false;
+  bool is_linked = false, serves_api = false, control_plane = false;
+  bool is_candidate = false; ///< It can hold the Lease of an elected component.
 };
 
 struct own_fitness {
   std::uint64_t id = 0;
   bool control_plane = false, has_member = false;
-  bool has_lost_quorum = false, is_impaired = false, is_partitioned = false;
+  bool has_lost_quorum = false, is_impaired = false, is_stopping = false;
+  bool has_low_disk = false, has_critical_disk = false;
+  std::set<std::uint64_t> cuts{}; ///< The control-plane nodes that only other nodes reach
 };
 
 struct fitness_summary {
@@ -93,5 +74,13 @@ struct fitness_summary {
 };
 
 [[nodiscard]] fitness_summary summarize_fitness(const own_fitness& own, std::span<const ranked_peer> peers);
+
+/// Returns what this host publishes about itself and its peers.
+[[nodiscard]] health::notice_set notices_to_publish(const own_fitness& own, std::span<const ranked_peer> peers,
+                                                    restart_history::instant now);
+
+/// Throws `invariant_violation` if acting on the two results above could move a duty to a host that is no better.
+void check_fitness(const own_fitness& own, std::span<const ranked_peer> peers, const fitness_summary& summary,
+                   const health::notice_set& published);
 
 } // namespace troupe::policies::cluster

@@ -1,5 +1,5 @@
 #include "policies/cluster/reach.hpp"
-#include "policies/cluster/peer_fitness.hpp"
+#include "policies/cluster/notice_roles.hpp"
 
 namespace troupe::policies::cluster {
 
@@ -8,8 +8,7 @@ namespace {
 /// Roles that speak of the node itself.
 bool own_role(const node_identity& node, std::string_view role) {
   auto id = std::to_string(node.id);
-  return role == "kubelet/" + node.name || role == "node/" + id || role == "inspector/" + id ||
-         is_worker_notice(node.id, role);
+  return role == "kubelet/" + node.name || role == "node/" + id || role == "inspector/" + id;
 }
 
 /// What control-plane nodes need of each other. Everything else each has of its own, fed from the same store.

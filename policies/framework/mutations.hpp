@@ -31,6 +31,15 @@ enum class bug : std::uint8_t {
   stale_permissions,   ///< The authorizer ignores the deletion of a binding.
   impaired_leader,     ///< A store member keeps the leadership while its disk hangs or is full.
   unreported_disk,     ///< No health problem reports a disk that hangs.
+  unreserved_renewal,  ///< A leader keeps renewing Leases in memory after the reserved revisions are used up.
+  unskipped_window,    ///< The recovery of a renewal window does not skip its reserved revisions.
+  unlogged_renewals,   ///< A renewal window ends without its last renewals.
+  early_renewal_reply, ///< A leader responds to a renewal after the first acknowledgement.
+  unfenced_catch_up,   ///< A new leader reads its caches before it has fenced the previous term.
+  unconditional_write, ///< The write of an elected component does not compare its term key.
+  unannounced_term,    ///< A write that ends a term does not rewrite the term key.
+  orphaned_component,  ///< A placement change may remove the last host of a component that the cluster needs.
+  late_probation,      ///< A host reports a stuck peer as responsive.
   pruned_last_backup,  ///< Retention deletes a backup that it must keep.
   early_volume_move,   ///< A volume move continues although the previous step has not finished.
 };

@@ -11,6 +11,8 @@ class overlay {
 public:
   /// The newest revision that readers can see.
   [[nodiscard]] revision current(const state& base) const { return std::max(base.current(), newest_); }
+  /// The revision of the last `put` since the last `close`, or 0.
+  [[nodiscard]] revision newest() const { return newest_; }
 
   /// Gives the key of `previous`, which must be its newest version, a new value at the next revision.
   event put(const state& base, const key_value_ptr& previous, bytes value);

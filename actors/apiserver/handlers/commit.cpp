@@ -341,6 +341,7 @@ mvcc::txn_request committer::next_transaction(commitment& c) {
     mvcc::txn_request txn;
     add_side_write(txn, encoder, op.also[*c.side]);
     c.require_term(txn);
+    term_fence::check(txn, op, nullptr, c.shard);
     return txn;
   }
   c.compares_namespace = intent.namespace_revision > 0 && stores_.shard_of(namespaces_type) == c.shard;
@@ -352,9 +353,10 @@ mvcc::txn_request committer::next_transaction(commitment& c) {
     txn.compares.push_back(*defined);
     txn.failure.emplace_back(revision_of(defined->keys.key));
   }
-  c.require_term(txn);
-  if (term_fence::changes_term(op, intent))
+  if (!active(bug::unconditional_write)) c.require_term(txn);
+  if (term_fence::changes_term(op, intent) && !active(bug::unannounced_term))
     txn.success.emplace_back(term_fence::invalidation(intent.key.name, c.shard));
+  term_fence::check(txn, op, &intent, c.shard);
   if (op.attempts > 0 && active(bug::lost_update)) txn.compares.clear();
   op.sent = env_.now();
   return txn;

@@ -1,7 +1,9 @@
 #include "actors/apiserver/handlers/term_fence.hpp"
 #include "actors/framework/base/error.hpp"
 #include "policies/framework/election/term.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/store/interface/shard_hosts.hpp"
+#include <algorithm>
 
 // A write that changes the term of a Lease, from any client, rewrites the term key of its shard in the same
 // transaction, and those of the other shards afterwards. Writes of the former term then fail with 503. Comparing the
@@ -90,6 +92,23 @@ store::mvcc::put_request term_fence::invalidation(std::string_view lease, std::u
   out.key = terms::term_key(lease, shard);
   out.value = store::mvcc::make_bytes("{}");
   return out;
+}
+
+void term_fence::check(const store::mvcc::txn_request& txn, const operation& op, const write_intent* intent,
+                       std::uint32_t shard) {
+  if (const auto term = query(*op.what, terms::term_option); !term.empty()) {
+    const auto key = terms::term_key(terms::lease_of(term), shard);
+    const auto requires_key = [&key](const auto& condition) {
+      return condition.keys.key == key && condition.number > 0;
+    };
+    invariant(std::ranges::any_of(txn.compares, requires_key), "a leader's write requires an existing term key");
+  }
+  if (!intent || !changes_term(op, *intent)) return;
+  const auto rewrites_key = [key = terms::term_key(intent->key.name, shard)](const auto& write) {
+    const auto* put = std::get_if<store::mvcc::put_request>(&write);
+    return put && put->key == key;
+  };
+  invariant(std::ranges::any_of(txn.success, rewrites_key), "the write that ends a term also rewrites its term key");
 }
 
 bool term_fence::is_requested(const operation& op) {

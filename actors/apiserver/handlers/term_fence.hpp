@@ -24,6 +24,10 @@ public:
   [[nodiscard]] static bool changes_term(const operation& op, const write_intent& intent);
   /// The write that invalidates all conditions for a Lease in one shard.
   [[nodiscard]] static store::mvcc::put_request invalidation(std::string_view lease, std::uint32_t shard);
+  /// Throws `invariant_violation` unless a transaction for `shard` has the condition of the operation's term, if there
+  /// is one. `intent` is the transaction's main write, or null if it has only a side write.
+  static void check(const store::mvcc::txn_request& txn, const operation& op, const write_intent* intent,
+                    std::uint32_t shard);
   /// Invalidates the conditions in all shards. The reply's warnings are the types whose shard did not respond.
   task<reply> fence_shards(const std::string& lease);
   /// Whether the operation is a new leader's request for `fence_shards`.

@@ -5,10 +5,11 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/health/notices.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
-#include "actors/store/interface/disk_notices.hpp"
 #include "actors/store/interface/quorum_probe.hpp"
+#include "policies/cluster/notice_roles.hpp"
 #include "policies/cluster/peer_fitness.hpp"
 #include "policies/framework/health/problems/node_restarting.hpp"
 #include "policies/framework/health/problems/node_unreachable.hpp"
@@ -18,10 +19,6 @@
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 
-// A host publishes its state as roles named `fitness/NODE/NOTICE`. Roles need no store or disk, and end with the link.
-// Older releases ignore them. Such hosts report no impairment, and as servers they log `offer_refused` for a worker's
-// notices.
-//
 // Pings and quorum reads detect a stuck peer, because a link's heartbeats continue while actors are blocked. Peers
 // count a node's restarts, because a killed process cannot record them. A node without peers does not report its own
 // restart loop.
@@ -30,10 +27,11 @@ namespace troupe::actors::cluster {
 
 namespace {
 
-using policies::cluster::fitness_notice;
-using policies::cluster::notice_role;
+using policies::health::fitness_notice;
+using policies::health::notice_kind;
+using policies::health::notice_set;
 
-using fitness_monitor_actor = caf::typed_actor<
+using fitness_monitor_actor = health::notice_subscriber::extend<
     /// The node records have changed.
     caf::reacts_to<nodes_atom, shared<node_list>>,
     /// The impairments of this host may have changed.
@@ -79,7 +77,6 @@ worker_pinger_actor::behavior_type worker_pinger(worker_pinger_state::self_point
 struct fitness_monitor_state {
   static inline const char* name = "fitness_monitor";
   using self_pointer = stateful<fitness_monitor_state, fitness_monitor_actor::base>*;
-  using marker_role = typed_role<caf::actor>;
   explicit fitness_monitor_state(self_pointer s) : self(s) {}
   /// A restarted monitor does not know what this one has published.
   ~fitness_monitor_state() {
@@ -98,14 +95,16 @@ struct fitness_monitor_state {
   void members_changed(const node_list& nodes);
   void watch_peer(std::uint64_t id);
   void forget_peer(std::uint64_t id);
-  void notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider);
+  void exchange_changed(const health::notice_publisher& provider);
+  void notice_changed(const health::notice_change& change, const std::string& process);
   void probe_peers();
   task<> ping(std::uint64_t id, caf::actor target);
   void schedule_update();
   void update();
   void update_partition();
-  void update_ranks();
-  void publish(std::set<std::string> wanted);
+  void report_peers();
+  void apply_ranks(const policies::cluster::fitness_summary& summary);
+  void publish(notice_set wanted);
   void rank_providers(std::map<std::uint64_t, host_rank> wanted);
   void stop(const caf::error& reason);
 
@@ -117,8 +116,9 @@ struct fitness_monitor_state {
   std::unique_ptr<impairment_flag> restart_loop, lagging;
   health::reporter problems;
   std::map<std::uint64_t, watched_peer> peers;
-  caf::actor presence; ///< Provides the roles of the notices, because every peer may address it already.
-  std::set<std::string> published;
+  health::notice_publisher exchange;
+  std::map<fitness_notice, std::string> notices; ///< Of all hosts, each with the process that published it last
+  notice_set published;
   std::map<std::uint64_t, host_rank> ranks; ///< As the directory knows them
   store::store_actor member;
   store::quorum_probe quorum;
@@ -144,8 +144,8 @@ void fitness_monitor_state::members_changed(const node_list& nodes) {
     const bool is_candidate =
         node.has(kind::scheduler) || node.has(kind::controller_manager) || node.has(kind::cloud_controller);
     if (node.removed || node.id == own.id || !(own.control_plane || node.control_plane || is_candidate)) continue;
-    if (obsolete.erase(node.id) == 0) watch_peer(node.id);
     auto& peer = peers[node.id];
+    if (obsolete.erase(node.id) == 0) watch_peer(node.id);
     peer.subject = "nodes/" + node.name;
     peer.control_plane = node.control_plane;
     peer.serves_api = node.has(kind::apiserver);
@@ -169,31 +169,47 @@ void fitness_monitor_state::watch_peer(std::uint64_t id) {
     peers.at(id).unanswered_pings = 0;
     schedule_update();
   });
-  for (const auto notice : policies::cluster::fitness_notices)
-    needs.watch(marker_role(notice_role(id, notice)),
-                [this, id, notice](const caf::actor& provider) { notice_changed(id, notice, provider); });
+  for (auto known = notices.lower_bound({id}); known != notices.end() && known->first.node == id; ++known)
+    notice_changed({known->first, true}, known->second);
 }
 
 void fitness_monitor_state::forget_peer(std::uint64_t id) {
-  const dependencies needs(self, directory);
-  needs.forget(roles::presence(id));
-  for (const auto notice : policies::cluster::fitness_notices)
-    needs.forget(marker_role(notice_role(id, notice)));
+  dependencies(self, directory).forget(roles::presence(id));
   problems.clear(health::node_restarting, peers.at(id).subject);
   problems.clear(health::node_unreachable, peers.at(id).subject);
   peers.erase(id);
 }
 
-void fitness_monitor_state::notice_changed(std::uint64_t id, fitness_notice notice, const caf::actor& provider) {
-  auto& peer = peers.at(id);
+void fitness_monitor_state::exchange_changed(const health::notice_publisher& provider) {
+  exchange = provider;
+  published.clear();
+  for (const auto& [notice, process] : std::exchange(notices, {}))
+    notice_changed({notice, false}, {});
+  schedule_update();
+}
+
+void fitness_monitor_state::notice_changed(const health::notice_change& change, const std::string& process) {
+  const auto kind = change.notice.kind;
+  if (change.is_active)
+    notices[change.notice] = process;
+  else
+    notices.erase(change.notice);
+  if (change.notice == fitness_notice{own.id, notice_kind::restarting}) {
+    restart_loop->set(change.is_active);
+    problems.set(health::node_restarting, "nodes/" + own.name, change.is_active ? restart_loop_cause : "");
+  }
+  const auto found = peers.find(change.notice.node);
+  // A node can have several cuts, which only the store tells apart.
+  if (found == peers.end() || kind == notice_kind::cut) return;
+  auto& peer = found->second;
   const auto now = self->clock().now();
-  if (provider) {
-    peer.notices.insert(notice);
-    if (notice == fitness_notice::reporting) peer.restarts.linked(caf::to_string(provider.node()), now);
-    if (notice == fitness_notice::stopping) peer.restarts.stop_announced();
+  if (change.is_active) {
+    peer.notices.insert(kind);
+    if (kind == notice_kind::reporting) peer.restarts.linked(process, now);
+    if (kind == notice_kind::stopping) peer.restarts.stop_announced();
   } else {
-    peer.notices.erase(notice);
-    if (notice == fitness_notice::reporting) peer.restarts.unlinked(now);
+    peer.notices.erase(kind);
+    if (kind == notice_kind::reporting) peer.restarts.unlinked(now);
   }
   schedule_update();
 }
@@ -231,34 +247,40 @@ void fitness_monitor_state::schedule_update() {
 
 void fitness_monitor_state::update() {
   is_update_due = false;
-  std::set<std::string> wanted{notice_role(own.id, fitness_notice::reporting)};
-  if (fitness->is_stopping()) wanted.insert(notice_role(own.id, fitness_notice::stopping));
-  if (fitness->is_impaired()) wanted.insert(notice_role(own.id, fitness_notice::impaired));
-  if (own.control_plane && fitness->has(impairment::disk_full)) {
-    wanted.insert(store::disk_low_notice(own.id));
-    if (storage::engine::current_disk_level() == storage::engine::disk_level::critical)
-      wanted.insert(store::disk_critical_notice(own.id));
-  }
   update_partition();
-  for (const auto id : cuts)
-    wanted.insert(store::cut_notice(own.id, id));
-  if (!cuts.empty()) wanted.insert(notice_role(own.id, fitness_notice::partitioned));
-  if (quorum.lost()) wanted.insert(notice_role(own.id, fitness_notice::no_quorum));
-  const auto now = self->clock().now();
+  const policies::cluster::own_fitness local{.id = own.id,
+                                             .control_plane = own.control_plane,
+                                             .has_member = bool(member),
+                                             .has_lost_quorum = quorum.lost(),
+                                             .is_impaired = fitness->is_impaired(),
+                                             .is_stopping = fitness->is_stopping(),
+                                             .has_low_disk = fitness->has(impairment::disk_full),
+                                             .has_critical_disk = storage::engine::current_disk_level() ==
+                                                                  storage::engine::disk_level::critical,
+                                             .cuts = cuts};
+  std::vector<policies::cluster::ranked_peer> others;
+  others.reserve(peers.size());
   for (const auto& [id, peer] : peers) {
-    if (own.control_plane && peer.control_plane && peer.presence) {
-      wanted.insert(notice_role(id, fitness_notice::linked));
-      if (peer.is_responsive()) wanted.insert(notice_role(id, fitness_notice::responsive));
-    }
-    const bool is_looping = peer.restarts.is_looping(now);
-    if (is_looping) {
-      wanted.insert(notice_role(id, fitness_notice::restarting));
-      restart_timer.start(std::chrono::seconds(1));
-    }
-    if (!peer.control_plane && peer.is_candidate && peer.notices.contains(fitness_notice::impaired))
-      wanted.insert(notice_role(id, fitness_notice::impaired_worker));
-    if (!peer.control_plane && peer.is_stuck() && !quorum.lost())
-      wanted.insert(notice_role(id, fitness_notice::no_quorum));
+    const policies::cluster::peer_fitness& known = peer;
+    others.push_back({.id = id,
+                      .fitness = known,
+                      .is_linked = bool(peer.presence),
+                      .serves_api = peer.serves_api,
+                      .control_plane = peer.control_plane,
+                      .is_candidate = peer.is_candidate});
+  }
+  auto wanted = policies::cluster::notices_to_publish(local, others, self->clock().now());
+  const auto summary = policies::cluster::summarize_fitness(local, others);
+  policies::cluster::check_fitness(local, others, summary, wanted);
+  report_peers();
+  publish(std::move(wanted));
+  apply_ranks(summary);
+}
+
+void fitness_monitor_state::report_peers() {
+  for (const auto& [id, peer] : peers) {
+    const bool is_looping = peer.restarts.is_looping(self->clock().now());
+    if (is_looping) restart_timer.start(std::chrono::seconds(1));
     problems.set(health::node_restarting, peer.subject, is_looping ? restart_loop_cause : "");
     // Only the quorum shows that the fault is not on this side of the link.
     if (peer.is_stuck() && own.control_plane && !quorum.lost())
@@ -268,8 +290,6 @@ void fitness_monitor_state::update() {
     else
       problems.clear(health::node_unreachable, peer.subject);
   }
-  publish(std::move(wanted));
-  update_ranks();
 }
 
 /// A node that starts or fails does not change all of its links at once, so the finding must last for a while.
@@ -277,8 +297,8 @@ void fitness_monitor_state::update_partition() {
   std::set<std::uint64_t> missing;
   for (const auto& [id, peer] : peers) {
     const bool is_cut =
-        peer.presence ? peer.has_stalled_link() && !quorum.lost() : peer.notices.contains(fitness_notice::linked);
-    if (own.control_plane && is_cut) missing.insert(id);
+        peer.presence ? peer.has_stalled_link() && !quorum.lost() : peer.notices.contains(notice_kind::linked);
+    if (own.control_plane && peer.control_plane && is_cut) missing.insert(id);
   }
   const auto has_healed = [&missing](std::uint64_t id) { return !missing.contains(id); };
   std::erase_if(cuts, has_healed);
@@ -288,20 +308,7 @@ void fitness_monitor_state::update_partition() {
   partition_timer.restart(std::chrono::seconds(3));
 }
 
-void fitness_monitor_state::update_ranks() {
-  std::vector<policies::cluster::ranked_peer> others;
-  others.reserve(peers.size());
-  for (const auto& [id, peer] : peers) {
-    const policies::cluster::peer_fitness& known = peer;
-    others.push_back({.id = id, .fitness = known, .is_linked = bool(peer.presence), .serves_api = peer.serves_api});
-  }
-  const policies::cluster::own_fitness local{.id = own.id,
-                                             .control_plane = own.control_plane,
-                                             .has_member = bool(member),
-                                             .has_lost_quorum = quorum.lost(),
-                                             .is_impaired = fitness->is_impaired(),
-                                             .is_partitioned = !cuts.empty()};
-  const auto summary = policies::cluster::summarize_fitness(local, others);
+void fitness_monitor_state::apply_ranks(const policies::cluster::fitness_summary& summary) {
   rank_providers(summary.unfit_peers);
   host_ranking ranking{summary.unfit_peers, summary.has_fit_server, summary.partitioned};
   if (summary.own_rank != host_rank::fit) ranking.unfit[own.id] = summary.own_rank;
@@ -316,13 +323,10 @@ void fitness_monitor_state::update_ranks() {
   fitness->set_ranking(std::move(ranking));
 }
 
-void fitness_monitor_state::publish(std::set<std::string> wanted) {
-  if (!presence) return;
-  for (const auto& role : wanted)
-    if (published.erase(role) == 0) directory::offer(directory, marker_role(role), presence);
-  for (const auto& role : published)
-    directory::offer(directory, marker_role(role), caf::actor());
+void fitness_monitor_state::publish(notice_set wanted) {
+  if (!exchange || wanted == published) return;
   published = std::move(wanted);
+  actors::notify(exchange, health::own_notices_atom::value, share(published));
 }
 
 void fitness_monitor_state::rank_providers(std::map<std::uint64_t, host_rank> wanted) {
@@ -359,21 +363,17 @@ fitness_monitor_actor::behavior_type fitness_monitor(fitness_monitor_state::self
   const dependencies needs(self, directory);
   needs.subscribe(roles::saved_roster);
   if (own.control_plane) needs.bind(roles::store_shard(0), s.member);
-  needs.bind(roles::presence(own.id), s.presence, [&s] {
-    s.published.clear(); // The directory removes the roles of a provider that exits.
-    s.schedule_update();
-  });
-  needs.watch(typed_role<caf::actor>(notice_role(own.id, fitness_notice::restarting)),
-              [&s](const caf::actor& observer) {
-                s.restart_loop->set(static_cast<bool>(observer));
-                s.problems.set(health::node_restarting, "nodes/" + s.own.name, observer ? restart_loop_cause : "");
-              });
+  needs.subscribe(roles::fitness_notices, [&s](const auto& provider) { s.exchange_changed(provider); });
   tell_state(self, [&s] {
+    const auto name_of = [](const auto& notice) { return api::json::string(policies::cluster::notice_role(notice)); };
     return api::json::object{{"stepsAside", s.fitness->steps_aside()},
                              {"unfitPeers", s.ranks.size()},
-                             {"notices", listed(s.published, [](const auto& r) { return api::json::string(r); })}};
+                             {"notices", listed(s.published, name_of)}};
   });
   return {
+      [&s](health::notice_atom, const health::notice_change& change, const std::string& process) {
+        s.notice_changed(change, process);
+      },
       [&s](nodes_atom, const shared<node_list>& nodes) { s.members_changed(*nodes); },
       [&s](fitness_changed_atom) { s.schedule_update(); },
   };

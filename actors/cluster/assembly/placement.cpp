@@ -7,6 +7,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/dated.hpp"
 #include "actors/framework/types/interface.hpp"
+#include "policies/framework/invariant.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -58,6 +59,7 @@ struct placement_state {
 
 void placement_state::nodes_changed(const node_list& nodes) {
   auto next = with_placement(wanted, nodes);
+  invariant(next.generation >= wanted.generation, "an outdated roster never reverts a placement");
   if (restarting) return;
   if (needs_restart(config.started_with, next)) {
     spdlog::info("placement: restarting components={}", to_text(next.running()));
@@ -112,6 +114,7 @@ task<> placement_state::report(response_promise<std::uint64_t, std::string> prom
     spdlog::debug("placement: not_synced why=\"{}\"", error.what());
   }
   // A later generation may have started meanwhile, and another report may have confirmed it.
+  invariant(applied <= wanted.generation, "a host confirms only a placement that it has started");
   promise.deliver(applied, to_text(started.components));
 }
 

@@ -2,8 +2,6 @@
 #include "actors/cluster/link/gateway.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/framework/base/error.hpp"
-#include "actors/framework/directory/client.hpp"
-#include "policies/cluster/peer_fitness.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/framework/health/problems/member_search_unavailable.hpp"
 #include "policies/framework/health/problems/roster_not_saved.hpp"
@@ -181,14 +179,10 @@ task<> links_state::poll_revision() {
   last_polled = next->first;
   const auto other = next->second.other;
   const caf::timespan timeout = handshake_limit;
-  const directory::client lookup(self->core(), directory, timeout);
-  // A release without this notice does not know the request.
-  const typed_role<caf::actor> notice(
-      policies::cluster::notice_role(next->second.peer.id, policies::cluster::fitness_notice::reporting));
+  // A release that sends no fitness notices does not know the request either.
+  if (!other || !next->second.sends_notices) co_return;
   const std::string any_address;
   try {
-    const auto provider = co_await lookup.current(notice);
-    if (!other || !provider) co_return;
     const std::int64_t reported =
         co_await self->request(other, timeout, store_revision_atom::value, any_address).as<std::int64_t>();
     seen_revision = reported; // It decreases if an older store has started at a known address.

@@ -5,6 +5,8 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
+#include "policies/cluster/notice_board.hpp"
+#include "policies/cluster/notice_roles.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/slow_links.hpp"
 #include "policies/framework/health/problems/peer_message_invalid.hpp"
@@ -30,6 +32,9 @@ void gateway_state::hello(std::uint32_t protocol, const caf::actor& other) {
 }
 
 void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr& player) {
+  if (role == policies::cluster::notice_messages_role(peer.id)) return open_notice_route(notice_format::messages);
+  if (const auto notice = policies::cluster::parse_notice_role(role))
+    return notice_received({*notice, player != nullptr}, notice_format::roles);
   const bool conditional = policies::cluster::component_providing(role).has_value();
   if (role.size() > role_bytes_max || !(conditional || policies::cluster::may_offer(peer, role)) ||
       (player && !speaks_for(self->current_sender(), player->node()))) {
@@ -39,6 +44,25 @@ void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr
   if (role == roles::presence(peer.id).name()) peer_presence = caf::actor_cast<caf::actor>(player);
   if (conditional) return self->send(links, peer_offer_atom::value, link, role, player);
   self->send(directory, offer_atom::value, role, player, peer.id);
+}
+
+void gateway_state::notice_received(const health::notice_change& change, notice_format format) {
+  open_notice_route(format);
+  // A newer release may publish kinds that this one does not know.
+  if (!has_notice_route || change.notice.kind > policies::health::last_notice_kind) return;
+  if (policies::cluster::may_publish(peer, change.notice))
+    self->send(notices, health::notice_atom::value, change);
+  else
+    spdlog::warn("link: offer_refused node={} role={:?}", peer.id, policies::cluster::notice_role(change.notice));
+}
+
+/// Every release that reads notices also publishes at least one, so a peer gets none before it has shown its format.
+void gateway_state::open_notice_route(notice_format format) {
+  const auto& peer_gateway = self->current_sender();
+  if (!peer_gateway || std::exchange(has_notice_route, true)) return;
+  self->send(links, sends_notices_atom::value, link);
+  self->send(notices, open_atom::value,
+             notice_route{self->core().subscriber(), caf::actor_cast<caf::actor>(peer_gateway), format});
 }
 
 void gateway_state::told(const shared<node_list>& nodes) {
@@ -98,12 +122,14 @@ api::json::object describe(const gateway_state& s) {
 
 gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint64_t link,
                                      policies::cluster::node_identity own, policies::cluster::node_identity peer,
-                                     links_actor links, directory::directory_actor directory) {
+                                     links_actor links, notice_exchange_actor notices,
+                                     directory::directory_actor directory) {
   auto& s = self->state;
   s.link = link;
   s.own = std::move(own);
   s.peer = std::move(peer);
   s.links = std::move(links);
+  s.notices = std::move(notices);
   s.directory = std::move(directory);
   tell_state(self, [self] { return describe(self->state); });
   return {
@@ -118,6 +144,9 @@ gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint
       [=](hello_atom, std::uint32_t protocol, const caf::actor& other) { self->state.hello(protocol, other); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
         self->state.offered(role, player);
+      },
+      [=](health::notice_atom, const health::notice_change& change) {
+        self->state.notice_received(change, notice_format::messages);
       },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.told(nodes); },
       [=](nodes_atom, const std::string& nodes) { self->state.told(nodes); },

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/link/messages.hpp"
+#include "actors/cluster/link/notice_exchange.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "policies/framework/identity.hpp"
@@ -23,6 +24,8 @@ using gateway_actor = caf::typed_actor<
     caf::reacts_to<hello_atom, std::uint32_t, caf::actor>,
     /// The peer offers a role, or withdraws it with a null provider.
     caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>,
+    /// The peer publishes or withdraws a fitness notice.
+    caf::reacts_to<health::notice_atom, health::notice_change>,
     /// From a control-plane node: the node records.
     caf::reacts_to<nodes_atom, shared<node_list>>,
     /// The same as JSON, for nodes that know placement, because the wire type lacks it.
@@ -37,6 +40,8 @@ struct gateway_state {
 
   void hello(std::uint32_t protocol, const caf::actor& other);
   void offered(const std::string& role, const caf::strong_actor_ptr& player);
+  void notice_received(const health::notice_change& change, notice_format format);
+  void open_notice_route(notice_format format);
   void told(const shared<node_list>& nodes);
   void told(const std::string& encoded_nodes);
   task<bool> is_link_slow();
@@ -48,11 +53,14 @@ struct gateway_state {
   std::weak_ptr<bool> pending_read; ///< Limits a peer to one read of the store at a time.
   policies::cluster::node_identity own, peer;
   links_actor links;
+  notice_exchange_actor notices;
+  bool has_notice_route = false;
   directory::directory_actor directory;
 };
 
 gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint64_t link,
                                      policies::cluster::node_identity own, policies::cluster::node_identity peer,
-                                     links_actor links, directory::directory_actor directory);
+                                     links_actor links, notice_exchange_actor notices,
+                                     directory::directory_actor directory);
 
 } // namespace troupe::actors::link

@@ -7,6 +7,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/cluster/member_health.hpp"
+#include "policies/cluster/notice_roles.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/framework/health/problems/component_unavailable.hpp"
 #include "policies/framework/health/problems/node_unreachable.hpp"
@@ -127,12 +128,13 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   l.opened_at = self->clock().now();
   if (dialed) l.endpoints.insert(c->address());
   l.ids = std::make_shared<reachable>();
-  l.gateway = any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), directory)).handle();
+  l.gateway =
+      any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), notices, directory)).handle();
   l.ids->allow(l.gateway.id());
   if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
   auto metered = with_back_pressure(judge_for(peer, claims, l.ids), *c, self->system(), l.gateway.id(),
-                                    {self->id(), directory.id()});
+                                    {self->id(), notices.id(), directory.id()});
   auto fd = c->attach(std::move(metered), [me, number] { me.notify(close_atom::value, number); });
   if (!fd) return drop(number, fd.error().message());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
@@ -267,7 +269,10 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
 
 void links_state::closed(std::uint64_t link) { drop(link, "the connection was closed"); }
 
-void links_state::down(const caf::actor_addr& source) {
+void links_state::down(const caf::down_msg& message) {
+  const auto& source = message.source;
+  // Only new links make the peers repeat their notices.
+  if (source == notices.address()) return self->quit(message.reason);
   std::erase_if(subscribers, [&](auto& each) { return each.address() == source; });
   for (auto& [number, l] : links)
     if (l.other && l.other.address() == source) return drop(number, "the peer disconnected");
@@ -294,6 +299,7 @@ links_state::~links_state() {
   if (!presence) return;
   outside->set({});
   caf::anon_send_exit(presence, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(notices, caf::exit_reason::user_shutdown);
   for (auto& [number, l] : links) {
     if (l.other && has_channel(l.peer)) config.channels->left(l.other.node());
     l.connection->close();
@@ -315,12 +321,18 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
   s.presence = any_actor(self->spawn(presence)).handle();
-  self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
+  s.notices = spawn_notice_exchange(*self, s.presence);
+  self->monitor(s.notices);
+  self->set_down_handler([=](caf::down_msg& down) { self->state.down(down); });
   self->set_exit_handler([=](caf::exit_msg& m) {
     self->state.save_revision();
     self->quit(std::move(m.reason));
   });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
+  directory::offer(s.directory, roles::fitness_notices, s.notices);
+  if (s.config.self.control_plane)
+    directory::offer(s.directory, typed_role<caf::actor>(policies::cluster::notice_messages_role(s.config.self.id)),
+                     s.presence);
   self->send(s.directory, directory::watch_own_atom::value, self->core().subscriber());
   const dependencies needs(self, s.directory);
   directory::offer(s.directory, roles::saved_roster, self);
@@ -348,6 +360,9 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
           },
           [=](peer_offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.peer_offered(link, role, player);
+          },
+          [&s](sends_notices_atom, std::uint64_t link) {
+            if (const auto found = s.links.find(link); found != s.links.end()) found->second.sends_notices = true;
           },
           [=](status_atom) { return self->state.views(); },
           [=](open_atom, const net::link::channel_ptr& c, std::uint64_t dialed) { self->state.opened(c, dialed); },

@@ -2,6 +2,7 @@
 #include "actors/cluster/link/channels.hpp"
 #include "actors/cluster/link/link_monitor.hpp"
 #include "actors/cluster/link/messages.hpp"
+#include "actors/cluster/link/notice_exchange.hpp"
 #include "actors/cluster/link/reachable.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/environment.hpp"
@@ -63,7 +64,7 @@ struct links_state {
   void dial_failed(const std::string& why, std::uint64_t node);
   void met(std::uint64_t link, const caf::actor& gateway);
   void closed(std::uint64_t link);
-  void down(const caf::actor_addr& source);
+  void down(const caf::down_msg& message);
   void own_role(const std::string& role, const caf::strong_actor_ptr& provider);
   void dial(std::uint64_t node);
   void hint_received(const std::string& datagram);
@@ -78,7 +79,7 @@ struct links_state {
     caf::actor other;                ///< the peer's, for us; null before it has said hello
     caf::actor api;                  ///< The node API, if the peer needs one
     std::optional<policies::cluster::component_set> components; ///< From its record, once that is known
-    bool knows_placement = false;
+    bool knows_placement = false, sends_notices = false;
     bool needs_nodes = false; ///< The peer has not been sent the current node records.
     std::map<std::string, caf::strong_actor_ptr> conditional; ///< Its offers that depend on its components
     bool dialed = false;             ///< This node opened the connection.
@@ -141,6 +142,7 @@ struct links_state {
   std::shared_ptr<transport> outside;
   caf::actor basp;
   caf::actor presence; ///< plays "node/<own id>"
+  notice_exchange_actor notices;
   std::shared_ptr<claimed_ids> claims;
   std::optional<random_source> random;
   shared<node_list> nodes;

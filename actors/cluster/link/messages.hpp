@@ -17,6 +17,7 @@ using hello_atom = caf::atom_constant<caf::atom("hello")>;
 using met_atom = caf::atom_constant<caf::atom("met")>;
 using peer_nodes_atom = caf::atom_constant<caf::atom("peer_nodes")>;
 using peer_offer_atom = caf::atom_constant<caf::atom("peer_offer")>;
+using sends_notices_atom = caf::atom_constant<caf::atom("has_notice")>;
 using api_offer_atom = caf::atom_constant<caf::atom("api_offer")>;
 using lan_hint_atom = caf::atom_constant<caf::atom("lan_hint")>;
 using dial_error_atom = caf::atom_constant<caf::atom("dial_error")>;
@@ -35,6 +36,8 @@ using links_actor = caf::typed_actor<
     caf::reacts_to<api_offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
     /// From a gateway: the peer offers a role that counts only while it is assigned the component.
     caf::reacts_to<peer_offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
+    /// From a gateway: the release of the peer on this link sends fitness notices.
+    caf::reacts_to<sends_notices_atom, std::uint64_t>,
     /// For each node that is known and not this one.
     caf::replies_to<status_atom>::with<std::vector<link_view>>,
     /// From the endpoint: a connection, and the node that was dialed (0: it came from outside).

@@ -4,6 +4,7 @@
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/interface.hpp"
+#include "actors/framework/health/notices.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/framework/streams/interface.hpp"
@@ -64,6 +65,7 @@ void add_store(caf::actor_system_config& c) {
   add<shared<storage::raft::envelope>>(c, "troupe/raft");
   add<store::store_status>(c, "troupe/store_status");
   add<shared<store::snapshot_piece>>(c, "troupe/snapshot_piece");
+  add<shared<store::lease_renewal>>(c, "troupe/lease_renewal");
   add<store::subscriber_actor>(c, "troupe/subscriber");
 }
 
@@ -84,6 +86,7 @@ void add_wire_types(caf::actor_system_config& c) {
   add<std::vector<link_view>>(c, "troupe/link_views");
   add<shared<std::vector<std::string>>>(c, "troupe/node_names");
   add<shared<metrics::figures>>(c, "troupe/node_metrics");
+  add<health::notice_change>(c, "troupe/notice");
 }
 
 void add_component_types(caf::actor_system_config& c) {

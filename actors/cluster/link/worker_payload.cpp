@@ -137,6 +137,7 @@ private:
     if (type == "@actor" || type == "@strong_actor_ptr") return skip_handle();
     if (type == "@error") return skip_error();
     if (type == "troupe/channel") return skip_enum(actors::streams::channel::resize);
+    if (type == "troupe/notice") return skip_bytes(8 + 1 + 8 + 1);
     if (type == "troupe/call") return skip_call();
     if (type == "troupe/list_query") return skip_presence() && skip_strings(2) && skip_bytes(8);
     if (type == "troupe/watch_query") return skip_presence() && skip_bytes(8) && skip_strings(2) && skip_bytes(8 + 4);

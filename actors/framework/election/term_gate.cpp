@@ -8,6 +8,7 @@
 #include "actors/framework/informer/dated.hpp"
 #include "policies/framework/election/term.hpp"
 #include "policies/framework/health/problems/leader_blocked.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
@@ -57,6 +58,7 @@ struct term_gate_state {
   task<> fence();
   task<> catch_up(std::string role);
   void forward(const shared<apiserver::call>& request);
+  void check_invariants() const;
   void report(const std::string& subject, const std::string& cause) const;
   [[nodiscard]] bool is_current(const std::string& role, std::uint64_t attempt) const {
     const auto found = roles.find(role);
@@ -140,6 +142,7 @@ task<> term_gate_state::fence() {
     std::erase_if(unfenced, [&](const auto& type) { return std::ranges::count(response->warnings, type) == 0; });
     for (const auto& [role, entry] : roles)
       if (entry.attempt == 0) start_task(catch_up(role));
+    check_invariants();
     if (unfenced.empty()) co_return problems.clear(health::leader_blocked, subject);
     outcome = failure("the shard of " + unfenced.front() + " does not respond");
   }
@@ -151,10 +154,12 @@ task<> term_gate_state::fence() {
 
 task<> term_gate_state::catch_up(std::string role) {
   auto* entry = &roles.at(role);
-  if (!entry->provider || entry->revealed || !fenced) co_return;
+  if (!entry->provider || entry->revealed || (!fenced && !active(policies::mutations::bug::unfenced_catch_up)))
+    co_return;
   const auto type = role.substr(informer_roles.size());
   if (std::ranges::count(unfenced, type) > 0) co_return;
   const auto attempt = entry->attempt = ++attempts;
+  check_invariants();
   const informer::client source(self->core(), entry->provider, catch_up_timeout(entry->timeouts));
   const std::int64_t latest = -1;
   const auto reached = co_await source.wait_for_revision(latest).or_error();
@@ -169,6 +174,13 @@ task<> term_gate_state::catch_up(std::string role) {
   self->after("catch_up", gate_backoff(++entry->failures), [this, role, attempt] {
     if (is_current(role, attempt)) start_task(catch_up(role));
   });
+}
+
+/// A cache that was brought up to date any earlier could miss the last writes of the previous leader.
+void term_gate_state::check_invariants() const {
+  for (const auto& [role, entry] : roles)
+    invariant(entry.attempt == 0 || (fenced && std::ranges::count(unfenced, role.substr(informer_roles.size())) == 0),
+              "a leader brings a cache up to date only after earlier terms are fenced for its type");
 }
 
 void term_gate_state::report(const std::string& subject, const std::string& cause) const {

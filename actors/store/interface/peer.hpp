@@ -28,11 +28,29 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   return f(caf::meta::type_name("snapshot_piece"), x.stream, x.from, x.term, x.number, x.last, x.meta, x.chunk);
 }
 
+using can_renew_atom = caf::atom_constant<caf::atom("can_renew")>;
+using renew_atom = caf::atom_constant<caf::atom("renew")>;
+
+/// A new version of a Lease that stays in memory (actors/store/member/renewals.cpp).
+struct lease_renewal {
+  std::uint64_t term = 0;
+  mvcc::revision window = 0; ///< The revision that opened the window
+  mvcc::revision revision = 0;
+  std::string key, value;
+};
+template <class Inspector> typename Inspector::result_type inspect(Inspector& f, lease_renewal& x) {
+  return f(caf::meta::type_name("lease_renewal"), x.term, x.window, x.revision, x.key, x.value);
+}
+
 /// What a member is for the other members. Directory role: `roles::store_member`.
 using member_actor = peer_actor::extend<
   /// From a follower: as `write_atom` and `call_atom` of the store, but never passed on again.
   caf::replies_to<forward_atom, shared<mvcc::txn_request>>::with<shared<mvcc::txn_response>>,
   caf::replies_to<forward_atom, shared<command_request>>::with<shared<command_response>>,
+  /// From the leader: succeeds if the member accepts renewals. An older release would close the link for one.
+  caf::replies_to<can_renew_atom>::with<bool>,
+  /// From the leader: returns false if the member has missed a renewal, or if its disk is slow.
+  caf::replies_to<renew_atom, shared<lease_renewal>>::with<bool>,
   /// From the leader. Answers the number of the piece that is wanted next, which may be one that was sent before.
   caf::replies_to<data_atom, shared<snapshot_piece>>::with<std::uint32_t>>;
 

@@ -1,6 +1,5 @@
 #include "actors/store/member/disk_guard.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "actors/store/interface/disk_notices.hpp"
 #include "policies/framework/health/problems/disk_slow.hpp"
 #include "policies/framework/health/problems/disk_unresponsive.hpp"
 #include "policies/framework/health/problems/store_disk_full.hpp"
@@ -19,9 +18,9 @@
 namespace troupe::actors::store {
 
 disk_guard::disk_guard(replica& member, const store_config& config, membership_admin& membership,
-                       std::shared_ptr<host_fitness> host)
+                       std::shared_ptr<host_fitness> host, const voter_notices& notices)
     : member_(member), config_(config), membership_(membership), host_(std::move(host)), problems_(*member.self()),
-      subject_(config.node_name.empty() ? member.subject() : "nodes/" + config.node_name) {}
+      subject_(config.node_name.empty() ? member.subject() : "nodes/" + config.node_name), notices_(notices) {}
 
 void disk_guard::write_started(bool syncs) {
   is_writing_ = true;
@@ -79,35 +78,29 @@ void disk_guard::report_space(storage::engine::disk_level level) {
                   "the disk is full, so the store rejects " + rejected + " unless a quorum has space");
 }
 
-void disk_guard::watch_voters(const directory::directory_actor& notices) {
-  if (!notices) return;
-  membership_.watch_cuts(notices);
+void disk_guard::watch_voters(const directory::directory_actor& providers) {
+  if (!providers) return;
   for (const auto voter : member_.fsm().members().voters) {
     const auto node = policies::cluster::node_of(voter.value);
     if (voter.value == config_.self || voters_.contains(node)) continue;
-    const dependencies needs(member_.self(), notices);
-    const auto follow = [&needs](const std::string& role, caf::actor& handle) {
-      needs.watch(typed_role<caf::actor>(role), [to = &handle](const caf::actor& provider) { *to = provider; });
-    };
-    auto& known = voters_[node];
-    follow(roles::presence(node).name(), known.presence);
-    follow(disk_low_notice(node), known.low);
-    follow(disk_critical_notice(node), known.critical);
+    dependencies(member_.self(), providers).bind(roles::presence(node), voters_[node]);
   }
 }
 
 storage::engine::disk_level disk_guard::level_of_followers() const {
   using policies::cluster::voter_space;
   using storage::engine::disk_level;
-  if (std::ranges::none_of(voters_, [](const auto& each) { return bool(each.second.low); })) return disk_level::ample;
+  const auto has_low_disk = [this](const auto& voter) { return notices_.has_low_disk(voter.first); };
+  if (std::ranges::none_of(voters_, has_low_disk)) return disk_level::ample;
   const auto& voters = member_.fsm().members().voters;
   std::vector<policies::cluster::follower_disk> followers;
   for (const auto voter : voters) {
     const auto found = voters_.find(policies::cluster::node_of(voter.value));
     if (found == voters_.end()) continue;
     auto& follower = followers.emplace_back();
-    if (found->second.low) follower.space = found->second.critical ? voter_space::critical : voter_space::low;
-    follower.is_fit = found->second.presence && !host_->is_peer_impaired(found->first);
+    if (has_low_disk(*found))
+      follower.space = notices_.has_critical_disk(found->first) ? voter_space::critical : voter_space::low;
+    follower.is_fit = found->second && !host_->is_peer_impaired(found->first);
   }
   const auto space = policies::cluster::space_of_followers(followers, voters.size());
   if (space == voter_space::ample) return disk_level::ample;

@@ -10,7 +10,7 @@ namespace troupe::actors::store {
 class disk_guard {
 public:
   disk_guard(replica& member, const store_config& config, membership_admin& membership,
-             std::shared_ptr<host_fitness> host);
+             std::shared_ptr<host_fitness> host, const voter_notices& notices);
 
   void write_started(bool syncs);
   void write_finished();
@@ -29,16 +29,12 @@ public:
   [[nodiscard]] std::chrono::nanoseconds election_delay() const;
   /// Returns why a write at this leader would not survive a restart, or an empty string.
   [[nodiscard]] const std::string& loss();
-  /// Follows the disk notices of voters that were added since the last call. `notices` may be null.
-  void watch_voters(const directory::directory_actor& notices);
+  /// Follows the presence of voters that were added since the last call. `providers` may be null.
+  void watch_voters(const directory::directory_actor& providers);
   /// The level of the fullest disk among the other voters, or `ample` if a quorum can spare the full ones.
   [[nodiscard]] storage::engine::disk_level level_of_followers() const;
 
 private:
-  struct voter_notices {
-    caf::actor presence, low, critical;
-  };
-
   [[nodiscard]] std::chrono::nanoseconds pending() const;
   [[nodiscard]] bool is_write_hung() const { return pending() >= policies::cluster::sync_rating::hung_after; }
   void report_syncs();
@@ -52,7 +48,8 @@ private:
   impairment_flag full_{host_, impairment::disk_full};
   health::reporter problems_;
   std::string subject_, loss_;
-  std::map<std::uint64_t, voter_notices> voters_; ///< By node ID
+  const voter_notices& notices_;
+  std::map<std::uint64_t, caf::actor> voters_; ///< Their presence, by node ID
   policies::cluster::sync_rating rating_;
   storage::engine::disk_level reported_level_ = storage::engine::disk_level::ample;
   /// The sum of the ticks' intervals during the write. A paused or overloaded process has fewer ticks, so that its

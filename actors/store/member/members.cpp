@@ -1,5 +1,4 @@
 #include "actors/store/member/members.hpp"
-#include "actors/store/interface/disk_notices.hpp"
 #include "actors/store/interface/error.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
@@ -43,23 +42,6 @@ bool membership_admin::has_quorum_without_self() const {
   return !members.joint() && 2 * fit_voters() > members.voters.size();
 }
 
-void membership_admin::watch_cuts(const directory::directory_actor& notices) {
-  const auto& voters = member_.fsm().members().voters;
-  for (const auto voter : voters) {
-    const auto node = policies::cluster::node_of(voter.value);
-    if (!host_.is_partitioned(node)) continue;
-    const dependencies needs(member_.self(), notices);
-    for (const auto other : voters) {
-      const auto role = cut_notice(node, policies::cluster::node_of(other.value));
-      if (other == voter || !cuts_.emplace(role, false).second) continue;
-      needs.watch(typed_role<caf::actor>(role),
-                  [is_cut = &cuts_[role]](const caf::actor& provider) { *is_cut = bool(provider); });
-      // The voter's reach is unknown until the directory responds.
-      next_handover_ = std::max<std::chrono::nanoseconds>(next_handover_, member_.now() + std::chrono::seconds(1));
-    }
-  }
-}
-
 policies::cluster::voter_reach membership_admin::reach_of(raft::server_id member) const {
   using policies::cluster::voter_reach;
   const auto node = policies::cluster::node_of(member.value);
@@ -67,8 +49,7 @@ policies::cluster::voter_reach membership_admin::reach_of(raft::server_id member
   if (member.value != config_.self && host_.rank_of(node) == host_rank::unavailable) return voter_reach::some_voters;
   if (!host_.is_partitioned(node)) return voter_reach::all_servers;
   const bool misses_voter = std::ranges::any_of(member_.fsm().members().voters, [&](raft::server_id other) {
-    const auto found = cuts_.find(cut_notice(node, policies::cluster::node_of(other.value)));
-    return found != cuts_.end() && found->second;
+    return notices_.is_cut(node, policies::cluster::node_of(other.value));
   });
   return misses_voter ? voter_reach::some_voters : voter_reach::all_voters;
 }

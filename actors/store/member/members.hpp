@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/member/proposals.hpp"
+#include "actors/store/member/voter_notices.hpp"
 #include "policies/store/interface/disk_health.hpp"
 
 namespace troupe::actors::store {
@@ -9,8 +9,8 @@ namespace troupe::actors::store {
 class membership_admin {
 public:
   membership_admin(replica& member, const store_config& config, const peer_table& peers, proposal_queue& proposals,
-                   const host_fitness& host)
-      : member_(member), config_(config), peers_(peers), proposals_(proposals), host_(host) {}
+                   const host_fitness& host, const voter_notices& notices)
+      : member_(member), config_(config), peers_(peers), proposals_(proposals), host_(host), notices_(notices) {}
 
   command_result change(const member_change& request);
   /// Whether a membership change may be in progress.
@@ -19,8 +19,6 @@ public:
   command_result transfer_leadership(const leadership_transfer& request, std::chrono::nanoseconds extra_time);
   /// Leaves the leadership to other members while this host is impaired. Call it in each tick.
   void step_aside(bool can_vote);
-  /// Follows the notices of cut links between voters. Call it in each tick.
-  void watch_cuts(const directory::directory_actor& notices);
   /// Whether the other voters that are reachable and unimpaired form a majority.
   [[nodiscard]] bool has_quorum_without_self() const;
   /// A leader holds writes back during a transfer.
@@ -42,8 +40,8 @@ private:
   const peer_table& peers_;
   proposal_queue& proposals_;
   const host_fitness& host_;
+  const voter_notices& notices_;
   std::vector<pending_command> transfers_;
-  std::map<std::string, bool> cuts_; ///< Whether each watched notice is published
   std::chrono::nanoseconds next_handover_{0};
   std::uint64_t last_successor_ = 0;
   int handovers_ = 0; ///< Attempts since the host became impaired

@@ -1,6 +1,6 @@
 #include "actors/store/member/renewals.hpp"
 #include "actors/store/interface/causes.hpp"
-#include "actors/store/interface/disk_notices.hpp"
+#include "policies/framework/mutations.hpp"
 #include "policies/store/interface/lease_renewal.hpp"
 #include <spdlog/spdlog.h>
 
@@ -14,7 +14,7 @@
 // - Recover: a new leader that finds the key first jumps past the reserved revisions, writes each Lease at a new
 //   revision, and deletes the key.
 //
-// This is safe for the following reasons:
+// This is safe for the following reasons, which renewal_invariants.hpp turns into checks:
 // - No revision is reused. Only the leader that committed the key assigns reserved revisions. The next entry that takes
 //   a revision belongs to its close or follows a recovery.
 // - Compares and fencing are unchanged. Every other transaction runs after the window, on the replicated state.
@@ -37,32 +37,13 @@ namespace troupe::actors::store {
 namespace {
 
 using policies::cluster::lease_objects_prefix;
+using policies::mutations::bug;
 
 constexpr std::size_t window_keys_max = 256;
 constexpr caf::timespan renewal_ack_timeout = std::chrono::milliseconds(250);
 constexpr std::chrono::seconds window_retry_delay{10};
 constexpr std::string_view node_objects_prefix = "/registry/nodes/";
 constexpr std::chrono::seconds node_report_spacing{5}; ///< More frequent reports count as activity.
-
-/// A message to another member. It travels as a transaction whose compares have no keys, which releases without
-/// windows reject as invalid. Without a put, it only tests for support.
-struct renewal_header {
-  raft::term_number term{};
-  mvcc::revision window = 0, revision = 0;
-
-  [[nodiscard]] mvcc::txn_request to_request() const {
-    mvcc::txn_request out;
-    for (const auto number : {static_cast<std::int64_t>(term.value), window, revision})
-      out.compares.emplace_back().number = number;
-    return out;
-  }
-  static std::optional<renewal_header> of(const mvcc::txn_request& request) {
-    const auto& fields = request.compares;
-    if (fields.size() != 3 || !fields[0].keys.key.empty()) return std::nullopt;
-    return renewal_header{raft::term_number{static_cast<std::uint64_t>(fields[0].number)}, fields[1].number,
-                          fields[2].number};
-  }
-};
 
 /// Returns the put of a transaction that only replaces one version of one key, or null.
 const mvcc::put_request* conditional_put_of(const mvcc::txn_request& request) {
@@ -90,6 +71,13 @@ mvcc::command end_of_window(const std::string& window_key) {
   mvcc::txn_request out;
   out.success.emplace_back(mvcc::delete_range_request{.keys = {window_key, {}}});
   return out;
+}
+
+bool is_end_of_window(const mvcc::command& command, const std::string& window_key) {
+  const auto* txn = std::get_if<mvcc::txn_request>(&command);
+  if (!txn || txn->success.size() != 1) return false;
+  const auto* removal = std::get_if<mvcc::delete_range_request>(&txn->success.front());
+  return removal && removal->keys.key == window_key;
 }
 
 /// Any other command ends a window. An older release would not delete the window's key.
@@ -122,9 +110,12 @@ mvcc::key_value_ptr renewal_replica::find(const std::string& key) const {
 }
 
 void renewal_replica::applied(raft::entry_id entry, const mvcc::command& command, std::vector<mvcc::event>& events) {
+  auto& overlay = member_.overlay();
   if (!can_be_in_window(command, window_key_)) {
-    if (std::exchange(window_, 0) != 0) member_.overlay().close();
-    return;
+    if (std::exchange(window_, 0) == 0) return;
+    if (is_end_of_window(command, window_key_))
+      policies::cluster::check_window_end(!overlay.events().empty(), member_.kv().current(), member_.revision());
+    return overlay.close();
   }
   if (events.empty()) return;
   const auto& version = *events.front().kv;
@@ -132,24 +123,20 @@ void renewal_replica::applied(raft::entry_id entry, const mvcc::command& command
     window_ = version.mod_revision;
     // An earlier actor may have acknowledged renewals if it had this entry. A later term can replace its last entries.
     is_complete_ = entry.index > last_entry_at_start_.index || entry.term > last_entry_at_start_.term;
-  } else if (member_.overlay().stored(version)) {
-    events.clear();
+    return;
   }
+  const bool was_published = overlay.stored(version);
+  policies::cluster::check_logged_version(version.mod_revision, overlay.newest(), was_published);
+  if (was_published) events.clear();
 }
 
-bool renewal_replica::receive(const mvcc::txn_request& request, const asker& leader, const disk_guard& disk) {
-  const auto header = renewal_header::of(request);
-  if (!header) return false;
-  const auto* update = request.success.empty() ? nullptr : std::get_if<mvcc::put_request>(&request.success.front());
-  const bool is_next = !member_.stopped() && header->term == member_.fsm().term() && window_ != 0 && is_complete_ &&
-                       header->window == window_ && header->revision == member_.revision() + 1;
-  const auto previous = is_next && !disk.needs_syncs() && update && update->value ? find(update->key) : nullptr;
-  if (previous) renew(previous, update->value);
-  if (previous || !update)
-    leader.deliver(share(mvcc::txn_response()));
-  else
-    leader.deliver(make_error(errc::unavailable, "the member has missed a renewal, or its disk is slow"));
-  return true;
+bool renewal_replica::receive(const lease_renewal& renewal, const disk_guard& disk) {
+  if (member_.stopped() || renewal.term != member_.fsm().term().value || disk.needs_syncs()) return false;
+  const bool is_next =
+      window_ != 0 && is_complete_ && renewal.window == window_ && renewal.revision == member_.revision() + 1;
+  const auto previous = is_next ? find(renewal.key) : nullptr;
+  if (previous) renew(previous, mvcc::make_bytes(renewal.value));
+  return previous != nullptr;
 }
 
 mvcc::key_value_ptr renewal_replica::renew(const mvcc::key_value_ptr& previous, mvcc::bytes value) {
@@ -181,10 +168,17 @@ renewal_leader::verdict renewal_leader::write(const mvcc::txn_request& request, 
     expiries_[change->key] = member_.now() + *duration;
   else
     retry_at_ = member_.now() + window_retry_delay;
-  if (phase_ != phase::open || !is_known || member_.revision() >= window_ + reserved_revisions() || !is_healthy()) {
+  const bool is_used_up = member_.revision() >= window_ + reserved_revisions() && !active(bug::unreserved_renewal);
+  if (phase_ != phase::open || !is_known || is_used_up || !is_healthy()) {
     close(); // The window's record may lack this key, so it must end even if the log rejects the renewal.
     return verdict::durable_renewal;
   }
+  policies::cluster::check_assignment({.phase = phase_,
+                                       .revision = member_.revision() + 1,
+                                       .own_window = window_,
+                                       .applied_window = local_.window(),
+                                       .reserved = reserved_revisions(),
+                                       .crash_guard = window_bound_});
   replicate(local_.renew(previous, change->value), caller);
   return verdict::handled;
 }
@@ -193,36 +187,46 @@ renewal_leader::verdict renewal_leader::write(const mvcc::txn_request& request, 
 void renewal_leader::replicate(const mvcc::key_value_ptr& version, const asker& caller) {
   const auto members = raft::members(member_.fsm().members());
   pending_renewal renewal{caller, version, members.size() - 1};
-  if (renewal.missing_acks == 0) return renewal.respond();
-  const auto revision = version->mod_revision;
-  pending_.emplace(revision, std::move(renewal));
-  auto request = renewal_header{term_, window_, revision}.to_request();
-  request.success.emplace_back(mvcc::put_request{.key = version->key, .value = version->value});
-  const auto shared_request = share(std::move(request));
+  if (renewal.missing_acks == 0) return respond(renewal);
+  pending_.emplace(version->mod_revision, std::move(renewal));
+  const auto message = share(lease_renewal{.term = term_.value,
+                                           .window = window_,
+                                           .revision = version->mod_revision,
+                                           .key = version->key,
+                                           .value = *version->value});
   for (const auto id : members)
-    if (id.value != config_.self) start_task(send_renewal(id.value, revision, shared_request));
+    if (id.value != config_.self) start_task(send_renewal(id.value, message));
 }
 
-task<> renewal_leader::send_renewal(std::uint64_t id, mvcc::revision revision, shared<mvcc::txn_request> request) {
+task<> renewal_leader::send_renewal(std::uint64_t id, shared<lease_renewal> renewal) {
   const auto peer = peers_.at(id);
-  const auto ack = co_await member_.self()->request(peer, renewal_ack_timeout, forward_atom::value, request).or_error();
-  const auto found = pending_.find(revision);
+  const auto ack = co_await member_.self()->request(peer, renewal_ack_timeout, renew_atom::value, renewal).or_error();
+  const auto found = pending_.find(renewal->revision);
   if (found == pending_.end()) co_return;
-  if (ack) {
-    if (--found->second.missing_acks == 0) pending_.extract(found).mapped().respond();
+  if (ack && *ack) {
+    if (--found->second.missing_acks == 0 || active(bug::early_renewal_reply))
+      respond(pending_.extract(found).mapped());
   } else if (phase_ == phase::open) {
-    spdlog::info("store: renewal_not_acknowledged member={} why=\"{}\"", id, text_of(ack.error()));
+    spdlog::info("store: renewal_not_acknowledged member={} why=\"{}\"", id,
+                 ack ? "the member has missed a renewal, or its disk is slow" : text_of(ack.error()));
     retry_at_ = member_.now() + window_retry_delay;
     close(); // The caller gets its response when the renewal is durable.
   }
 }
 
-void renewal_leader::pending_renewal::respond() const {
+void renewal_leader::respond(const pending_renewal& renewal) const {
+  const auto revision = renewal.version->mod_revision;
+  policies::cluster::check_response(revision, renewal.missing_acks, member_.kv().current());
   mvcc::txn_response response;
-  response.header_revision = version->mod_revision;
+  response.header_revision = revision;
   response.succeeded = true;
-  response.responses.emplace_back(mvcc::put_response{version, nullptr});
-  caller.deliver(share(std::move(response)));
+  response.responses.emplace_back(mvcc::put_response{renewal.version, nullptr});
+  renewal.caller.deliver(share(std::move(response)));
+}
+
+void renewal_leader::enter(phase next) {
+  policies::cluster::check_transition(phase_, next);
+  phase_ = next;
 }
 
 /// A recovery skips these revisions, which must not push the recent history out.
@@ -245,8 +249,7 @@ bool renewal_leader::is_healthy() const {
 /// Finds out whether a member supports windows.
 task<> renewal_leader::probe_member(std::uint64_t id) {
   const auto peer = peers_.at(id);
-  const auto request = share(renewal_header().to_request());
-  const auto ack = co_await member_.self()->request(peer, renewal_ack_timeout, forward_atom::value, request).or_error();
+  const auto ack = co_await member_.self()->request(peer, renewal_ack_timeout, can_renew_atom::value).or_error();
   const auto found = peers_.find(id);
   if (!ack)
     spdlog::debug("store: renewals_stay_durable member={} why=\"{}\"", id, text_of(ack.error()));
@@ -278,7 +281,7 @@ void renewal_leader::try_open() {
     record.keys.push_back(key);
   const auto& key = local_.window_key();
   if (!propose({put_in_window(key, key, mvcc::make_bytes(encode_renewal_window(record)))})) return;
-  phase_ = phase::opening;
+  enter(phase::opening);
   has_opened_ = false;
   opening_index_ = member_.fsm().entries_log().last_index();
   const auto unapplied = static_cast<mvcc::revision>(opening_index_.value - member_.kv().applied_index());
@@ -295,17 +298,17 @@ bool renewal_leader::is_fenced() const {
 bool renewal_leader::close() {
   update();
   if (phase_ == phase::closed || phase_ == phase::recovering) return phase_ == phase::closed;
-  phase_ = phase::closing;
+  enter(phase::closing);
   std::vector<mvcc::command> commands;
   // Each Lease keeps its revision, so its holder's next renewal does not conflict.
-  if (has_opened_)
+  if (has_opened_ && !active(bug::unlogged_renewals))
     for (const auto& change : member_.overlay().events()) {
       commands.push_back(skip_revisions_to(change.kv->mod_revision - 1));
       commands.push_back(put_in_window(local_.window_key(), change.kv->key, change.kv->value));
     }
   commands.push_back(end_of_window(local_.window_key()));
   if (!propose(commands)) return false;
-  phase_ = phase::closed;
+  enter(phase::closed);
   return true;
 }
 
@@ -319,13 +322,13 @@ void renewal_leader::update() {
   if (member_.stopped()) return;
   if (!pending_.empty() && local_.window() != window_)
     for (const auto& [revision, renewal] : std::exchange(pending_, {}))
-      renewal.respond();
+      respond(renewal);
   if (phase_ == phase::recovering && member_.kv().applied_term() == term_.value) recover();
   if (phase_ != phase::opening || member_.kv().applied_index() < opening_index_.value) return;
   window_ = local_.window();
   // Entries of a shard move may have been ahead of the window in the log.
   has_opened_ = window_ != 0 && window_ + reserved_revisions() <= window_bound_ && !is_fenced();
-  phase_ = has_opened_ ? phase::open : phase::closing;
+  enter(has_opened_ ? phase::open : phase::closing);
 }
 
 /// Whether a window can be open at the end of the log, which a new leader has not applied yet.
@@ -348,21 +351,23 @@ bool renewal_leader::may_inherit_window() const {
 void renewal_leader::recover() {
   if (const auto stored = local_.find(local_.window_key())) {
     const auto record = policies::cluster::decode_renewal_window(*stored->value);
-    std::vector<mvcc::command> commands{skip_revisions_to(stored->mod_revision + record.revisions)};
+    std::vector<mvcc::command> commands;
+    if (!active(bug::unskipped_window)) commands.push_back(skip_revisions_to(stored->mod_revision + record.revisions));
     const bool has_acknowledged_renewals = local_.window() == stored->mod_revision && !local_.is_stale();
     for (const auto& key : record.keys) {
       const auto lease = local_.find(key);
       if (!lease) continue;
-      if (has_acknowledged_renewals && policies::cluster::is_host_lease(key))
-        commands.push_back(put_in_window(local_.window_key(), key, lease->value));
-      else if (auto value = policies::cluster::renewed_lease(*lease->value, env_.now()))
-        commands.push_back(put_in_window(local_.window_key(), key, mvcc::make_bytes(std::move(*value))));
+      const bool keeps_content = has_acknowledged_renewals && policies::cluster::is_host_lease(key);
+      auto value = keeps_content ? *lease->value : policies::cluster::renewed_lease(*lease->value, env_.now());
+      if (!value) continue;
+      policies::cluster::check_recovered_lease(*lease->value, *value);
+      commands.push_back(put_in_window(local_.window_key(), key, mvcc::make_bytes(std::move(*value))));
     }
     commands.push_back(end_of_window(local_.window_key()));
     if (!propose(commands)) return;
     spdlog::info("store: renewals_recovered shard={} leases={}", config_.shard, record.keys.size());
   }
-  phase_ = phase::closed;
+  enter(phase::closed);
 }
 
 /// Raft appends all of the commands or none.

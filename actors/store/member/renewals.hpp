@@ -3,6 +3,7 @@
 #include "actors/store/member/disk_guard.hpp"
 #include "actors/store/member/proposals.hpp"
 #include "actors/store/member/watches.hpp"
+#include "policies/store/interface/renewal_invariants.hpp"
 
 // Plain renewals of Kubernetes Leases stay in memory while a shard has no other writes. That period is a window.
 // renewals.cpp explains why this is safe.
@@ -17,9 +18,9 @@ public:
   void load();
   /// Removes the events that were already published from memory.
   void applied(raft::entry_id entry, const mvcc::command& command, std::vector<mvcc::event>& events);
-  /// Returns false if the request is an ordinary transaction instead of a message from `renewal_leader`.
-  /// While `disk` needs syncs, renewals are rejected, so that the leader writes them to the log.
-  [[nodiscard]] bool receive(const mvcc::txn_request& request, const asker& leader, const disk_guard& disk);
+  /// Returns false unless this is the next renewal of the window. While `disk` needs syncs, it rejects all renewals, so
+  /// that the leader writes them to the log.
+  [[nodiscard]] bool receive(const lease_renewal& renewal, const disk_guard& disk);
   /// Applies and publishes a renewal, and returns the new version.
   mvcc::key_value_ptr renew(const mvcc::key_value_ptr& previous, mvcc::bytes value);
   /// Returns the newest version or null. A failed read stops the member.
@@ -69,23 +70,22 @@ public:
   [[nodiscard]] bool is_recovering() const { return phase_ == phase::recovering; }
 
 private:
-  /// `recovering` and `closing` end when their entries are proposed, and `opening` ends when its entry is applied.
-  enum class phase : std::uint8_t { closed, recovering, opening, open, closing };
+  using phase = policies::cluster::window_phase;
   struct pending_renewal {
     asker caller;
     mvcc::key_value_ptr version;
     std::size_t missing_acks;
-
-    void respond() const;
   };
 
+  void enter(phase next);
+  void respond(const pending_renewal& renewal) const;
   [[nodiscard]] bool may_inherit_window() const;
   void recover();
   [[nodiscard]] bool is_healthy() const;
   [[nodiscard]] bool is_fenced() const;
   task<> probe_member(std::uint64_t id);
   void replicate(const mvcc::key_value_ptr& version, const asker& caller);
-  task<> send_renewal(std::uint64_t id, mvcc::revision revision, shared<mvcc::txn_request> request);
+  task<> send_renewal(std::uint64_t id, shared<lease_renewal> renewal);
   [[nodiscard]] bool propose(const std::vector<mvcc::command>& commands);
   [[nodiscard]] mvcc::revision reserved_revisions() const;
 

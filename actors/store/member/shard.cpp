@@ -149,7 +149,7 @@ error_or<std::unique_ptr<raft::fsm>> start_raft(const store_dependencies& with, 
 
 shard::shard(shard_pointer self, store_dependencies with, store_config config, std::unique_ptr<raft::fsm> fsm,
              std::uint64_t writer_id)
-    : self_(self), env_(std::move(with.environment)), notices_(std::move(with.notices)),
+    : self_(self), env_(std::move(with.environment)), directory_(std::move(with.directory)),
       transport_(std::move(with.transport)), config_(std::move(config)),
       member_(self, std::move(with.files), std::move(fsm), [this](caf::error reason) { stop(std::move(reason)); }),
       log_(member_, config_, *env_, writer_id),
@@ -162,6 +162,8 @@ shard_actor::behavior_type shard::start() {
   if (transport_ && config_.patience.count() > 0) peer_finder_ = caf::actor_cast<caf::actor>(transport_);
   actors::notify(peer_finder_, open_atom::value, peer_listener_actor(self_));
   if (config_.channels) config_.channels->open(member_actor(self_));
+  if (directory_)
+    dependencies(self_, directory_).subscribe(roles::fitness_notices, [this](const auto&) { notices_.clear(); });
   renewed_.load();
   auto& fsm = member_.fsm();
   const auto& members = fsm.members();
@@ -184,7 +186,7 @@ shard_actor::behavior_type shard::start() {
 void shard::tick() {
   if (member_.stopped()) return;
   find_voters();
-  disk_.watch_voters(notices_);
+  disk_.watch_voters(directory_);
   disk_.tick(timer_.last_interval());
   member_.tick();
   tracer_.expire();
@@ -423,6 +425,9 @@ shard_actor::behavior_type shard::make_behavior() {
         return serve<mvcc::txn_response>([&](asker caller) { write(request, std::move(caller), origin::peer); });
       },
       [this](forward_atom, const command& request) { return call(request, origin::peer); },
+      [](can_renew_atom) { return true; },
+      [this](renew_atom, const shared<lease_renewal>& renewal) { return renewal && renewed_.receive(*renewal, disk_); },
+      [this](health::notice_atom, const health::notice_change& change, const std::string&) { notices_.apply(change); },
       [this](peer_atom, std::uint64_t id, const member_actor& peer) { peer_changed(id, peer); },
       [this](written_atom, const write_done& done) {
         // The next sync and the responses must not wait for the mailbox.

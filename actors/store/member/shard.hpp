@@ -55,7 +55,8 @@ private:
 
   shard_pointer self_;
   environment_ptr env_;
-  directory::directory_actor notices_;
+  directory::directory_actor directory_;
+  voter_notices notices_;
   peer_actor transport_;
   caf::actor peer_finder_; ///< The transport, if it reports which peers are reachable
   std::set<std::uint64_t> requested_peers_;
@@ -66,8 +67,8 @@ private:
   log_queue log_;
   proposal_queue proposals_{member_, config_, [this] { return renewals_.close(); }};
   read_queue reads_{member_, config_, tracer_};
-  membership_admin membership_{member_, config_, peers_, proposals_, *env_->fitness()};
-  disk_guard disk_{member_, config_, membership_, env_->fitness()};
+  membership_admin membership_{member_, config_, peers_, proposals_, *env_->fitness(), notices_};
+  disk_guard disk_{member_, config_, membership_, env_->fitness(), notices_};
   forwarder forwarder_{member_, config_, peers_, membership_};
   lease_keeper leases_{member_, proposals_, config_.tick};
   snapshot_transfer snapshots_{member_, config_, *env_, peers_};

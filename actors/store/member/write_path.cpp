@@ -60,7 +60,6 @@ bool shard::must_forward(origin from) {
 
 void shard::write(const shared<mvcc::txn_request>& request, asker caller, origin from) {
   if (!request) return caller.deliver(make_error(errc::invalid_argument, "the request is empty"));
-  if (from == origin::peer && renewed_.receive(*request, caller, disk_)) return;
   if (auto ok = check(*request, config_.operations_max); !ok) return caller.deliver(to_error(ok.error()));
   if (must_forward(from)) return forwarder_.forward(std::move(caller), request);
   if (!member_.stopped() && member_.is_leader()) {

@@ -4,6 +4,8 @@
 #include "policies/api/pod_references.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/join/key_rotation.hpp"
+#include "policies/cluster/join/placement_invariants.hpp"
+#include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -176,7 +178,8 @@ api::result<node_record> plan_change(const placement_change& change, const place
         check_addition(node, added, view), check_needs(view.nodes, changed), check_successors(node, removed, view),
         check_key_copies(node, removed, view), check_disabled_scope(view.nodes, changed),
         removed.has(component::kubelet) ? check_drained(node, view) : api::result<void>()})
-    if (!check) return api::failure(check.error());
+    if (!check && !active(mutations::bug::orphaned_component)) return api::failure(check.error());
+  check_cluster_change(view.nodes, replacing(view.nodes, changed));
   return changed;
 }
 

@@ -1,5 +1,5 @@
 #include "policies/cluster/peer_fitness.hpp"
-#include "policies/cluster/reach.hpp"
+#include "tests/support/violations.hpp"
 #include <gtest/gtest.h>
 #include <vector>
 
@@ -40,19 +40,9 @@ TEST_F(peer_fitness_test, planned_stops_lost_links_and_rare_crashes_are_no_loop)
   EXPECT_FALSE(restarts.is_looping(clock));
 }
 
-TEST_F(peer_fitness_test, a_worker_publishes_notices_only_about_itself) {
-  const node_identity first{1, "a", true}, second{2, "w", false};
-  for (const auto notice : fitness_notices) {
-    EXPECT_TRUE(may_reach(first, second, notice_role(1, notice)));
-    EXPECT_FALSE(may_reach(second, first, notice_role(1, notice)));
-    EXPECT_FALSE(may_offer(second, notice_role(1, notice)));
-  }
-  EXPECT_TRUE(may_offer(second, notice_role(2, fitness_notice::impaired)));
-}
-
 TEST_F(peer_fitness_test, a_worker_is_unavailable_without_a_linked_server) {
   std::vector<ranked_peer> peers{{.id = 1, .serves_api = true}};
-  peers[0].fitness.notices = {fitness_notice::impaired};
+  peers[0].fitness.notices = {health::notice_kind::impaired};
   const own_fitness worker{.id = 2};
   EXPECT_EQ(summarize_fitness(worker, peers).own_rank, health::host_rank::unavailable);
   EXPECT_TRUE(summarize_fitness(worker, peers).impaired_peers.empty());
@@ -74,7 +64,7 @@ TEST_F(peer_fitness_test, a_link_is_stalled_for_a_limited_time_if_the_peer_respo
   EXPECT_FALSE(remote.is_responsive() || remote.is_stuck());
   run_rounds(1, true);
   EXPECT_FALSE(remote.has_stalled_link());
-  remote.notices.insert(fitness_notice::responsive);
+  remote.notices.insert(health::notice_kind::responsive);
   EXPECT_TRUE(remote.has_stalled_link());
   run_rounds(15, true);
   EXPECT_FALSE(remote.has_stalled_link());
@@ -90,9 +80,50 @@ TEST_F(peer_fitness_test, a_member_lags_only_if_another_server_is_fit_and_no_lin
   own_fitness server{.id = 2, .control_plane = true, .has_member = true, .has_lost_quorum = true};
   EXPECT_TRUE(summarize_fitness(server, peers).is_lagging);
   EXPECT_FALSE(summarize_fitness(server, {}).is_lagging);
-  server.is_partitioned = true;
+  server.cuts = {3};
   EXPECT_FALSE(summarize_fitness(server, peers).is_lagging);
   EXPECT_TRUE(summarize_fitness(server, peers).partitioned.contains(2));
+}
+
+TEST_F(peer_fitness_test, a_server_reports_its_peers_and_a_worker_only_itself) {
+  using enum health::notice_kind;
+  std::vector<ranked_peer> peers{{.id = 1, .is_linked = true, .control_plane = true},
+                                 {.id = 3, .is_linked = true, .is_candidate = true}};
+  peers[1].fitness.notices = {impaired};
+  const own_fitness server{.id = 2, .control_plane = true, .has_low_disk = true, .cuts = {4}};
+  const health::notice_set expected{{1, linked},      {1, responsive}, {2, reporting},      {2, cut, 4},
+                                    {2, partitioned}, {2, disk_low},   {3, impaired_worker}};
+  EXPECT_EQ(notices_to_publish(server, peers, clock), expected);
+  peers.pop_back();
+  const health::notice_set of_worker{{5, reporting}, {5, impaired}};
+  EXPECT_EQ(notices_to_publish({.id = 5, .is_impaired = true, .has_low_disk = true}, peers, clock), of_worker);
+}
+
+TEST_F(peer_fitness_test, each_broken_invariant_is_detected) {
+  using enum health::notice_kind;
+  struct host_view {
+    own_fitness own{.id = 2, .control_plane = true, .has_member = true, .has_lost_quorum = true};
+    std::vector<ranked_peer> peers{{.id = 1, .is_linked = true, .serves_api = true, .control_plane = true}};
+    fitness_summary summary = summarize_fitness(own, peers);
+    health::notice_set published = notices_to_publish(own, peers, {});
+  };
+  const auto violation_after = [](const auto& damage) {
+    host_view view;
+    damage(view);
+    return tests::violation_of([&view] { check_fitness(view.own, view.peers, view.summary, view.published); });
+  };
+  using testing::HasSubstr;
+  EXPECT_EQ(violation_after([](host_view&) {}), "");
+  EXPECT_THAT(violation_after([](host_view& v) { v.peers[0].fitness.unanswered_pings = 4; }), HasSubstr("responsive"));
+  EXPECT_THAT(violation_after([](host_view& v) { v.peers[0].fitness.notices = {impaired}; }), HasSubstr("as fit"));
+  EXPECT_THAT(violation_after([](host_view& v) { v.peers[0].is_linked = false; }), HasSubstr("steps aside"));
+  EXPECT_THAT(violation_after([](host_view& v) { v.own.cuts = {1}; }), HasSubstr("makes a host impaired"));
+  EXPECT_THAT(violation_after([](host_view& v) { v.published.clear(); }), HasSubstr("its format"));
+  const auto cuts_a_worker = [](host_view& v) {
+    v.own.cuts = {1};
+    v.peers[0].control_plane = false;
+  };
+  EXPECT_THAT(violation_after(cuts_a_worker), HasSubstr("counts as cut"));
 }
 
 } // namespace

@@ -1,5 +1,7 @@
+#include "policies/cluster/join/placement_change.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
+#include "tests/support/violations.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <cstdlib>
 #include <gtest/gtest.h>
@@ -190,6 +192,31 @@ std::vector<known_bug> silent_bugs() {
   };
 }
 
+/// Bugs that an invariant in the product must detect.
+std::vector<known_bug> invariant_bugs() {
+  const std::string idle = R"("cluster":{"controlPlane":3,"workers":1},"run":"20s",)";
+  const auto quiet = parsed_scenario(idle + R"("workload":{})");
+  const auto crash_of = [&idle](const std::string& node) {
+    return parsed_scenario(idle + R"("faults":{"schedule":[{"at":"15s","for":"4s","fault":"crash","node":")" + node + R"("}]})");
+  };
+  const auto stuck = parsed_scenario(idle + R"(
+    "faults":{"schedule":[{"at":"1s","for":"12s","fault":"slowActor","node":"master2","actor":"presence","by":"12s"}]})");
+  const auto jobs = parsed_scenario(R"(
+    "cluster":{"controlPlane":1,"workers":1},"run":"3s","workload":{"oneShotJobs":{"every":"1s"}})");
+  return {
+      {"unskipped_window", bug::unskipped_window, crash_of("master1"), 1, "no published revision is reused"},
+      {"unlogged_renewals", bug::unlogged_renewals, crash_of("master3"), 1, "the log has replaced its renewals"},
+      {"early_renewal_reply", bug::early_renewal_reply, quiet, 1, "on all members or in the log"},
+      {"unreserved_renewal", bug::unreserved_renewal,
+       parsed_scenario(R"("cluster":{"controlPlane":1,"workers":3,"limits":"tiny"},"run":"120s")"), 1,
+       "has a reserved revision"},
+      {"unfenced_catch_up", bug::unfenced_catch_up, jobs, 1, "earlier terms are fenced"},
+      {"unconditional_write", bug::unconditional_write, jobs, 1, "requires an existing term key"},
+      {"unannounced_term", bug::unannounced_term, jobs, 1, "rewrites its term key"},
+      {"late_probation", bug::late_probation, stuck, 1, "a stuck peer as responsive"},
+  };
+}
+
 constexpr std::uint64_t usual_tries = 25;
 
 class mutations : public testing::TestWithParam<known_bug> {
@@ -216,6 +243,32 @@ INSTANTIATE_TEST_SUITE_P(all, mutations, testing::ValuesIn(known_bugs()),
                          [](auto& x) { return std::string(x.param.name); });
 INSTANTIATE_TEST_SUITE_P(silent, mutations, testing::ValuesIn(silent_bugs()),
                          [](auto& x) { return std::string(x.param.name); });
+
+class invariant_mutations : public mutations {};
+
+TEST_P(invariant_mutations, violate_their_own_invariant) {
+  const auto& b = GetParam();
+  policies::mutations::switched_on = b.which;
+  const auto [seed, said] = noticed(b.where, mutation::none, b.seed, usual_tries);
+  ASSERT_THAT(said, testing::AllOf(testing::HasSubstr("invariant violated"), testing::HasSubstr(b.said)));
+  policies::mutations::switched_on = bug::none;
+  EXPECT_EQ(noticed(b.where, mutation::none, seed, 1).said, "");
+}
+
+INSTANTIATE_TEST_SUITE_P(all, invariant_mutations, testing::ValuesIn(invariant_bugs()),
+                         [](auto& x) { return std::string(x.param.name); });
+
+TEST(injected_bug, a_placement_without_a_store_violates_an_invariant) {
+  using policies::cluster::component;
+  policies::joining::placement_view view{.nodes = {{.id = 1, .name = "a"}}};
+  view.nodes[0].place({component::store, component::apiserver});
+  const policies::joining::placement_change change{.node = "a", .remove = {component::store}};
+  EXPECT_FALSE(plan_change(change, view));
+  policies::mutations::switched_on = bug::orphaned_component;
+  const auto violation = tests::violation_of([&] { std::ignore = plan_change(change, view); });
+  policies::mutations::switched_on = bug::none;
+  EXPECT_THAT(violation, testing::HasSubstr("a member has the store"));
+}
 
 #endif
 

@@ -3,7 +3,7 @@
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/problems.hpp"
-#include "tests/support/actor_fixture.hpp"
+#include "tests/support/notice_peers.hpp"
 
 namespace troupe::actors::cluster {
 namespace {
@@ -14,6 +14,8 @@ struct pinged_host_state {
 
 /// The monitor runs on the worker 3, which is linked to the servers 1 and 2.
 struct fitness_monitor_test : actor_fixture {
+  using enum policies::health::notice_kind;
+
   void SetUp() override {
     for (const std::uint64_t id : {1U, 2U, 3U}) {
       hosts[id] = own(sys.spawn([this, id](stateful<pinged_host_state>*) -> caf::behavior {
@@ -40,13 +42,14 @@ struct fitness_monitor_test : actor_fixture {
 
   std::map<std::uint64_t, caf::actor> hosts;
   std::uint64_t stuck = 0;
+  notice_peers notices{*this};
 };
 
 TEST_F(fitness_monitor_test, a_worker_uses_the_server_with_the_best_rank) {
-  offer_from(1, "fitness/1/impaired");
+  notices.publish(1, {1, impaired});
   EXPECT_TRUE(env->fitness()->is_peer_impaired(1));
   EXPECT_TRUE(is_provider(2, "apiserver"));
-  offer_from(2, "fitness/2/no-quorum");
+  notices.publish(2, {2, no_quorum});
   EXPECT_TRUE(is_provider(1, "apiserver"));
 }
 
@@ -59,7 +62,7 @@ TEST_F(fitness_monitor_test, a_sole_server_detects_a_stuck_worker_that_can_hold_
   stuck = 3;
   pass(std::chrono::seconds(9));
   EXPECT_EQ(server_env->fitness()->rank_of(3), host_rank::unavailable);
-  EXPECT_TRUE(is_provider(1, "fitness/3/no-quorum"));
+  EXPECT_TRUE(notices.is_published({3, no_quorum}));
   stuck = 0;
   pass(std::chrono::seconds(5));
   EXPECT_EQ(server_env->fitness()->rank_of(3), host_rank::fit);
@@ -71,12 +74,12 @@ TEST_F(fitness_monitor_test, a_server_is_partitioned_only_if_another_one_reaches
   actors::notify(monitor, nodes_atom::value, share(node_list{{1, "a", true}, {2, "b", true}, {4, "c", true}}));
   pass(std::chrono::seconds(4));
   EXPECT_FALSE(server_env->fitness()->is_partitioned(1));
-  offer_from(2, "fitness/4/linked");
+  notices.publish(2, {4, linked});
   pass(std::chrono::seconds(4));
   EXPECT_TRUE(server_env->fitness()->is_partitioned(1));
   EXPECT_FALSE(server_env->fitness()->is_impaired());
-  EXPECT_TRUE(is_provider(1, "fitness/1/cut-from-4"));
-  EXPECT_FALSE(is_provider(1, "fitness/1/cut-from-2"));
+  EXPECT_TRUE(notices.is_published({1, cut, 4}));
+  EXPECT_FALSE(notices.is_published({1, cut, 2}));
 }
 
 TEST_F(fitness_monitor_test, a_worker_leaves_a_stuck_server_and_does_not_move_back) {
@@ -104,19 +107,19 @@ TEST_F(fitness_monitor_test, a_server_whose_member_lags_steps_aside_while_anothe
   pass(std::chrono::seconds(4));
   EXPECT_TRUE(server_env->fitness()->has(impairment::slow_network));
   EXPECT_TRUE(server_env->fitness()->steps_aside());
-  offer_from(2, "fitness/2/no-quorum");
+  notices.publish(2, {2, no_quorum});
   EXPECT_FALSE(server_env->fitness()->is_impaired()) << "a lost quorum is not this host's fault";
   pass(std::chrono::seconds(4));
   EXPECT_TRUE(store::has_lost_quorum(sys));
 }
 
 TEST_F(fitness_monitor_test, a_host_in_a_restart_loop_steps_aside_while_a_server_is_fit) {
-  offer_from(1, "fitness/3/restarting");
+  notices.publish(1, {3, restarting});
   EXPECT_EQ(health::problems_of(sys).at(0).subject, "nodes/w");
-  EXPECT_TRUE(is_provider(3, "fitness/3/impaired"));
+  EXPECT_TRUE(notices.is_published({3, impaired}));
   EXPECT_TRUE(env->fitness()->steps_aside());
-  offer_from(1, "fitness/1/impaired");
-  offer_from(2, "fitness/2/impaired");
+  notices.publish(1, {1, impaired});
+  notices.publish(2, {2, impaired});
   EXPECT_FALSE(env->fitness()->steps_aside());
 }
 

@@ -18,6 +18,8 @@ store::member_actor::behavior_type member(stateful<member_state, store::member_a
       },
       [](store::forward_atom, const shared<store::mvcc::txn_request>&) { return shared<store::mvcc::txn_response>{}; },
       [](store::forward_atom, const shared<store::command_request>&) { return shared<store::command_response>{}; },
+      [](store::can_renew_atom) { return true; },
+      [](store::renew_atom, const shared<store::lease_renewal>&) { return true; },
       [](data_atom, const shared<store::snapshot_piece>&) { return std::uint32_t{0}; }};
 }
 

@@ -292,15 +292,17 @@ TEST_F(group_test, a_full_leader_steps_aside_for_an_unimpaired_voter_and_returns
 
 TEST_F(group_test, a_leader_rejects_large_writes_if_no_quorum_has_space) {
   grow_to_three();
-  const auto publish = [this](const std::string& role) {
-    actors::notify(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(members.at(2).transport));
+  const auto report_low_disk = [this](std::uint64_t node) {
+    const health::notice_change change{{node, policies::health::notice_kind::disk_low}, true};
+    actors::notify(members.at(1).shard, health::notice_atom::value, change, std::string());
     pass(1s);
   };
   const std::string large(20'000, 'x');
-  publish("node/3");
-  publish("fitness/2/disk-low");
+  const auto presence = caf::actor_cast<caf::strong_actor_ptr>(members.at(2).transport);
+  actors::notify(dir, offer_atom::value, std::string("node/3"), presence);
+  report_low_disk(2);
   EXPECT_GT(put(1, "a", large), 0);
-  publish("fitness/3/disk-low");
+  report_low_disk(3);
   mvcc::txn_request txn{.success = {mvcc::put_request{.key = "b", .value = mvcc::make_bytes(large), .lease = 0}}};
   EXPECT_FALSE(ask<shared<mvcc::txn_response>>(1, write_atom::value, share(std::move(txn))).has_value());
   EXPECT_GT(put(1, "b", "small"), 0);
