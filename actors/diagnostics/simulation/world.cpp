@@ -2,6 +2,7 @@
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/framework/invariant.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -169,7 +170,10 @@ void world::crash(std::uint64_t id, bool silent) {
   n.restart.reset();
   if (!n.process) return;
   // Some of what is in mailboxes is still done, the rest never.
-  for (auto turns = chance_.below(12); turns > 0 && n.process->busy(); --turns) note(n.process->turn(chance_));
+  for (auto turns = chance_.below(12); turns > 0 && n.process->busy(); --turns) {
+    note(n.process->turn(chance_));
+    run_checks();
+  }
   if (silent) n.process->port()->paused = true;
   n.process = nullptr;
   if (pods_) pods_(id, nullptr, false);
@@ -183,7 +187,7 @@ void world::pause(std::uint64_t id, bool stands) {
 
 /// Delivers all mail, one message of one actor after another, in an order that is up to chance.
 void world::settle() {
-  for (std::uint64_t turns = 0;; ++turns) {
+  for (std::uint64_t turns = 0; stuck_.empty(); ++turns) {
     if (turns > turns_max_) {
       stuck_ = fmt::format("actors are in an endless message loop at {} ms",
                            std::chrono::duration_cast<milliseconds>(now_).count());
@@ -195,7 +199,10 @@ void world::settle() {
     if (able_.empty()) {
       bool any = false;
       for (auto& [id, n] : nodes_)
-        while (n.process && !n.process->port()->paused && n.process->turn_network()) any = true;
+        while (n.process && !n.process->port()->paused && n.process->turn_network()) {
+          any = true;
+          run_checks();
+        }
       any |= network_.collect(now_);
       if (!any) return;
       continue;
@@ -205,6 +212,16 @@ void world::settle() {
     crypto_.reseed(chance_.next());
     note(h.turn(chance_));
     ++deliveries_;
+    run_checks();
+  }
+}
+
+void world::run_checks() {
+  if (!stuck_.empty()) return;
+  try {
+    for (const auto& check : checks_) check();
+  } catch (const invariant_violation& violation) {
+    stuck_ = violation.what();
   }
 }
 
@@ -253,6 +270,7 @@ void world::pass(moment duration) {
     network_.deliver(now_);
     restart_ended();
     admit();
+    run_checks();
     if (each_step_) each_step_();
   }
 }
