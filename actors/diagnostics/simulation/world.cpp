@@ -1,4 +1,5 @@
 #include "actors/diagnostics/simulation/world.hpp"
+#include "actors/diagnostics/simulation/placement_monitor.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/components.hpp"
@@ -24,6 +25,7 @@ world::world(const settings& how)
     : shape_(how.shape), network_mode_(how.network), pods_(how.pods), seed_(how.seed),
       turns_max_(how.turns_max), chance_(how.seed), network_(chance_.next()),
       skips_syncs_(how.wrong == mutation::skips_syncs) {
+  after_each_step([this, placements = placement_monitor()]() mutable { placements.check(*this); });
   network_.quality(how.quality);
   network_.spoil(how.wrong == mutation::loses_packets ? 5 : 0, how.wrong == mutation::swaps_packets ? 50 : 0);
   for (std::uint64_t id = 1; id <= shape_.control_plane + shape_.workers; ++id) {
