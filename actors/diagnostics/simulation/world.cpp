@@ -1,7 +1,9 @@
 #include "actors/diagnostics/simulation/world.hpp"
+#include "actors/diagnostics/simulation/placement_monitor.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/framework/invariant.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -23,6 +25,7 @@ world::world(const settings& how)
     : shape_(how.shape), network_mode_(how.network), pods_(how.pods), seed_(how.seed),
       turns_max_(how.turns_max), chance_(how.seed), network_(chance_.next()),
       skips_syncs_(how.wrong == mutation::skips_syncs) {
+  after_each_step([this, placements = placement_monitor()]() mutable { placements.check(*this); });
   network_.quality(how.quality);
   network_.spoil(how.wrong == mutation::loses_packets ? 5 : 0, how.wrong == mutation::swaps_packets ? 50 : 0);
   for (std::uint64_t id = 1; id <= shape_.control_plane + shape_.workers; ++id) {
@@ -169,7 +172,10 @@ void world::crash(std::uint64_t id, bool silent) {
   n.restart.reset();
   if (!n.process) return;
   // Some of what is in mailboxes is still done, the rest never.
-  for (auto turns = chance_.below(12); turns > 0 && n.process->busy(); --turns) note(n.process->turn(chance_));
+  for (auto turns = chance_.below(12); turns > 0 && n.process->busy(); --turns) {
+    note(n.process->turn(chance_));
+    run_checks();
+  }
   if (silent) n.process->port()->paused = true;
   n.process = nullptr;
   if (pods_) pods_(id, nullptr, false);
@@ -183,7 +189,7 @@ void world::pause(std::uint64_t id, bool stands) {
 
 /// Delivers all mail, one message of one actor after another, in an order that is up to chance.
 void world::settle() {
-  for (std::uint64_t turns = 0;; ++turns) {
+  for (std::uint64_t turns = 0; stuck_.empty(); ++turns) {
     if (turns > turns_max_) {
       stuck_ = fmt::format("actors are in an endless message loop at {} ms",
                            std::chrono::duration_cast<milliseconds>(now_).count());
@@ -195,7 +201,10 @@ void world::settle() {
     if (able_.empty()) {
       bool any = false;
       for (auto& [id, n] : nodes_)
-        while (n.process && !n.process->port()->paused && n.process->turn_network()) any = true;
+        while (n.process && !n.process->port()->paused && n.process->turn_network()) {
+          any = true;
+          run_checks();
+        }
       any |= network_.collect(now_);
       if (!any) return;
       continue;
@@ -205,6 +214,16 @@ void world::settle() {
     crypto_.reseed(chance_.next());
     note(h.turn(chance_));
     ++deliveries_;
+    run_checks();
+  }
+}
+
+void world::run_checks() {
+  if (!stuck_.empty()) return;
+  try {
+    for (const auto& check : checks_) check();
+  } catch (const invariant_violation& violation) {
+    stuck_ = violation.what();
   }
 }
 
@@ -253,6 +272,7 @@ void world::pass(moment duration) {
     network_.deliver(now_);
     restart_ended();
     admit();
+    run_checks();
     if (each_step_) each_step_();
   }
 }
