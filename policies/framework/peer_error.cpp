@@ -19,6 +19,7 @@ constexpr auto peer_errors = std::to_array<peer_error_spelling>({
     {peer_error::untrusted_caller, "UntrustedCaller", "accepts queries only from control-plane nodes"},
     {peer_error::no_store, "NoStore", "it has no store"},
     {peer_error::not_a_member, "NotAMember", "the node is not a member of shard"},
+    {peer_error::waiting_for_store, "WaitingForStore", "waiting for the store: "},
 });
 
 std::string name_of(peer_error code) {

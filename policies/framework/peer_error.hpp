@@ -13,7 +13,8 @@ enum class peer_error : std::uint8_t {
   unsupported_query, ///< The host runs an older release.
   untrusted_caller,  ///< The host does not know the caller as a control-plane node.
   no_store,
-  not_a_member ///< The host has a store, but not the requested shard.
+  not_a_member,     ///< The host has a store, but not the requested shard.
+  waiting_for_store ///< The operation has changed nothing, and the caller should repeat it.
 };
 
 /// Adds the code to a Status, as one of its causes.

@@ -23,7 +23,7 @@ api_error error_of(int status, const std::string& body) {
   constexpr std::size_t shown_max = 200;
   const auto document = api::parse_or_null(body);
   if (!document.is_object()) return {status, std::string(text::first_bytes(body, shown_max))};
-  return {status, std::string(api::string_at(document, {"message"}, body))};
+  return {status, std::string(api::string_at(document, {"message"}, body)), policies::peer_error_in(document)};
 }
 
 api_result<api::json::object> response_object(const net::http::client_response& response) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/framework/peer_error.hpp"
 #include "policies/text/error.hpp"
 #include "tools/client/endpoint.hpp"
 #include <chrono>
@@ -18,6 +19,7 @@ class connection;
 struct api_error {
   int code = 0; ///< The HTTP status, or 0 if there was no response.
   std::string message;
+  policies::peer_error reason = policies::peer_error::other;
 };
 template <class T> using api_result = tl::expected<T, api_error>;
 

@@ -1,5 +1,4 @@
 #include "tools/troupe/placement_client.hpp"
-#include "policies/cluster/join/tolerance.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -23,7 +22,7 @@ void print_response_warning(const api::json::object& response) {
 
 bool keeps_waiting_for_store(const api_error& error, std::chrono::steady_clock::time_point started,
                              std::chrono::seconds timeout) {
-  if (error.code != 503 || error.message.find(policies::joining::store_wait_prefix) == std::string::npos) return false;
+  if (error.code != 503 || error.reason != policies::peer_error::waiting_for_store) return false;
   const auto waited = std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - started);
   if (waited >= timeout)
     throw command_error(fmt::format("timed out {}\nRun this command again to continue.", error.message));

@@ -5,6 +5,7 @@
 #include "actors/store/interface/group.hpp"
 #include "policies/cluster/join/departure.hpp"
 #include "policies/framework/health/problems/shard_abandoned.hpp"
+#include "policies/framework/peer_error.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -177,7 +178,8 @@ task<bool> store_handover::await_replicas(std::uint64_t node, const registry& al
   }
   if (blocker.empty()) co_return true;
   if (context_.steady_now() >= deadline)
-    reject(api::service_unavailable(std::string(joining::store_wait_prefix) + blocker));
+    reject(with_code(api::service_unavailable(std::string(joining::store_wait_prefix) + blocker),
+                     policies::peer_error::waiting_for_store));
   co_await wait_for_next_poll();
   co_return false;
 }

@@ -9,6 +9,7 @@
 #include "policies/framework/health/problems/host_flags_lost.hpp"
 #include "policies/framework/health/problems/manifests_left_behind.hpp"
 #include "policies/framework/health/problems/node_not_removed.hpp"
+#include "policies/framework/peer_error.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -245,7 +246,8 @@ task<> node_service::remove_deleted_node(std::string name) {
       if (failure.status.code == 404) break;
       const auto& cause = failure.status.message;
       // An attempt waits several seconds for the store, so the retry needs no delay.
-      stays = !cause.starts_with(policies::joining::store_wait_prefix) || context_.steady_now() >= deadline;
+      const auto reason = policies::peer_error_in(failure.status.document());
+      stays = reason != policies::peer_error::waiting_for_store || context_.steady_now() >= deadline;
       if (stays)
         spdlog::warn("registrar: deleted_node_stays name={} answer={}", name, error_response(failure.status).body);
       else

@@ -213,6 +213,14 @@ cluster_diagnosis diagnose_namespaces(const target_cluster& cluster, const std::
   return out;
 }
 
+/// A pod with a waiting container is not unready by design.
+bool runs_but_is_unready(const api::json::object& pod, const model::app_state& state) {
+  const auto found = state.pods.find(std::string(api::string_at(pod, {"metadata", "uid"})));
+  if (found == state.pods.end() || found->second.is_ready || found->second.is_terminating) return false;
+  return std::ranges::none_of(model::container_statuses(pod),
+                              [](const auto& each) { return api::find(each, {"state", "waiting"}) != nullptr; });
+}
+
 class app_run {
 public:
   app_run(const target_cluster& cluster, const model::scenario& scenario)
@@ -273,9 +281,12 @@ private:
   }
 
   [[nodiscard]] std::string read_baseline() try {
+    has_running_unready_pod_ = false;
     auto objects = read_objects();
     unready_ = accept_unready(objects, scenario_.unready_pods);
     before_ = state_of(objects);
+    has_running_unready_pod_ =
+        std::ranges::any_of(objects.pods, [&](const auto& pod) { return runs_but_is_unready(pod, before_); });
     return state_problems(before_, before_);
   } catch (const command_error& error) {
     return error.what();
@@ -402,7 +413,7 @@ private:
     if (problem.empty()) {
       start_checks(false);
       problem = await_steady_checks(began, deadline);
-    } else if (problem.ends_with(" is not ready")) {
+    } else if (has_running_unready_pod_) {
       problem += ". If a pod is unready by design, list its labels in 'acceptUnready'";
     }
     if (interrupted()) throw command_error("interrupted before the first fault");
@@ -550,6 +561,7 @@ private:
   std::vector<model::event> causes_;
   model::run_result result_;
   model::app_state before_;
+  bool has_running_unready_pod_ = false;   ///< In `before_`
   std::optional<model::app_state> latest_; ///< Only the thread that probes the workloads uses it, until it stops.
   model::unready_objects unready_;         ///< That thread also has this to itself while it runs.
   model::workload_history history_;        ///< One sampler at a time writes to it.
