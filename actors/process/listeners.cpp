@@ -1,7 +1,7 @@
 #include "actors/process/listeners.hpp"
 #include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/join/renewal.hpp"
-#include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/certificate_renewal.hpp"
 #include "actors/process/local_host.hpp"
 #include "actors/process/process_steps.hpp"
 #include "actors/store/component.hpp"

@@ -1,57 +1,63 @@
 #include "actors/cluster/join/standing.hpp"
+#include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
 
-void standing_state::linked(bool to_control_plane) {
-  if (doubtful == !to_control_plane) return;
-  doubtful = !to_control_plane;
-  told = false;
-  retries = 0;
-  if (doubtful && !timer.is_pending()) start_task(ask());
-  // Routes to this node's pods depend on its recorded address, so the report must not wait for a long backoff.
-  if (!doubtful && config.unrecorded) timer.restart(config.pause_min);
-}
+task<> standing_state::run() {
+  co_await wait(config.pause_min); // The links need a moment.
+  for (;;) {
+    while (!must_check_in())
+      co_await wait(std::nullopt);
+    const auto status = co_await config.ask(self->core());
+    if (status != standing::unanswered) config.unrecorded = status == standing::unrecorded;
+    if (!must_check_in()) continue;
 
-task<> standing_state::ask() {
-  if (std::exchange(busy, true)) co_return;
-  const auto status = co_await config.ask(self->core());
-  answered(status);
-}
-
-void standing_state::on_timer() {
-  if (doubtful || config.unrecorded) start_task(ask());
-}
-
-void standing_state::answered(standing s) {
-  busy = false;
-  if (s != standing::unanswered) config.unrecorded = s == standing::unrecorded;
-  if (!doubtful && !config.unrecorded) return;
-  if (s == standing::cloned) return config.cloned();
-  if (s == standing::removed) {
-    if (told || config.grace.count() == 0) return config.removed();
-    spdlog::error("standing: removed grace_ms={}",
-                  std::chrono::duration_cast<std::chrono::milliseconds>(config.grace).count());
-    told = true;
-    return timer.restart(config.grace);
+    if (status == standing::cloned) co_return config.cloned();
+    const bool confirms_removal = std::exchange(is_removal_pending, status == standing::removed);
+    if (status == standing::removed) {
+      if (confirms_removal || config.grace.count() == 0) co_return config.removed();
+      spdlog::error("standing: removed grace_ms={}",
+                    std::chrono::duration_cast<std::chrono::milliseconds>(config.grace).count());
+      co_await wait(config.grace);
+    } else if (status == standing::alone) {
+      co_await wait(std::nullopt);
+    } else {
+      co_await wait(policies::queueing::backoff_delay(config.pause_min, config.pause_max, retries++));
+    }
   }
-  told = false;
-  if (s == standing::alone) return;
-  timer.restart(policies::queueing::backoff_delay(config.pause_min, config.pause_max, retries++));
+}
+
+void standing_state::set_linked(bool linked) {
+  if (std::exchange(is_linked, linked) == linked) return;
+  is_removal_pending = false;
+  retries = 0;
+  if (!timer.is_pending()) return end_wait();
+  // Routes to this node's pods depend on its recorded address, so the report must not wait for a long backoff.
+  if (is_linked && config.unrecorded) timer.restart(config.pause_min);
+}
+
+task<> standing_state::wait(std::optional<caf::timespan> timeout) {
+  completion<> ended;
+  resume = ended.callback();
+  if (timeout) timer.restart(*timeout);
+  co_await ended;
+}
+
+void standing_state::end_wait() {
+  if (resume) std::exchange(resume, nullptr)();
 }
 
 standing_actor::behavior_type watch_standing(standing_state::self_pointer self, standing_config config) {
-  self->state.config = std::move(config);
-  self->state.timer.restart(self->state.config.pause_min);
-  tell_state(self, [self] {
-    auto& s = self->state;
-    return api::json::object{{"linked", !s.doubtful}, {"asking", s.busy}, {"removed", s.told}};
+  auto& s = self->state;
+  s.config = std::move(config);
+  tell_state(self, [&s] {
+    return api::json::object{{"linked", s.is_linked}, {"asking", !s.resume}, {"removed", s.is_removal_pending}};
   });
-  return {
-      [=](peer_atom, bool to_control_plane) { self->state.linked(to_control_plane); },
-  };
+  self->defer("check_in", [&s] { start_task(s.run()); });
+  return {[&s](peer_atom, bool is_linked) { s.set_linked(is_linked); }};
 }
 
 } // namespace troupe::actors::join

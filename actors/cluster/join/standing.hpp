@@ -3,27 +3,28 @@
 #include "actors/framework/base/spawn.hpp"
 #include <caf/event_based_actor.hpp>
 #include <functional>
+#include <optional>
 
 namespace troupe::actors::join {
 
-/// What the cluster says of this node, in an answer that only the cluster can give.
-enum class standing {
+/// The result of one check-in. Only an API server that TLS has verified can give the first four.
+enum class standing : std::uint8_t {
   member,
   removed,
   cloned,     ///< Another process runs as this node.
   unrecorded, ///< It is a member, but its record is outdated.
-  unanswered, ///< nobody who could be asked has answered: that says nothing
-  alone       ///< there is nobody to ask
+  unanswered, ///< No API server has responded, which proves nothing.
+  alone       ///< The cluster has no other API server.
 };
 
 struct standing_config {
-  std::function<task<standing>(actor_core&)> ask;
-  std::function<void()> removed; ///< The node was taken out of the cluster.
-  /// Between the word that it was removed and `removed`, after which it asks again: what others still want of a
-  /// control-plane node that leaves is done by then.
+  std::function<task<standing>(actor_core&)> ask; ///< Checks in once, at every known address
+  std::function<void()> removed;                  ///< The node was removed from the cluster.
+  /// If set, a removal counts only when a second check-in confirms it after this time. A control-plane node finishes
+  /// its open requests meanwhile.
   caf::timespan grace{0};
   caf::timespan pause_min{std::chrono::seconds(1)}, pause_max{std::chrono::seconds(15)};
-  bool unrecorded = false;        ///< Keep asking, also while linked, until the node's record is up to date.
+  bool unrecorded = false;        ///< Keep checking in, also while linked, until the node's record is up to date.
   std::function<void()> cloned{}; ///< This process runs from a copy of the node's data directory.
 };
 
@@ -36,21 +37,22 @@ struct standing_state {
   using self_pointer = stateful<standing_state, standing_actor::base>*;
   explicit standing_state(self_pointer s) : self(s) {}
 
-  void linked(bool to_control_plane);
-  task<> ask();
-  void answered(standing s);
-  void on_timer();
+  task<> run();
+  void set_linked(bool linked);
+  [[nodiscard]] bool must_check_in() const { return !is_linked || config.unrecorded; }
+  /// Without a timeout, this waits until the links change.
+  task<> wait(std::optional<caf::timespan> timeout);
+  void end_wait();
 
   self_pointer self;
   standing_config config;
-  actor_timer timer{self->core(), "check_membership", [this] { on_timer(); }};
+  actor_timer timer{self->core(), "check_membership", [this] { end_wait(); }};
+  std::function<void()> resume; ///< Set while `run` waits
   std::int64_t retries = 0;
-  bool doubtful = true; ///< The links do not show that the node is a member.
-  bool busy = false, told = false;
+  bool is_linked = false, is_removal_pending = false;
 };
 
-/// Asks whether this node is still a member, unless `(peer_atom, true)` has reported that its links show this. After
-/// the start, it first gives the links a moment.
+/// Repeats the node's check-in, with backoff, while its record is outdated or it has no link to the control plane.
 standing_actor::behavior_type watch_standing(standing_state::self_pointer self, standing_config config);
 
 } // namespace troupe::actors::join

@@ -25,36 +25,11 @@ namespace {
 namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
-using join::renewed;
 using policies::cluster::component;
 
-constexpr auto check_in_timeout = std::chrono::milliseconds(1500), renewal_timeout = std::chrono::milliseconds(10'000);
+constexpr auto check_in_timeout = std::chrono::milliseconds(1500);
 constexpr std::string_view join_again = "run 'troupe token create' on a control-plane node, and then "
                                         "'troupe join TOKEN' on this node";
-
-/// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
-auto credential_saver(const cluster_config& config, const std::string& name, node_disk& disk) {
-  const auto directory = fs::path(config.data_dir) / "pki";
-  return [directory, name, &disk](const certificates::credential& fresh) -> error_or<> {
-    if (auto ok = certificates::replace(fresh, directory, name, disk); !ok)
-      return tl::make_unexpected(ok.error().message());
-    return {};
-  };
-}
-
-task<error_or<renewed>> renew_certificate(node_context context, const cluster_config& c, std::string signing_request) {
-  auto request = renew_request_of(c, context.host);
-  request.signing_request = std::move(signing_request);
-  try {
-    const auto reply = co_await request_renewal(context, c, true, request, renewal_timeout);
-    const renewed result{reply.certificate};
-    co_return result;
-  } catch (const node_removed& error) {
-    co_return troupe::failure(error_code::unauthenticated, error.what());
-  } catch (const command_error& error) {
-    co_return troupe::failure(error.what());
-  }
-}
 
 task<error_or<cluster_response>> post_renew(node_context context, const joining::address& server,
                                             const trust& credentials, const joining::renew_request& request,
@@ -69,6 +44,12 @@ policies::peer_error error_of(const cluster_response& response) {
 void throw_if_clone(const error_or<cluster_response>& response) {
   if (response && response->code == 400 && error_of(*response) == policies::peer_error::node_cloned)
     throw command_error(troupe::error(error_code::cloned, response->message()));
+}
+
+error_or<joining::renew_reply> reply_in(const error_or<cluster_response>& response) {
+  if (!response) return failure(response.error());
+  if (!response->ok()) return failure(response->message());
+  return joining::decode_renew_reply(response->body);
 }
 
 /// A copy of the only API server host can learn of the original only at the node's former address.
@@ -143,12 +124,12 @@ task<joining::renew_reply> request_renewal(node_context context, const cluster_c
     const auto response = co_await post_renew(context, server, credentials, request, timeout);
     if (response && says_removed(*response)) throw node_removed(removed_text(c.data_dir, disk));
     throw_if_clone(response);
-    if (!response || !response->ok()) {
-      error =
-          fmt::format("{}: {}", joining::to_text(server), response ? response->message() : response.error().message());
+    auto decoded = reply_in(response);
+    if (!decoded) {
+      error = fmt::format("{}: {}", joining::to_text(server), decoded.error());
       continue;
     }
-    auto reply = unwrap(joining::decode_renew_reply(response->body));
+    auto reply = std::move(*decoded);
     if (request.signing_request.empty()) co_return reply;
     // A worker that has missed the start of a CA rotation gets the new CA from this server, which TLS has verified.
     const bool adopts_ca = request.wants_keys && !c.control_plane;
@@ -191,8 +172,8 @@ task<joining::cluster_settings> check_in(node_context context, const cluster_con
     }
     throw_if_clone(response);
     if (response->code == 400) throw command_error(response->message());
-    auto reply = joining::decode_renew_reply(response->body);
-    if (!response->ok() || !reply) continue;
+    const auto reply = reply_in(response);
+    if (!reply) continue;
     // The node can start with its former roster. The links actor raises a problem if it cannot save one either.
     if (const auto saved = update_roster(c.data_dir, reply->nodes, disk); !saved)
       spdlog::warn("troupe: roster_not_saved why=\"{}\"", saved.error());
@@ -268,43 +249,20 @@ bool has_credentials_for(const cluster_config& c, node_disk& disk) {
   return identity && identity->control_plane == c.control_plane;
 }
 
+bool needs_check_in(const cluster_config& config, node_host& host) {
+  // Without a response, the saved roster proves nothing: the cluster may have a newer record of an earlier start.
+  if (!config.options.get<check_in_at_start>().has_succeeded) return true;
+  const auto roster = saved_roster(config.data_dir, host.disk());
+  const auto own = std::ranges::find(roster, config.node_id, &policies::cluster::node_record::id);
+  return own != roster.end() && !is_recorded(config, host, *own);
+}
+
 bool is_recorded(const cluster_config& config, node_host& host, const policies::cluster::node_record& record) {
   const auto own = renew_request_of(config, host);
   // A request leaves out what the node does not know yet.
   return record.placed && record.placed->disabled == config.disabled && record.version == own.program &&
          (own.address.empty() || record.address == own.address) &&
          (own.link_port == 0 || record.link_port == own.link_port);
-}
-
-error_or<join::renewal_config> renewal_of(const cluster_config& c, node_host& host) {
-  auto how = trust_of(c, host.disk());
-  if (!how) return tl::make_unexpected(how.error());
-  join::renewal_config out{.current = std::move(how->own).value()};
-  out.common_name = "troupe node";
-  out.addresses = kubelet_addresses(c);
-  out.ask = [c, &host](const std::string& signing_request) {
-    return unwrap(run_blocking(renew_certificate({host}, c, signing_request)));
-  };
-  out.keep = credential_saver(c, "node", host.disk());
-  return out;
-}
-
-join::renewal_config local_renewal(const cluster_config& config, const pki& keys, local_certificate which,
-                                   node_host& host) {
-  const bool is_admin = which == local_certificate::admin;
-  const auto wanted = is_admin ? admin_request() : server_request(config);
-  join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
-  out.ask = [authority = keys.authority, wanted, &host](const std::string& text) -> error_or<renewed> {
-    auto holder = certificates::verify_signing_request(text);
-    if (!holder) return failure(holder.error().message());
-    auto made =
-        certificates::issue_for(authority, *holder, wanted, {host.now(), leaf_life}, certificates::system_random());
-    if (!made) return failure(made.error().message());
-    return renewed{std::move(*made)};
-  };
-  out.keep = credential_saver(config, is_admin ? "admin" : "apiserver", host.disk());
-  out.removed = [] {};
-  return out;
 }
 
 } // namespace troupe::actors::cluster

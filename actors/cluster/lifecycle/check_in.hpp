@@ -1,5 +1,4 @@
 #pragma once
-#include "actors/cluster/join/renewal.hpp"
 #include "actors/cluster/join/standing.hpp"
 #include "actors/cluster/lifecycle/pki.hpp"
 #include "actors/framework/directory/nodes.hpp"
@@ -28,7 +27,8 @@ task<policies::joining::renew_reply> request_renewal(node_context context, const
                                                      policies::joining::renew_request request,
                                                      std::chrono::milliseconds timeout);
 
-/// Reports a starting node's address to another API server, and saves the newest roster. Fails if the node must not
+/// The first attempt of the check-in, which `join::watch_standing` repeats. It is short, so that a node can start
+/// offline. Reports the node's address to another API server, and saves the newest roster. Fails if the node must not
 /// run: it was removed, its certificate has expired, or its release is incompatible. Returns the cluster's settings,
 /// which are empty if no server responded. With `seeks_dual_stack`, it looks for a server that has both IP families.
 task<policies::joining::cluster_settings> check_in(node_context context, const cluster_config& config,
@@ -45,24 +45,22 @@ task<> fetch_credentials(node_context context, const cluster_config& config, std
 /// Records in the cluster that this node serves with that version of the keys.
 task<> report_key_version(node_context context, const cluster_config& config, policies::cluster::key_version version);
 
+/// One of a configuration's options.
+struct check_in_at_start {
+  bool has_succeeded = false;
+};
+/// Whether a node that has started must keep calling `ask_standing`, even while it has links.
+[[nodiscard]] bool needs_check_in(const cluster_config& config, node_host& host);
 /// Whether the record has the node's release, address, link port and --disable flag. Until then, the node repeats its
 /// check-in.
 [[nodiscard]] bool is_recorded(const cluster_config& config, node_host& host,
                                const policies::cluster::node_record& record);
-/// Asks the other API servers whether this node is still a member. `received` gets the records in the response.
+/// One later attempt of the check-in. It tries each known address of the other API servers until one responds.
+/// `received` gets the records in the response.
 task<join::standing> ask_standing(node_context context, cluster_config config,
                                   std::function<void(const node_list&)> received);
 
 /// Whether the node's certificate has expired. It then needs a new join token, and remains the same node.
 [[nodiscard]] bool must_join_again(const cluster_config& config, node_host& host);
-
-/// Returns how the node's certificate is renewed and saved. The caller sets `use` and `removed`.
-[[nodiscard]] error_or<join::renewal_config> renewal_of(const cluster_config& config, node_host& host);
-
-enum class local_certificate : std::uint8_t { server, admin };
-
-/// Does the same for a certificate that an API server host signs itself. The caller sets `use`.
-[[nodiscard]] join::renewal_config local_renewal(const cluster_config& config, const pki& keys, local_certificate which,
-                                                 node_host& host);
 
 } // namespace troupe::actors::cluster

@@ -135,8 +135,7 @@ join::standing_config standing_of(const running_node& node) {
   };
   out.cloned = [process = node.process] { process->request(process_exit::cloned); };
   out.removed = [process = node.process] { process->request(process_exit::removed); };
-  for (const auto& record : saved_roster(node.config.data_dir, node.context.host.disk()))
-    if (record.id == node.config.node_id) out.unrecorded = !is_recorded(node.config, node.context.host, record);
+  out.unrecorded = needs_check_in(node.config, node.context.host);
   // The other nodes need time to take over its vote and its open requests.
   if (node.config.control_plane) out.grace = std::chrono::seconds(10);
   return out;

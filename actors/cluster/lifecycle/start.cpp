@@ -5,8 +5,8 @@
 #include "actors/cluster/lifecycle/key_step.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
+#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include <spdlog/spdlog.h>
 
@@ -58,6 +58,7 @@ task<prepared_node> prepare_start(node_context context, cluster_config saved, cl
     const bool caught_up = co_await catch_up_at_start(context, saved, catch_up_deadline);
     if (caught_up) in_cluster = co_await check_in(context, saved, converts);
   }
+  saved.options.edit<check_in_at_start>().has_succeeded = !in_cluster.id.empty();
   unwrap(adopt_network(saved, in_cluster, flags, host));
 
   prepared_node node;

@@ -1,3 +1,4 @@
+#include "actors/cluster/lifecycle/certificate_renewal.hpp"
 #include "actors/cluster/lifecycle/node_join.hpp"
 #include "actors/process/servers.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"

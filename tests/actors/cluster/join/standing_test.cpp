@@ -52,6 +52,18 @@ TEST_F(standing_test, a_linked_node_keeps_asking_until_its_placement_is_recorded
   EXPECT_EQ(asked, before + 1);
 }
 
+TEST_F(standing_test, a_linked_node_with_an_outdated_record_retries_until_a_server_responds) {
+  says = standing::unrecorded;
+  start();
+  says = standing::unanswered;
+  pass(10min);
+  EXPECT_GE(asked, 40);
+  says = standing::member;
+  const int before = asked;
+  pass(10min);
+  EXPECT_EQ(asked, before + 1);
+}
+
 TEST_F(standing_test, a_node_with_a_link_does_not_ask) {
   start();
   pass(10min);

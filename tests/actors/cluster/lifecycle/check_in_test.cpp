@@ -1,3 +1,4 @@
+#include "actors/cluster/lifecycle/certificate_renewal.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "policies/cluster/join/restoration.hpp"
@@ -41,6 +42,38 @@ TEST(check_in, is_repeated_until_the_record_has_the_release_and_the_link_port) {
   EXPECT_TRUE(is_recorded(it.config, local_host(), current));
   EXPECT_FALSE(is_recorded(it.config, local_host(), before_upgrade));
   EXPECT_FALSE(is_recorded(it.config, local_host(), other_port));
+}
+
+TEST(check_in, is_repeated_after_an_offline_start_although_the_saved_record_is_current) {
+  member it;
+  const auto own = renew_request_of(it.config, local_host());
+  auto roster = saved_roster(it.config.data_dir);
+  roster.at(1).placed = own.placed;
+  ASSERT_TRUE(is_recorded(it.config, local_host(), roster.at(1)));
+  ASSERT_TRUE(certificates::save_public(it.config.data_dir + "/roster.json", policies::cluster::encode(roster)));
+  EXPECT_TRUE(needs_check_in(it.config, local_host()));
+  it.config.options.edit<check_in_at_start>().has_succeeded = true;
+  EXPECT_FALSE(needs_check_in(it.config, local_host()));
+  ++it.config.link_port;
+  EXPECT_TRUE(needs_check_in(it.config, local_host()));
+}
+
+TEST(check_in, tries_every_known_address_until_one_responds) {
+  member it;
+  fake_control_plane starting(it.ca, it.ca);
+  starting.refuse(503, "starting");
+  auto roster = saved_roster(it.config.data_dir);
+  auto first = roster.at(0);
+  first.api_port = starting.address().port;
+  // The server that works is reached only at its second address.
+  roster.at(0).id = 2;
+  roster.at(0).address_hint = "127.0.0.3";
+  roster.insert(roster.begin(), first);
+  ASSERT_TRUE(certificates::save_public(it.config.data_dir + "/roster.json", policies::cluster::encode(roster)));
+  ASSERT_EQ(api_servers(it.config, false, local_disk()).size(), 3U);
+  EXPECT_EQ(standing_in_cluster(it.config), join::standing::member);
+  EXPECT_EQ(starting.seen("/troupe/v1/renew").size(), 1U);
+  EXPECT_EQ(it.cluster.seen("/troupe/v1/renew").size(), 1U);
 }
 
 TEST(check_in, outdated_records_do_not_replace_an_address_from_the_operator) {
