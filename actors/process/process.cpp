@@ -4,6 +4,7 @@
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/lifecycle/check_in.hpp"
+#include "actors/cluster/lifecycle/config_check.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/lifecycle.hpp"
 #include "actors/cluster/lifecycle/node_keys.hpp"
@@ -93,11 +94,9 @@ struct system_config : caf::actor_system_config {
   }
 };
 
-/// The flag was valid before a component moved away, and must not keep the others from starting.
 void check_etcd_listener(cluster_config& config) {
-  const bool can_serve = config.components().has_all(policies::cluster::trusted_components);
   auto& address = config.options.edit<store::etcd_options>().listen;
-  if (config.generation > 1 && !can_serve && !std::exchange(address, {}).empty())
+  if (ignores_etcd_flag(config) && !std::exchange(address, {}).empty())
     spdlog::warn("troupe: --etcd-listen is ignored, because it needs both store and apiserver on this host");
   unwrap(check_etcd_flag(config));
 }

@@ -8,6 +8,7 @@
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
 #include "policies/framework/capacity/pressure.hpp"
+#include "policies/framework/kubelet_port.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/framework/tracing/traceparent.hpp"
 #include "policies/text/ip.hpp"
@@ -154,9 +155,8 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
                                                  const std::shared_ptr<kubelet_port::entrance>& entry) {
   if (!runtime::runs_containers(config)) return nullptr;
   record_node_certificate(keys.node);
-  constexpr std::uint16_t usual = 10250;
   std::string why;
-  for (std::uint16_t port : {usual, std::uint16_t{0}}) {
+  for (std::uint16_t port : {policies::default_kubelet_port, std::uint16_t{0}}) {
     auto context = api_context(keys.node, keys.authority_pem);
     if (!context) {
       why = context.error().message();
@@ -192,15 +192,6 @@ supervisor::child_spec kubelet_port_child(const cluster_config& config, const en
             entry->lead_to(made);
             return made;
           }};
-}
-
-error_or<> check_etcd_flag(const cluster_config& config) {
-  const auto& address = config.options.get<store::etcd_options>().listen;
-  if (address.empty()) return {};
-  if (auto where = etcd::parse_endpoint(address); !where) return failure("--etcd-listen", where.error());
-  if (config.components().has_all(policies::cluster::trusted_components)) return {};
-  if (config.control_plane) return failure("--etcd-listen: the etcd API needs both store and apiserver on this host");
-  return failure("--etcd-listen: only control-plane nodes run the store; use the flag on one of them");
 }
 
 error_or<std::unique_ptr<net::etcd::server>> serve_etcd_api(cluster_config& config, const pki& keys,

@@ -36,7 +36,7 @@ using page_handler = std::function<bool(net::http::request&, net::http::responde
 /// Updates the kubelet's metrics for the lifetime of its certificate.
 void record_node_certificate(const net::certificates::credential& node);
 
-/// Serves the kubelet's endpoints on port 10250, or on a free port if that is taken, and fills `config.kubelet_port`.
+/// Serves the kubelet's endpoints on its default port, or else on a free one, and fills `config.kubelet_port`.
 /// Returns null if the node runs no containers or cannot listen.
 [[nodiscard]] std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const pki& keys,
                                                                const std::shared_ptr<kubelet_port::entrance>& entry);
@@ -45,9 +45,6 @@ void record_node_certificate(const net::certificates::credential& node);
 [[nodiscard]] supervisor::child_spec kubelet_port_child(const cluster_config& config, const environment_ptr& env,
                                                         const directory::directory_actor& directory,
                                                         const std::shared_ptr<kubelet_port::entrance>& entry);
-
-/// Fails if this node cannot apply --etcd-listen.
-[[nodiscard]] error_or<> check_etcd_flag(const cluster_config& config);
 
 /// Opens the port of --etcd-listen with TLS, passes administrators' calls to `entry`, and sets `config.etcd_url`.
 [[nodiscard]] error_or<std::unique_ptr<net::etcd::server>> serve_etcd_api(cluster_config& config, const pki& keys,

@@ -3,7 +3,6 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/annotator.hpp"
-#include "actors/framework/settings/stored.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/proxy/cleanup.hpp"
@@ -130,21 +129,8 @@ error_or<> validate_trusted_proxies(const std::string& list) {
   return {};
 }
 
-/// A host rejects stored ports that collide with its own, which reverts the change. A flag must not cause that.
-error_or<> check_stored_ingress_ports(const process_config& host) {
-  // Without a data directory, this is the check of an API server, which does not know the hosts' ports.
-  if (host.data_dir.empty() || !host.runs(component::ingress)) return {};
-  const auto& stored = host.options.get<settings::value_origins>().stored;
-  const auto& router = host.options.get<ingress::router_config>();
-  const ingress::router_config defaults;
-  const bool has_http = stored.contains("ingress-http-port") && router.http_port != defaults.http_port;
-  const bool has_https = stored.contains("ingress-https-port") && router.https_port != defaults.https_port;
-  return ingress::check_ingress_ports(has_http ? router.http_port : 0, has_https ? router.https_port : 0,
-                                      ingress::reserved_ports(host));
-}
-
-child_list ingress_children(const process_config& host, const environment_ptr& env,
-                            const directory::directory_actor& directory) {
+child_list ingress_children(const process_config& host, const std::vector<policies::planned_listener>& listeners,
+                            const environment_ptr& env, const directory::directory_actor& directory) {
   if (host.runs(component::ingress)) {
     auto config = host.options.get<ingress::router_config>();
     if (host.options.get<policies::hardening>().is_enabled()) config.denies_external_names = true;
@@ -158,7 +144,7 @@ child_list ingress_children(const process_config& host, const environment_ptr& e
                                                   .ipv6 = host.uses_ipv6(),
                                                   .dns_address = host.runs(component::proxy) ? host.dns_address : "",
                                                   .trusted_proxies = config.trusted_proxies},
-                                                 ingress::reserved_ports(host));
+                                                 listeners);
     return {
         {.name = "ingress", .make = [=](auto* parent) { return ingress::spawn_router(*parent, directory, config); }}};
   }
@@ -237,8 +223,7 @@ void declare_settings(settings::table& table) {
   table.section(settings::help_group::ports, settings::scope::cluster, {component::ingress});
   table.add("ingress-http-port", "PORT", &router.http_port, "HTTP port for Ingresses; 0 disables it");
   table.add("ingress-https-port", "PORT", &router.https_port, "HTTPS port for Ingresses; 0 disables it");
-  table.constrain([&router] { return ingress::check_ingress_ports(router.http_port, router.https_port); });
-  table.constrain([&host = table.config()] { return check_stored_ingress_ports(host); });
+  table.constrain([&router] { return policies::check_ingress_ports(router.http_port, router.https_port); });
   table.section(settings::help_group::network, settings::scope::cluster, {component::ingress});
   table
       .add("ingress-trusted-proxies", "LIST", &router.trusted_proxies,
@@ -262,11 +247,11 @@ void apply_new_node_defaults(process_config& host) {
   if (auto& edits = host.options.edit<firewall_options>().edits; !edits) edits = "recognized";
 }
 
-child_list make_children(const process_config& host, const environment_ptr& env,
-                         const directory::directory_actor& directory) {
+child_list make_children(const process_config& host, const std::vector<policies::planned_listener>& listeners,
+                         const environment_ptr& env, const directory::directory_actor& directory) {
   child_list out;
   if (!host.worker) out.push_back(pod_routes_child(host.node_id, routes_config_of(host), env, directory));
-  add_children(out, ingress_children(host, env, directory));
+  add_children(out, ingress_children(host, listeners, env, directory));
   add_children(out, service_children(host, env, directory));
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/settings/component.hpp"
+#include "policies/framework/listeners.hpp"
 
 namespace troupe::actors::proxy {
 
@@ -8,9 +9,10 @@ void declare_settings(settings::table& table);
 void apply_new_node_defaults(process_config& host);
 
 /// Returns the Service proxy and the ingress router if the host runs them, and otherwise children that clean up after
-/// them. These children follow the placement.
-[[nodiscard]] child_list make_children(const process_config& host, const environment_ptr& env,
-                                       const directory::directory_actor& directory);
+/// them. These children follow the placement. Ingresses never get a port of the node's `listeners`.
+[[nodiscard]] child_list make_children(const process_config& host,
+                                       const std::vector<policies::planned_listener>& listeners,
+                                       const environment_ptr& env, const directory::directory_actor& directory);
 /// Returns the routes and NetworkPolicies of a node that runs containers. They start before its runtime, because the
 /// MTU of pods depends on the routes.
 [[nodiscard]] child_list make_pod_network(const process_config& host, const environment_ptr& env,

@@ -297,7 +297,9 @@ def test_ingresses_are_served_by_both_nodes(c: Any) -> None:
 def test_the_proxy_never_takes_a_port_of_its_node(c):
     """HAProxy outlives the node, so it would get the port during a restart and keep the node down."""
     with Hosts(1) as hosts:
-        fleet, host = Fleet(c, hosts, "embedded", ["--ingress-http-port", str(API_PORT)]), hosts[0]
+        fleet, host = Fleet(c, hosts, "embedded"), hosts[0]
+        fleet.up(host).stop()
+        fleet.flags += ["--ingress-http-port", str(API_PORT)]  # A first start would reject it.
         fleet.up(host)
         k = fleet.kubectl(host)
         k.apply(ingress("first", rule("first.test", ("Prefix", "/", "one"))))

@@ -11,6 +11,9 @@ namespace rules = policies::doctor;
 
 /// If `is_member` is false, `node` has the settings that a new node on this host would get. Leaves nothing on the host.
 [[nodiscard]] rules::findings examine_host(const actors::cluster::cluster_config& node, bool is_member);
+/// Checks the current configuration of a running node as `troupe restart` would. Returns nothing if this process cannot
+/// see the node's flags.
+[[nodiscard]] rules::findings examine_next_start(const actors::cluster::cluster_config& node);
 /// Tries the kernel features that a node uses, in a temporary network namespace.
 [[nodiscard]] rules::kernel_facts probe_kernel(bool uses_ipv6);
 /// Reports which programs and CA certificates a node uses. `node_pid` is unset if it is not running.

@@ -1,3 +1,4 @@
+#include "actors/cluster/assembly/planned_listeners.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
@@ -21,6 +22,7 @@
 #include "tools/client/system.hpp"
 #include "tools/doctor/checks.hpp"
 #include "tools/options/text_file.hpp"
+#include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
@@ -83,6 +85,7 @@ namespace files = actors::runtime::files;
 using actors::cluster::cluster_config;
 using actors::cluster::component;
 using actors::cluster::runtime_kind;
+using policies::listener_kind;
 using rules::verdict;
 
 rules::findings examine_cgroups() {
@@ -128,17 +131,32 @@ bool udp_port_is_free(std::uint16_t port) {
   return ::bind(socket.number(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
 }
 
-/// A member keeps its ports, but a new node can use others.
+/// A member keeps its ports, but a new node can use others. Returns nothing if the administrator need not act.
+std::string_view consequence_of_taken_port(const policies::planned_listener& listener, bool is_member) {
+  if (is_member) return listener.is_required() ? "the node cannot start" : "";
+  switch (listener.kind) {
+  case listener_kind::api_server:
+    return "a control-plane node needs another --api-port";
+  case listener_kind::link:
+    return "the node will select another link port, which firewalls must allow";
+  case listener_kind::kubelet:
+    return "the kubelet will select another port; another kubelet may be running";
+  default:
+    return {};
+  }
+}
+
 std::vector<rules::port_facts> read_ports(const cluster_config& node, bool is_member) {
   std::vector<rules::port_facts> out;
-  const auto add_tcp = [&](std::uint16_t port, const char* for_new_node) {
-    out.push_back({fmt::format("{}/TCP", port), port_is_free("0.0.0.0", port), is_member,
-                   is_member ? "the node cannot start" : for_new_node});
-  };
-  if (node.runs(component::apiserver)) add_tcp(node.api_port, "a control-plane node needs another --api-port");
-  add_tcp(node.link_port, "the node will select another link port, which firewalls must allow");
+  auto listeners = planned_listeners(node);
+  std::ranges::stable_partition(listeners, [](const auto& each) { return each.kind == listener_kind::api_server; });
+  for (const auto& listener : listeners) {
+    const auto consequence = consequence_of_taken_port(listener, is_member);
+    if (consequence.empty()) continue;
+    out.push_back({fmt::format("{}/TCP", listener.port), port_is_free(listener.address, listener.port), is_member,
+                   std::string(consequence)});
+  }
   if (is_member) return out; // The tunnel of a stopped node still holds its port.
-  add_tcp(10250, "the kubelet will select another port; another kubelet may be running");
   constexpr auto vxlan = policies::network::overlay_port_default;
   out.push_back({fmt::format("{}/UDP", vxlan), udp_port_is_free(vxlan), false, "pods may not reach other subnets"});
   return out;
@@ -275,7 +293,9 @@ rules::findings examine_host(const cluster_config& node, bool is_member) {
   rules::append(out, examine_programs(is_running ? running_in(node.data_dir) : std::nullopt));
   if (!is_running) rules::append(out, rules::check_ports(read_ports(node, is_member)));
   rules::append(out, rules::check_time_sync(clock_is_synchronized()));
-  rules::append(out, rules::check_disk(measure_disk(node.data_dir)));
+  const auto disk = measure_disk(node.data_dir);
+  rules::append(out, rules::check_disk(disk));
+  if (is_running && !disk.is_hung) rules::append(out, examine_next_start(node));
   if (is_member) rules::append(out, rules::check_certificates(read_certificates(node), kubectl::now()));
   return out;
 }

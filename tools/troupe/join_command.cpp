@@ -15,6 +15,7 @@
 #include "tools/troupe/restart_command.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
+#include "tools/troupe/start_check.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <cstdlib>
@@ -160,6 +161,10 @@ int run_join(join_plan plan) {
   }
   if (pid && !known) return complain(fmt::format("process {} is using {}", *pid, data_dir));
   unwrap(check_input_files(s));
+  if (pid && runs_on_this_host(*pid, data_dir))
+    if (const auto usable = unwrap(plan_next_start(s, *known)).check(); !usable)
+      return complain(
+          fmt::format("the running node was not changed: {}; to join anyway, first run 'troupe down'", usable.error()));
   // A running node stops only after the cluster has accepted the token.
   if (!is_member) warn_about_overlaps(unwrap(join_now(s)));
   if (plan.unit.empty()) {

@@ -1,22 +1,9 @@
 #include "tools/troupe/restart_command.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
-#include "actors/cluster/lifecycle/node_network.hpp"
-#include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
-#include "actors/cluster/settings/discovery.hpp"
-#include "actors/framework/settings/stored.hpp"
-#include "actors/framework/settings/table.hpp"
 #include "actors/process/admin_kubeconfig.hpp"
 #include "actors/process/data_dir_lock.hpp"
-#include "actors/process/local_host.hpp"
-#include "actors/process/process.hpp"
 #include "actors/process/restart.hpp"
-#include "actors/process/servers.hpp"
-#include "actors/proxy/ingress/router.hpp"
-#include "actors/runtime/component.hpp"
-#include "actors/store/component.hpp"
-#include "actors/store/etcd/listener.hpp"
-#include "net/owned/directory.hpp"
 #include "net/process/fd.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/queueing/backoff.hpp"
@@ -24,18 +11,15 @@
 #include "tools/inspect/problems.hpp"
 #include "tools/local_cluster/current.hpp"
 #include "tools/troupe/background.hpp"
-#include "tools/troupe/discovery.hpp"
 #include "tools/troupe/flag_group.hpp"
-#include "tools/troupe/listener_check.hpp"
 #include "tools/troupe/openrc.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
+#include "tools/troupe/start_check.hpp"
 #include "tools/troupe/subcommands.hpp"
-#include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <iterator>
 #include <memory>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -115,72 +99,6 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
-/// Default ports are not checked, because the cluster may store other values, or have no Ingresses.
-error_or<> check_ingress_flags(const actors::cluster::cluster_config& config,
-                               const std::vector<planned_listener>& listeners) {
-  if (!config.runs(policies::cluster::component::ingress)) return {};
-  auto node_ports = actors::ingress::reserved_ports(config);
-  std::ranges::transform(listeners, std::back_inserter(node_ports), &planned_listener::port);
-  const auto& flags = config.options.get<actors::ingress::router_config>();
-  const actors::ingress::router_config defaults;
-  return actors::ingress::check_ingress_ports(flags.http_port == defaults.http_port ? 0 : flags.http_port,
-                                              flags.https_port == defaults.https_port ? 0 : flags.https_port,
-                                              node_ports);
-}
-
-error_or<> check_listeners(const actors::cluster::cluster_config& config, std::uint16_t saved_api_port) {
-  const auto node = running_in(config.data_dir).value_or(0);
-  std::vector<planned_listener> listeners{{"the link server (--link-port)", config.link_address, config.link_port}};
-  if (config.components().has(policies::cluster::component::apiserver)) {
-    planned_listener server{"the API server (--api-address, --api-port)", config.api_listener().address,
-                            saved_api_port};
-    // Port 0 keeps the saved port while it is free.
-    if (config.api_port != 0 || !check_planned_listeners({server}, node)) server.port = config.api_port;
-    listeners.push_back(server);
-  }
-  if (const auto& listen = config.options.get<actors::store::etcd_options>().listen; !listen.empty()) {
-    const auto etcd = actors::etcd::parse_endpoint(listen);
-    if (!etcd) return failure("--etcd-listen", etcd.error());
-    // A node whose components have moved ignores the flag.
-    if (auto valid = actors::cluster::check_etcd_flag(config); !valid && config.generation <= 1) return valid;
-    const auto address = etcd->host == "localhost" ? "127.0.0.1" : etcd->host;
-    listeners.push_back({"the etcd API (--etcd-listen)", address, etcd->port});
-  }
-  return check_planned_listeners(listeners, node).and_then([&] { return check_ingress_flags(config, listeners); });
-}
-
-/// A node that starts without its address or its runtime exits or waits. A restart must not cause that outage.
-error_or<> check_host(const actors::cluster::cluster_config& config, const actors::cluster::cluster_config& flags,
-                      const actors::cluster::cluster_config& current) {
-  const auto warnings = actors::cluster::address_warnings(config, flags, actors::cluster::local_host());
-  if (!warnings.empty()) return failure(warnings.front());
-  if (auto usable = check_listeners(config, current.api_port); !usable) return usable;
-  const auto is_hollow = [](const auto& node) { return node.container_runtime().selected() == "hollow"; };
-  if (config.worker && is_hollow(config) && !is_hollow(current))
-    return failure("--runtime hollow only simulates pods, so the running containers would be left unmanaged");
-  if (config.container_runtime().endpoint.empty()) return {};
-  return actors::runtime::check_runtime(config);
-}
-
-/// A start uses the flags together with the stored settings, and falls back to the flags alone.
-error_or<> check_settings(const actors::cluster::cluster_config& config, const start_settings& next) {
-  if (!config.components().has(policies::cluster::component::apiserver)) return {};
-  if (!config.options.get<actors::cluster::discovery_options>().secret_file.empty())
-    if (const auto secret = discovery_secret(config); !secret) return failure(secret.error());
-  if (check_configured_inputs(config, process_options_of(next))) return {};
-  const std::string scratch = "restart-check";
-  error_or<> result;
-  try {
-    const auto stored = preview_settings(config, actors::cluster::local_disk(), config.data_dir + "/" + scratch);
-    result = check_configured_inputs(stored, process_options_of(next));
-  } catch (const command_error& error) {
-    result = failure(error.what());
-  }
-  if (const auto removed = net::owned::directory(config.data_dir).remove(scratch); !removed)
-    complain(fmt::format("warning: cannot delete {}/{}", config.data_dir, scratch));
-  return result;
-}
-
 error_or<> check_next_start(const node_command& command, const std::string& data_dir, bool force) {
   auto next = adopt_settings(command);
   if (!next) return failure(next.error());
@@ -190,16 +108,15 @@ error_or<> check_next_start(const node_command& command, const std::string& data
   if (force || !running_in(data_dir)) return {};
   if (auto valid = settle_components(*next, false); !valid) return valid;
   if (const auto known = load_instance(data_dir)) {
-    // This saves nothing while the node holds its lock.
-    auto applied = actors::cluster::complete_joined(*known, next->cluster, actors::cluster::local_host());
-    if (!applied) return failure(applied.error());
-    applied->link_port = next->cluster.link_listener().port.value_or(known->link_port);
-    const auto usable =
-        check_host(*applied, next->cluster, *known).and_then([&] { return check_settings(*applied, *next); });
+    const auto plan = plan_next_start(*next, *known);
+    if (!plan) return failure(plan.error());
+    const auto& config = plan->config;
+    const auto usable = plan->check().and_then([&] { return check_api_server_inputs(config, *next); });
     if (!usable) return failure(usable.error().message() + "; to restart anyway, pass --force");
-    if (const auto runtime = applied->container_runtime().selected();
-        applied->worker && runtime != known->container_runtime().selected())
+    if (const auto runtime = config.container_runtime().selected();
+        config.worker && runtime != known->container_runtime().selected())
       complain(fmt::format("warning: the runtime changes to {}, so the node will recreate its pods", runtime));
+    warn_about_ignored_components(*next, config);
   }
   if (!next->kubeconfig.empty() && next->cluster.components().has(policies::cluster::component::apiserver))
     if (const auto usable = actors::cluster::prepare_kubeconfig(next->kubeconfig); !usable)
@@ -250,13 +167,10 @@ int run_restart(const restart_flags& flags) {
   const auto restart_lock = await_other_restarts(data_dir);
   const auto pid = running_in(data_dir);
   const auto node = node_process(pid.value_or(0), data_dir);
-  if (pid && (!node || !shares_proc_entry(*pid, "ns/net")))
+  if (pid && (!node || !runs_on_this_host(*pid, data_dir)))
     return complain("the node runs in a container or a local cluster; restart the container, or run "
                     "'troupe cluster stop NAME' and 'troupe cluster start NAME'");
-  auto command = saved_command(data_dir);
-  if (pid) command = unwrap(command_of_process(std::to_string(*pid)));
-  const auto unit = find_service_unit(command ? command->flag("--unit") : default_unit_name);
-  if (unit) command = unit->command;
+  const auto [command, unit] = find_next_command(data_dir, pid);
   if (!command) {
     const auto known = load_instance(data_dir);
     return complain(fmt::format("the node is stopped, and its last flags are unknown; start it with those flags and "
@@ -276,18 +190,15 @@ bool is_same_directory(const std::string& one, const std::string& other) {
   return resolved_directory(one) == resolved_directory(other);
 }
 
-error_or<> check_input_files(start_settings settings) {
-  const auto table = settings_table(settings);
-  for (const auto& row : table.rows()) {
-    if (row.format == nullptr || row.format->is_directory || row.value().empty()) continue;
-    if ((row.needed_by & settings.cluster.components()).empty()) continue;
-    const auto flag = fmt::format("--{} {}", row.name, row.value());
-    const auto content = actors::settings::stored_value(row, row.value());
-    if (!content) return failure(flag, content.error());
-    if (row.format->validate == nullptr) continue;
-    if (const auto valid = row.format->validate(*content); !valid) return failure(flag, valid.error());
-  }
-  return {};
+bool runs_on_this_host(pid_t pid, const std::string& data_dir) {
+  return node_process(pid, data_dir) && shares_proc_entry(pid, "ns/net");
+}
+
+next_command find_next_command(const std::string& data_dir, std::optional<pid_t> pid) {
+  next_command out{pid ? unwrap(command_of_process(std::to_string(*pid))) : saved_command(data_dir)};
+  out.unit = find_service_unit(out.command ? out.command->flag("--unit") : default_unit_name);
+  if (out.unit) out.command = out.unit->command;
+  return out;
 }
 
 int restart_service(const std::string& unit, const std::string& data_dir) {

@@ -1,4 +1,5 @@
 #include "tools/troupe/run.hpp"
+#include "actors/cluster/lifecycle/config_check.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/node_host.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
@@ -439,6 +440,7 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   auto text = ready_text((*cluster)->config(), kubeconfig, (*cluster)->admin_context(), took.count());
   for (const auto& list : {import_errors, *warnings, address_warnings(config, s.cluster, local_host())})
     for (const auto& warning : list) text += "\nWarning: " + warning;
+  for (const auto& error : find_config_errors((*cluster)->config(), nullptr)) text += "\nWarning: " + error.message;
   net::process::flush_process_log();
   if (starter to(s.ready_fd); to.listens()) {
     to.ready(text);

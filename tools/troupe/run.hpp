@@ -44,6 +44,8 @@ int turned_away(const start_settings& settings, const std::string& why);
 
 /// Completes `settings.cluster` with the components that this start will have. Fails if the node cannot start.
 [[nodiscard]] error_or<> settle_components(start_settings& settings, bool joins);
+/// Prints a warning if --roles or --components differs from what the cluster has assigned to the node.
+void warn_about_ignored_components(const start_settings& settings, const actors::cluster::cluster_config& config);
 /// Returns the join token from the flags, or else searches the LAN for the cluster. Throws a `command_error`.
 [[nodiscard]] std::string join_string_of(const start_settings& settings);
 /// Whether a member must join again, because its certificate has expired or was revoked.

@@ -8,7 +8,6 @@
 #include "actors/process/data_dir_lock.hpp"
 #include "actors/process/local_host.hpp"
 #include "actors/process/machine.hpp"
-#include "actors/process/servers.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
@@ -20,6 +19,7 @@
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service_unit.hpp"
+#include "tools/troupe/start_check.hpp"
 #include <csignal>
 #include <filesystem>
 #include <fmt/format.h>
@@ -66,17 +66,6 @@ error_or<cluster_config> return_to(const start_settings& s) {
   return config;
 }
 
-void warn_about_ignored_components(const start_settings& s, const cluster_config& config) {
-  // The default role is "worker", so only a request for the control plane is known to be explicit.
-  const auto requested = requested_components(s);
-  if (!requested || (!s.components && !requested->has(joining::component::store))) return;
-  if (const auto assigned = assigned_placement(config).components(); assigned != *requested)
-    fmt::print(stderr,
-               "troupe: warning: {} is ignored, because the cluster has assigned {} to this node; to change that, use "
-               "'troupe component'\n",
-               s.components ? "--components" : "--roles", joining::short_text(assigned));
-}
-
 constexpr int process_limit_ms = 20'000;
 constexpr auto unit_limit = std::chrono::minutes(2); // More than systemd gives it.
 
@@ -102,6 +91,17 @@ bool is_joined_node(const start_settings& s) {
 }
 
 } // namespace
+
+void warn_about_ignored_components(const start_settings& s, const cluster_config& config) {
+  // The default role is "worker", so only a request for the control plane is known to be explicit.
+  const auto requested = requested_components(s);
+  if (!requested || (!s.components && !requested->has(joining::component::store))) return;
+  if (const auto assigned = assigned_placement(config).components(); assigned != *requested)
+    fmt::print(stderr,
+               "troupe: warning: {} is ignored, because the cluster has assigned {} to this node; to change that, use "
+               "'troupe component'\n",
+               s.components ? "--components" : "--roles", joining::short_text(assigned));
+}
 
 error_or<> settle_components(start_settings& s, bool joins) {
   auto& c = s.cluster;
@@ -158,7 +158,7 @@ std::string join_string_of(const start_settings& s) {
 
 error_or<cluster_config> join_now(const start_settings& s) try {
   const auto components = s.components.value_or(s.cluster.components());
-  if (const auto valid = check_etcd_flag(s.cluster); !valid) return failure(valid.error());
+  if (const auto valid = check_first_start(s, /*joins=*/true); !valid) return failure(valid.error());
   auto prepared = unwrap(prepare_node(s.cluster, local_host()));
   // A node whose certificate has expired joins again and keeps its saved options.
   if (auto known = load_instance(prepared.data_dir)) {
@@ -202,6 +202,8 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
 int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
   if (const auto settled = settle_components(s, false); !settled) return fail(s, settled.error().message());
+  if (!load_instance(s.cluster.data_dir))
+    if (const auto valid = check_first_start(s, /*joins=*/false); !valid) return fail(s, valid.error().message());
   auto config = complete(s.cluster, local_host());
   if (!config) return fail(s, config.error().message());
   if (s.ready_fd < 0) warn_about_overlaps(*config);

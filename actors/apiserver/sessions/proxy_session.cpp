@@ -10,6 +10,7 @@
 #include "net/http/h1_head.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/pipeline/route.hpp"
+#include "policies/framework/kubelet_port.hpp"
 #include "policies/text/ip.hpp"
 #include <fmt/format.h>
 
@@ -279,8 +280,6 @@ std::size_t own_size(std::string_view path, bool namespaced) {
   return std::min(at, path.size());
 }
 
-constexpr std::string_view kubelet_port = "10250";
-
 } // namespace
 
 void proxy_session_state::open() {
@@ -354,7 +353,8 @@ task<> proxy_session_state::find_service(const routing::proxy_name& asked) {
 task<> proxy_session_state::find_node(const routing::proxy_name& asked) {
   const auto node = co_await read("nodes", asked.name);
   const auto own = corev1::node(*node).status().daemon_endpoints().kubelet_endpoint().port();
-  if (asked.port.empty() || asked.port == kubelet_port || asked.port == std::to_string(own)) {
+  if (asked.port.empty() || asked.port == std::to_string(policies::default_kubelet_port) ||
+      asked.port == std::to_string(own)) {
     co_await answer_for_kubelet(node);
     co_return;
   }

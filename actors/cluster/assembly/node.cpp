@@ -7,6 +7,7 @@
 #include "actors/kubelet/settings.hpp"
 #include "actors/kubelet/standard_directory.hpp"
 #include "actors/proxy/component.hpp"
+#include "actors/cluster/assembly/planned_listeners.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/wireguard/device_actor.hpp"
 #include "actors/runtime/component.hpp"
@@ -92,7 +93,7 @@ child_list nodes(const cluster_config& config, const node_parts& parts) {
 child_list traffic_children(const cluster_config& config, const environment_ptr& env,
                             const directory::directory_actor& directory) {
   if (config.container_runtime().kind == runtime_kind::hollow) return {};
-  auto out = proxy::make_children(config, env, directory);
+  auto out = proxy::make_children(config, planned_listeners(config), env, directory);
   if (config.worker && !config.disables(component::load_balancer))
     out.push_back(cloud::address_speaker(config, directory));
   const auto placed = [config](const node_list& records) { return with_placement(config, records); };

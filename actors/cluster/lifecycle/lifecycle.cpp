@@ -7,7 +7,7 @@
 #include "actors/cluster/lifecycle/node_keys.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
-#include "actors/cluster/lifecycle/saved_settings.hpp"
+#include "actors/cluster/lifecycle/settings_step.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/ticks.hpp"
 #include "actors/framework/directory/dependencies.hpp"

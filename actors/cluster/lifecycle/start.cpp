@@ -6,7 +6,7 @@
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
-#include "actors/cluster/lifecycle/saved_settings.hpp"
+#include "actors/cluster/lifecycle/settings_start.hpp"
 #include "policies/cluster/join/dual_stack.hpp"
 #include <spdlog/spdlog.h>
 

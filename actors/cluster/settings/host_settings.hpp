@@ -21,7 +21,6 @@ public:
 
   // Only the lifecycle uses these.
   stored_settings::local_copy copy;
-  stored_settings::failed_values failure;
   std::string damage; ///< Why stored-settings.json could not be used
 
 private:
@@ -29,6 +28,11 @@ private:
 };
 /// One of a configuration's options. It is null in a process without stored settings, such as `troupe envtest`.
 using host_settings_ptr = std::shared_ptr<host_settings>;
+
+/// The process must have stored settings.
+[[nodiscard]] inline host_settings& settings_state(const cluster_config& config) {
+  return *config.options.get<host_settings_ptr>();
+}
 
 /// Returns the components that must not serve, because the host lacks their settings. The kubelet is never one of
 /// them, so that its pods keep running.

@@ -1,16 +1,11 @@
 #include "actors/proxy/ingress/driver.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/proxy/services/proxy_status.hpp"
-#include <algorithm>
 #include <caf/typed_event_based_actor.hpp>
-#include <fmt/format.h>
 
 namespace troupe::actors::ingress {
 
 namespace {
-
-constexpr std::uint16_t usual_kubelet_port = 10250;
 
 std::string directory_in(const std::string& run_dir) { return run_dir + "/ingress"; }
 
@@ -35,27 +30,10 @@ driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* s
 
 } // namespace
 
-std::vector<std::uint16_t> reserved_ports(const process_config& host) {
-  auto ports = host.own_tcp_ports();
-  if (host.worker && host.kubelet_port == 0) ports.push_back(usual_kubelet_port);
-  if (host.runs(policies::cluster::component::proxy))
-    ports.insert(ports.end(), {proxy::proxy_health_port, proxy::proxy_metrics_port});
-  return ports;
-}
-
-error_or<> check_ingress_ports(std::uint16_t http_port, std::uint16_t https_port,
-                               const std::vector<std::uint16_t>& node_ports) {
-  if (http_port != 0 && http_port == https_port) return failure("ingress-http-port and ingress-https-port must differ");
-  for (const auto& [name, port] : {std::pair{"ingress-http-port", http_port}, {"ingress-https-port", https_port}})
-    if (port != 0 && std::ranges::count(node_ports, port) > 0)
-      return failure(fmt::format("{} is {}, which Troupe itself uses; choose another port", name, port));
-  return {};
-}
-
 driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net::haproxy::settings how,
-                            const std::vector<std::uint16_t>& node_ports) {
+                            const std::vector<policies::planned_listener>& node_listeners) {
   how.directory = directory_in(run_dir);
-  const auto usable = check_ingress_ports(how.http_port, how.https_port, node_ports);
+  const auto usable = policies::check_ingress_ports(how.http_port, how.https_port, node_listeners);
   const std::string port_conflict = usable ? "" : usable.error().message();
   return [env = std::move(env), how, port_conflict](caf::local_actor& parent) -> driver_actor {
     return spawn_blocking(parent, *env, driver, env, how, port_conflict);

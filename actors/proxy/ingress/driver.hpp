@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
-#include "actors/framework/settings/process_config.hpp"
 #include "net/haproxy/daemon.hpp"
+#include "policies/framework/listeners.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 #include <functional>
@@ -25,17 +25,9 @@ using driver_actor = caf::typed_actor<caf::replies_to<write_atom, proxy_job>::wi
 
 using driver_maker = std::function<driver_actor(caf::local_actor& parent)>;
 
-/// Returns the TCP ports that the node has, and those that its kubelet and its Service proxy open when they are free.
-[[nodiscard]] std::vector<std::uint16_t> reserved_ports(const process_config& host);
-
-/// Fails if the two ports for Ingresses are equal, or if one is among `node_ports`. HAProxy outlives the node, so it
-/// would take such a port during a restart and keep the node from starting.
-[[nodiscard]] error_or<> check_ingress_ports(std::uint16_t http_port, std::uint16_t https_port,
-                                             const std::vector<std::uint16_t>& node_ports = {});
-
 /// Of the actor that runs HAProxy, with its files below the instance's `run_dir`: keys do not get onto a disk.
 [[nodiscard]] driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, net::haproxy::settings how,
-                                          const std::vector<std::uint16_t>& node_ports);
+                                          const std::vector<policies::planned_listener>& node_listeners);
 
 /// Ends the proxy of a stopped instance. Blocks; fine if there is none. What could not be removed.
 [[nodiscard]] std::vector<std::string> purge(const std::string& run_dir);

@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/framework/kubelet_port.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
 #include "policies/runtime/interface/handler.hpp"
 #include <cstdint>
@@ -33,9 +34,9 @@ struct node_facts {
   std::int64_t swap_bytes = 0;
   bool limited_swap = false; ///< pods may use it
   std::string arch = "amd64", kernel, os_image, machine_id, system_uuid, boot_id, runtime, version;
-  std::uint16_t port = 10250;             ///< of the kubelet's endpoint
-  std::string pod_cidr;                   ///< empty: given by others or none
-  std::optional<std::string> external_ip; ///< Reported as ExternalIP. An empty string removes that.
+  std::uint16_t port = default_kubelet_port; ///< of the kubelet's endpoint
+  std::string pod_cidr;                      ///< empty: given by others or none
+  std::optional<std::string> external_ip;    ///< Reported as ExternalIP. An empty string removes that.
   bool in_user_namespace = false;
 };
 
