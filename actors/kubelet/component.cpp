@@ -210,7 +210,7 @@ kubelet_config real_kubelet_config(const node_inputs& inputs) {
   config.abilities.unsafe_sysctls =
       policies::node::sysctl_patterns(options.unsafe_sysctls).value_or(std::vector<std::string>{});
   config.abilities.app_armor = runtime::has_app_armor();
-  config.abilities.own_tcp_ports = host.own_tcp_ports();
+  config.abilities.own_tcp_ports = inputs.own_tcp_ports;
   auto& udp_ports = policies::services::cluster_udp_ports;
   config.abilities.own_udp_ports.assign(udp_ports.begin(), udp_ports.end());
   if (!host.uses_wireguard()) std::erase(config.abilities.own_udp_ports, policies::services::wireguard_port);

@@ -18,6 +18,7 @@ struct kubelet_parts {
       spawn_hollow{};
   /// Adds the features of the real runtime and of its cgroups, at each start of the kubelet.
   std::function<void(kubelet_config&)> describe_runtime{};
+  std::vector<std::uint16_t> own_tcp_ports{}; ///< No pod may have one of these as a host port.
 };
 
 /// Returns the host's own node and the simulated ones.

@@ -159,8 +159,8 @@ child_list ingress_children(const process_config& host, const std::vector<polici
   return out;
 }
 
-child_list service_children(const process_config& host, const environment_ptr& env,
-                            const directory::directory_actor& directory) {
+child_list service_children(const process_config& host, const std::vector<policies::planned_listener>& listeners,
+                            const environment_ptr& env, const directory::directory_actor& directory) {
   auto config = host.options.get<proxy_config>();
   config.instance = host.instance;
   config.node_name = host.node_name;
@@ -169,7 +169,7 @@ child_list service_children(const process_config& host, const environment_ptr& e
   config.pod_cidr = host.worker && !host.disables(component::network) ? host.pod_cidrs() : std::string();
   config.dns_address = host.dns_address;
   config.node_ip = host.node_ips();
-  config.own_ports = host.own_tcp_ports();
+  config.own_ports = protected_ports(listeners);
   config.awaits_dns = host.runs(component::dns);
   config.answers_health_checks = true;
   config.has_node = host.worker;
@@ -252,7 +252,7 @@ child_list make_children(const process_config& host, const std::vector<policies:
   child_list out;
   if (!host.worker) out.push_back(pod_routes_child(host.node_id, routes_config_of(host), env, directory));
   add_children(out, ingress_children(host, listeners, env, directory));
-  add_children(out, service_children(host, env, directory));
+  add_children(out, service_children(host, listeners, env, directory));
   return out;
 }
 

@@ -9,7 +9,7 @@ void declare_settings(settings::table& table);
 void apply_new_node_defaults(process_config& host);
 
 /// Returns the Service proxy and the ingress router if the host runs them, and otherwise children that clean up after
-/// them. These children follow the placement. Ingresses never get a port of the node's `listeners`.
+/// them. These children follow the placement. Ingresses and Services never get a port of the node's `listeners`.
 [[nodiscard]] child_list make_children(const process_config& host,
                                        const std::vector<policies::planned_listener>& listeners,
                                        const environment_ptr& env, const directory::directory_actor& directory);

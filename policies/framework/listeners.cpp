@@ -56,6 +56,14 @@ std::optional<text::ip_address> bound_address(const planned_listener& listener) 
   return address;
 }
 
+std::vector<std::uint16_t> protected_ports(const std::vector<planned_listener>& listeners) {
+  std::vector<std::uint16_t> out;
+  for (const auto& each : listeners)
+    if (each.port != 0 && each.kind != listener_kind::proxy_health && each.kind != listener_kind::proxy_metrics)
+      out.push_back(each.port);
+  return out;
+}
+
 error_or<> check_listener_conflicts(const std::vector<planned_listener>& listeners) {
   for (auto later = listeners.begin(); later != listeners.end(); ++later)
     for (auto earlier = listeners.begin(); earlier != later; ++earlier)

@@ -75,6 +75,7 @@ void configure_runtime(const cluster_config& config, runtime::embedded_config& n
 child_list nodes(const cluster_config& config, const node_parts& parts) {
   kubelet::kubelet_parts inputs{parts.env, parts.directory, parts.recorder, parts.hollow_volumes,
                                 cloud::registration_taints(config)};
+  inputs.own_tcp_ports = protected_ports(planned_listeners(config));
   inputs.spawn_hollow = [=](caf::actor_system& system, const std::string& node, const std::string& pod_cidr) {
     return runtime::spawn_simulated(system, parts.env, config, node, pod_cidr, parts.hollow_pods);
   };

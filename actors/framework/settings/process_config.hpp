@@ -106,8 +106,6 @@ struct process_config : saved_identity {
   [[nodiscard]] std::string node_ips() const {
     return secondary_node_ip.empty() ? node_ip : node_ip + "," + secondary_node_ip;
   }
-  /// Returns the TCP ports on which this process listens. 0 stands for none.
-  [[nodiscard]] std::vector<std::uint16_t> own_tcp_ports() const;
 };
 
 } // namespace troupe::actors

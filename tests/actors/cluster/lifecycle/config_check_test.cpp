@@ -1,6 +1,7 @@
 #include "actors/cluster/assembly/planned_listeners.hpp"
 #include "actors/cluster/lifecycle/config_check.hpp"
 #include "actors/cluster/settings/catalog.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::cluster {
@@ -39,9 +40,10 @@ TEST(config_check, the_backup_directory_need_not_exist_but_must_not_be_in_a_file
 TEST(planned_listeners, include_every_port_that_pods_and_services_must_avoid) {
   cluster_config config;
   config.kubelet_port = 40'000;
-  const auto listeners = planned_listeners(config);
-  for (const auto port : config.own_tcp_ports())
-    EXPECT_TRUE(port == 0 || std::ranges::count(listeners, port, &policies::planned_listener::port) == 1) << port;
+  config.link_port = 7443;
+  config.api_port = 6443;
+  const std::vector<std::uint16_t> expected{7443, 6443, 40'000, policies::services::cluster_dns_port};
+  EXPECT_EQ(protected_ports(planned_listeners(config)), expected);
 }
 
 } // namespace
