@@ -1,5 +1,6 @@
 #include "actors/apiserver/registry.hpp"
 #include "actors/apiserver/pool.hpp"
+#include "policies/apiserver/flow_control/in_progress_limit.hpp"
 #include "policies/apiserver/managed_fields/track.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include <algorithm>
@@ -34,12 +35,6 @@ policies::schema::verb schema_verb(verb v) {
     break;
   }
   return policies::schema::verb::get;
-}
-
-/// Nodes are the only clients whose number has no limit. They are rejected first, so that thousands of them cannot keep
-/// the control plane from renewing its Leases.
-std::size_t in_progress_max(const user& who, std::size_t waiting_max) {
-  return std::ranges::find(who.groups, "system:nodes") == who.groups.end() ? waiting_max : waiting_max * 3 / 4;
 }
 
 /// One queue per object, or per type.
@@ -118,7 +113,7 @@ void resource_registry::execute(shared<call> request, std::function<void(reply)>
     if (!op->sub) return op->done(failed(api::unknown_resource()));
   }
   if (auto ok = check_verb(*op); !ok) return op->done(failed(ok.error()));
-  if (operations_.in_progress() >= in_progress_max(c.who, env_.config().waiting_max))
+  if (operations_.in_progress() >= policies::flow_control::in_progress_limit(c.who.groups, env_.config().waiting_max))
     return op->done(failed(api::too_many_requests("too many requests, please try again later")));
   // A single Event would load the cache of all Events, for which a recovering host has no room.
   if (env_.config().env->memory()->controllers_paused() && op->type->storage.text() == "events" &&

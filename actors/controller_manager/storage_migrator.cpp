@@ -7,9 +7,8 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/apiserver/interface/storage_migration.hpp"
-#include "policies/controller_manager/storage_migration/storage_migration.hpp"
+#include "policies/controller_manager/storage_migration/pace.hpp"
 #include "policies/framework/health/problems/storage_migration_stalled.hpp"
-#include "policies/framework/queueing/backoff.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
@@ -51,9 +50,8 @@ public:
 private:
   struct pending_migration {
     object_handle object{};
-    std::size_t page_size = 8;
+    migrations::migration_pace pace{};
     std::string fatal_error{}; ///< The next step writes it to the status.
-    caf::actor_clock::time_point retry_at{};
   };
 
   task<> run();
@@ -79,7 +77,6 @@ private:
   apiserver::user identity_ = apiserver::component(policies::pipeline::migrator_user);
   /// By UID. Only the one running task erases entries, so its references stay valid.
   std::map<std::string, pending_migration> pending_;
-  policies::queueing::keyed_backoff<std::string> backoff_{std::chrono::milliseconds(250), std::chrono::seconds(32)};
   bool running_ = false;
 };
 
@@ -96,9 +93,8 @@ void storage_migrator_state::changed(const informer::update& update) {
     if (change.after && !migrations::is_finished(*change.after))
       pending_.try_emplace(std::string(change.after->uid()), pending_migration{change.after});
     if (change.after || !change.before) continue;
-    // The backoff of a deleted migration must not delay the next one.
     if (const auto found = pending_.find(std::string(change.before->uid())); found != pending_.end())
-      found->second.retry_at = {};
+      found->second.pace.migration_deleted();
   }
   if (!pending_.empty() && !std::exchange(running_, true)) start_task(run());
 }
@@ -122,7 +118,7 @@ std::vector<std::string> storage_migrator_state::due_migrations() const {
   }
   std::vector<std::string> out;
   for (const auto& [resource, work] : first)
-    if (work->retry_at <= self_->clock().now()) out.emplace_back(work->object->uid());
+    if (work->pace.is_due(self_->clock().now())) out.emplace_back(work->object->uid());
   return out;
 }
 
@@ -133,7 +129,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
   try {
     const bool done = co_await step(work);
     health::reporter(*self_).set(health::storage_migration_stalled, subject, "");
-    backoff_.forget(uid);
+    work.pace.step_succeeded();
     if (done) pending_.erase(uid);
     co_return;
   } catch (const migrations::failure& error) {
@@ -143,9 +139,7 @@ task<> storage_migrator_state::take_turn(std::string uid) {
     work.fatal_error = failure.message;
     co_return;
   }
-  // The page may have been too large, and a retry should not rewrite the objects before the failing one each time.
-  work.page_size = 1;
-  work.retry_at = self_->clock().now() + backoff_.next(uid);
+  work.pace.step_failed(self_->clock().now());
   try {
     co_await set_status(work, migrations::phase::stalled, failure.message, 0);
   } catch (const migrations::failure& error) {
@@ -186,21 +180,20 @@ task<bool> storage_migrator_state::migrate_page(pending_migration& work, const a
                                                 object_handle definition) {
   auto position = migrations::checkpoint_of(*work.object, definition.pointer().get());
   auto list = *apiserver::list(identity_, target);
-  list.query["limit"] = std::to_string(work.page_size);
+  list.query["limit"] = std::to_string(work.pace.page_size());
   if (!position.continue_token.empty()) list.query["continue"] = position.continue_token;
   const auto page = co_await send(share(std::move(list)));
   if (page->ok()) {
     const auto progress = fmt::format("Objects rewritten: {}", position.objects);
     // A retry keeps the Stalled condition until its page is done.
-    const bool is_retry = backoff_.failures(std::string(work.object->uid())) > 0;
-    if (!is_retry) co_await set_status(work, migrations::phase::running, progress, page->revision);
+    if (!work.pace.is_retry()) co_await set_status(work, migrations::phase::running, progress, page->revision);
     std::size_t bytes = 0;
     for (const auto& object : page->items) {
       bytes += object->text_bytes();
       const auto key = object->key();
       co_await rewrite(target, key);
     }
-    work.page_size = migrations::next_page_size(page->items.size(), bytes);
+    work.pace.page_rewritten(page->items.size(), bytes);
     position.objects += std::ssize(page->items);
     position.continue_token = page->continue_token;
   } else if (page->code == 410 && !position.continue_token.empty()) {

@@ -11,7 +11,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/annotator.hpp"
 #include "actors/store/interface/problems.hpp"
-#include "policies/api/schema/decode.hpp"
+#include "policies/apiserver/pipeline/link_request.hpp"
 #include "policies/framework/grants.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
@@ -171,26 +171,18 @@ apiserver::user identity_of(const std::string& node, policies::cluster::componen
   return events::host_identity{node, components.has(policies::cluster::component::kubelet)}.user();
 }
 
-/// Authorization, admission and the handlers rely on the form that routing gives to an HTTP request.
 api::result<void> check_link_call(const call& c) {
   using apiserver::verb;
   if (c.what > verb::connect) return api::failure(api::bad_request("the verb is unknown"));
-  // The permission to read one named object must not apply to its whole collection.
-  const bool targets_collection =
-      c.what == verb::list || c.what == verb::remove_collection || (c.what == verb::create && c.subresource.empty());
-  if (targets_collection && !c.name.empty())
-    return api::failure(api::bad_request("a request for a collection cannot have a name"));
-  // The URL for an aggregated API server omits empty parts, so it would address something else.
-  if (c.resource.empty()) return api::failure(api::bad_request("the request has no resource"));
-  if (c.name.empty() && (!targets_collection || !c.subresource.empty()))
-    return api::failure(api::bad_request("a request for an object or a subresource needs a name"));
-  if (c.ns.find('/') != std::string::npos) return api::failure(api::bad_request("a namespace cannot contain '/'"));
-  if (c.content_type.find_first_of("\r\n") != std::string::npos)
-    return api::failure(api::bad_request("a content type cannot contain a line break"));
-  constexpr auto bytes_max = policies::schema::decode_limits{}.bytes_max;
-  if (c.body.size() > bytes_max)
-    return api::failure(api::request_entity_too_large("limit is " + std::to_string(bytes_max)));
-  return {};
+  return policies::pipeline::check_link_request(
+      {.is_collection_verb = c.what == verb::list || c.what == verb::remove_collection,
+       .is_create = c.what == verb::create,
+       .resource = c.resource,
+       .subresource = c.subresource,
+       .ns = c.ns,
+       .name = c.name,
+       .content_type = c.content_type,
+       .body_bytes = c.body.size()});
 }
 
 /// A response that exceeds the frame limit would close the link.

@@ -2,6 +2,7 @@
 #include "actors/runtime/interface/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/documents/document.hpp"
+#include "policies/runtime/interface/provider_backoff.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -13,9 +14,6 @@ namespace troupe::actors::runtime {
 namespace {
 
 constexpr std::size_t provider_cache_bytes_max = std::size_t{4} << 20;
-constexpr std::chrono::seconds provider_timeout{60};
-/// Without this, each queued pull would wait for another timeout.
-constexpr std::chrono::seconds provider_timeout_backoff{30};
 
 /// A provider's error output becomes a health problem, which must not show the token.
 std::string without_token(const std::string& output, const policies::oci::provider_token* sent) {
@@ -43,8 +41,7 @@ error_or<policies::oci::provider_answer> credential_providers::call(const polici
   for (const auto& scope : {image, image.substr(0, image.find('/')), std::string()})
     if (const auto known = cache_.find({provider.name, scope, owner}); known != cache_.end())
       return known->second.response;
-  // The second comparison ends the backoff if the clock has stepped back.
-  if (const auto until = backoff_until_[provider.name]; now < until && until - now <= provider_timeout_backoff * 2)
+  if (policies::oci::is_provider_in_backoff(backoff_until_[provider.name], now))
     return failure("the credential provider timed out for an earlier pull");
   net::process::command invocation{.argv = {directory_ + "/" + provider.name}};
   invocation.argv.append(text::command_line::trusted(provider.args));
@@ -57,11 +54,11 @@ error_or<policies::oci::provider_answer> credential_providers::call(const polici
   }
   const auto input = policies::oci::provider_request(provider, image, sent);
   invocation.input = input;
-  invocation.limit = provider_timeout;
+  invocation.limit = policies::oci::provider_timeout;
   invocation.kills_group = true;
   const auto done = net::process::run(invocation);
   if (done.timed_out) {
-    backoff_until_[provider.name] = now + provider_timeout + provider_timeout_backoff;
+    backoff_until_[provider.name] = policies::oci::provider_backoff_end(now);
     return failure("the credential provider timed out");
   }
   if (done.code < 0) return failure("the credential provider did not start: " + done.err);

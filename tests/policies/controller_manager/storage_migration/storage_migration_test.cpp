@@ -1,3 +1,4 @@
+#include "policies/controller_manager/storage_migration/pace.hpp"
 #include "policies/controller_manager/storage_migration/storage_migration.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
@@ -58,6 +59,21 @@ TEST(storage_migration, only_success_removes_stored_versions) {
   const auto done = definition_patch(*crd_at(1), "m", phase::succeeded, now);
   EXPECT_EQ(api::json::serialize(done.at("status").at("storedVersions")), R"(["v2"])");
   EXPECT_EQ(api::string_at(done, {"metadata", "resourceVersion"}), "7");
+}
+
+TEST(storage_migration_pace, a_failure_shrinks_the_page_and_doubles_the_delay_until_a_step_succeeds) {
+  const queueing::instant now(std::chrono::seconds(100));
+  migration_pace pace;
+  EXPECT_TRUE(pace.is_due(now));
+  pace.step_failed(now);
+  pace.step_failed(now);
+  EXPECT_EQ(pace.page_size(), 1U);
+  EXPECT_FALSE(pace.is_due(now + std::chrono::milliseconds(499)));
+  EXPECT_TRUE(pace.is_due(now + std::chrono::milliseconds(500)));
+  pace.migration_deleted();
+  EXPECT_TRUE(pace.is_due(now) && pace.is_retry());
+  pace.step_succeeded();
+  EXPECT_FALSE(pace.is_retry());
 }
 
 } // namespace
