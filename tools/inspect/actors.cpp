@@ -100,10 +100,11 @@ std::vector<inspection::actor_row> top_rows(std::vector<inspection::actor_row> r
 }
 
 std::string link_findings(api_client& cluster, const inspect_settings& s) {
-  auto response = cluster.get("/troupe/v1/inspect/flows?by=node");
+  const auto response = cluster.get("/troupe/v1/inspect/flows?by=node");
   if (!response) return "Links were not checked. For the reason, run 'troupe inspect flows'.\n";
-  if (!s.node.empty()) inspection::select_flows(*response, s.node);
-  return inspection::slow_links_text(*response);
+  auto graph = inspection::decode<inspection::flow_graph>(*response);
+  if (!s.node.empty()) select_flows(graph, s.node);
+  return slow_links_text(graph);
 }
 
 std::string top_findings(const std::vector<inspection::actor_row>& rows) {

@@ -10,29 +10,29 @@ namespace troupe::tools::inspect {
 
 namespace {
 
+namespace inspection = policies::inspection;
+
 int show_flows(const inspect_settings& s, std::uint32_t rows) {
   // All nodes are queried even with --node, because the receivers count what that node sends.
   auto result = unwrap(open_inspector(s))->get("/troupe/v1/inspect/flows?by=" + s.group_by);
   if (!result && result.error().code == 404)
     throw command_error("this node's version does not support 'troupe inspect flows'; upgrade it, or use --direct");
-  auto response = response_of(std::move(result), s);
-  if (!s.node.empty()) policies::inspection::select_flows(response, s.node);
-  const auto& nodes = api::list_at(response, {"nodes"});
-  if (nodes.empty()) throw command_error(fmt::format("there is no node \"{}\" that you can inspect", s.node));
+  auto graph = inspection::decode<inspection::flow_graph>(response_of(std::move(result), s));
+  if (!s.node.empty()) select_flows(graph, s.node);
+  if (graph.nodes.empty()) throw command_error(fmt::format("there is no node \"{}\" that you can inspect", s.node));
   if (s.where.format == "table")
-    fmt::print("{}", policies::inspection::flows_text(response, rows));
+    fmt::print("{}", flows_text(graph, rows));
   else if (s.where.format == "jsonl")
-    print_documents(objects_at(response, "flows"), s.where.format);
+    print_documents(inspection::encode_each(graph.flows), s.where.format);
   else
-    print_document(response, s.where.format);
+    print_document(encode(graph), s.where.format);
   std::size_t missing = 0;
-  for (const auto& node : nodes)
-    if (const auto reason = api::string_at(node, {"error"}); !reason.empty()) {
-      fmt::print(stderr, "node {}: {}\n", text::escape_controls(api::string_at(node, {"name"})),
-                 text::escape_controls(reason));
-      ++missing;
-    }
-  return missing == nodes.size() ? 1 : 0;
+  for (const auto& node : graph.nodes) {
+    if (node.error.empty()) continue;
+    fmt::print(stderr, "node {}: {}\n", text::escape_controls(node.name), text::escape_controls(node.error));
+    ++missing;
+  }
+  return missing == graph.nodes.size() ? 1 : 0;
 }
 
 } // namespace

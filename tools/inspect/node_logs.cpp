@@ -17,7 +17,8 @@ namespace troupe::tools::inspect {
 
 namespace {
 
-using policies::inspection::node_log_reader;
+namespace inspection = policies::inspection;
+using inspection::node_log_reader;
 
 struct node_log_options {
   std::string since;
@@ -27,15 +28,17 @@ struct node_log_options {
 
 /// Throws a `command_error` if a filter is invalid.
 std::string node_logs_path(const inspect_settings& s, const node_log_options& options) {
-  const api::json::object parameters{{"node", s.node},         {"component", s.component},
-                                     {"actor", s.actor},       {"level", s.level},
-                                     {"since", options.since}, {"tail", std::to_string(options.tail)}};
-  if (const auto valid = policies::inspection::parse_node_log_query(parameters, 0, 0, {}); !valid)
-    throw command_error(valid.error());
+  const inspection::logs_query filters{.component = s.component,
+                                       .actor = s.actor,
+                                       .level = s.level,
+                                       .since = options.since,
+                                       .tail = std::to_string(options.tail)};
+  if (const auto valid = parse_node_log_query(filters, 0, 0, {}); !valid) throw command_error(valid.error());
   std::vector<std::string> query;
-  for (const auto& entry : parameters)
-    if (const std::string_view value = entry.value().get_string(); !value.empty())
-      query.push_back(fmt::format("{}={}", std::string_view(entry.key()), net::http::percent_encode(value)));
+  if (!s.node.empty()) query.push_back("node=" + net::http::percent_encode(s.node));
+  for (const auto& entry : encode(filters))
+    query.push_back(
+        fmt::format("{}={}", std::string_view(entry.key()), net::http::percent_encode(entry.value().as_string())));
   return "/troupe/v1/inspect/logs?" + text::join(query, "&");
 }
 
@@ -52,13 +55,13 @@ std::string node_logs_error(const api_error& cause, const inspect_settings& s) {
 void print_log_batch(const node_log_reader::batch& batch, const std::string& format, bool follow) {
   for (const auto& notice : batch.notices)
     fmt::print(stderr, "{}\n", notice);
-  if (is_document(format) && !follow) return print_documents(batch.lines, format);
+  if (is_document(format) && !follow) return print_documents(encode_each(batch.lines), format);
   for (const auto& line : batch.lines) {
     if (format == "yaml") fmt::print("---\n");
     if (format == "table")
       fmt::print("{}\n", policies::inspection::node_log_text(line));
     else
-      print_document(line, format);
+      print_document(encode(line), format);
   }
   if (std::fflush(stdout) != 0) throw command_error("cannot write to standard output");
 }
@@ -72,7 +75,7 @@ void print_log_batch(const node_log_reader::batch& batch, const std::string& for
     const auto response = cluster->get(fmt::format("{}&cursor={}", path, reader.cursor()));
     if (response) {
       if (!connected) fmt::print(stderr, "Reconnected\n");
-      print_log_batch(reader.accept(*response), s.where.format, true);
+      print_log_batch(reader.accept(inspection::decode_nodes<inspection::log_report>(*response)), s.where.format, true);
     } else {
       const auto& cause = response.error();
       if (cause.code == 401 || cause.code == 403) throw command_error(node_logs_error(cause, s));
@@ -90,7 +93,7 @@ int show_node_logs(const inspect_settings& s, const node_log_options& options) {
   const auto response = cluster->get(path);
   if (!response) throw command_error(node_logs_error(response.error(), s));
   node_log_reader reader;
-  const auto batch = reader.accept(*response);
+  const auto batch = reader.accept(inspection::decode_nodes<inspection::log_report>(*response));
   print_log_batch(batch, s.where.format, options.follow);
   if (batch.lines.empty() && !batch.failed && options.tail != 0)
     fmt::print(stderr, "No lines match. 'troupe inspect tree' lists components and actors, and "

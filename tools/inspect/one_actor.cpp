@@ -1,11 +1,11 @@
 #include "net/http/target.hpp"
+#include "policies/diagnostics/inspector/message_trace.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/framework/peer_error.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/inspect/harvest.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/run.hpp"
@@ -24,18 +24,18 @@ namespace troupe::tools::inspect {
 namespace {
 
 namespace json = api::json;
+namespace inspection = policies::inspection;
 
 /// 1 if a node has not done it.
 int tell_done(const json::array& nodes, const std::string& format) {
   bool all = true;
   std::vector<json::object> rows;
   for (auto& each : nodes) {
-    auto name = api::string_at(each, {"name"}), done = api::string_at(each, {"done"});
-    auto error = api::string_at(each, {"error"});
+    const auto result = inspection::decode_result<inspection::action_report>(each);
     if (format != "table") rows.push_back(each.as_object());
-    else if (error.empty()) fmt::print("{}: {}\n", name, done);
-    else fmt::print(stderr, "{}: {}\n", name, error);
-    all = all && error.empty();
+    else if (result.error.empty()) fmt::print("{}: {}\n", result.name, result.report.done);
+    else fmt::print(stderr, "{}: {}\n", result.name, result.error);
+    all = all && result.error.empty();
   }
   if (format != "table") print_documents(rows, format);
   return all ? 0 : 1;
@@ -125,11 +125,12 @@ int drain_actor(const inspect_settings& s) {
   while (true) {
     auto told = cluster->post(path, "{}");
     if (!told) return complain(fmt::format("{} ({} messages are in {})", told.error().message, lines, s.out));
-    for (auto& m : harvest_of({{"nodes", json::array{*told}}}, std::chrono::system_clock::now()).messages) {
-      fmt::print(out.get(), "{}\n", json::serialize(m));
+    const auto result = inspection::decode_result<inspection::message_report>(*told);
+    for (const auto& entry : inspection::merge_messages({result}, std::chrono::system_clock::now()).entries) {
+      fmt::print(out.get(), "{}\n", json::serialize(encode(entry)));
       ++lines;
     }
-    bool over = api::bool_at(*told, {"over"}), full = lines >= s.messages_max;
+    bool over = result.report.over.value_or(false), full = lines >= s.messages_max;
     if (std::fflush(out.get()) != 0) {
       auto why = std::strerror(errno);
       (void)cluster->post(path + "&end=true", "{}");
@@ -137,7 +138,7 @@ int drain_actor(const inspect_settings& s) {
     }
     if (over || full) {
       if (!over) (void)cluster->post(path + "&end=true", "{}");
-      json::object row{{"node", api::string_at(*told, {"name"})}, {"messages", lines}, {"file", s.out}, {"over", over}};
+      json::object row{{"node", result.name}, {"messages", lines}, {"file", s.out}, {"over", over}};
       if (s.where.format == "table")
         fmt::print("{} messages are in {}; {}. The actor is unaware of the removed messages: restart it if it has a "
                    "supervisor.\n",

@@ -21,21 +21,21 @@ int show_recording(const inspect_settings& s, const std::string& id) {
   if (!result && result.error().code == 404)
     throw command_error("this server does not support recordings; upgrade it, or select another node with --direct");
   const auto response = response_of(std::move(result), s);
-  const auto nodes = objects_at(response, "nodes");
+  const auto nodes = rules::decode_nodes<rules::recording_report>(response);
   if (s.where.format != "table") {
-    print_documents(nodes, s.where.format);
+    print_documents(objects_at(response, "nodes"), s.where.format);
   } else if (id.empty()) {
-    fmt::print("{}", rules::recording_list_text(response));
+    fmt::print("{}", rules::recording_list_text(rules::decode_nodes<rules::recording_list>(response)));
   } else {
     for (const auto& node : nodes) {
-      if (const auto* recording = api::object_at(node, {"recording"}))
-        fmt::print("{}\n", rules::recording_text(*recording, s.actor));
+      if (const auto& recording = node.report.recording)
+        fmt::print("{}\n", rules::recording_text(rules::decode<rules::flight_recording>(*recording), s.actor));
       else
-        fmt::print(stderr, "{}: {}\n", policies::kubectl::printable(api::string_at(node, {"name"})),
-                   policies::kubectl::printable(api::string_at(node, {"error"})));
+        fmt::print(stderr, "{}: {}\n", policies::kubectl::printable(node.name),
+                   policies::kubectl::printable(node.error));
     }
   }
-  return std::ranges::all_of(nodes, [](const api::json::object& node) { return node.contains("error"); }) ? 1 : 0;
+  return std::ranges::all_of(nodes, [](const auto& node) { return !node.error.empty(); }) ? 1 : 0;
 }
 
 } // namespace

@@ -1,5 +1,4 @@
 #include "actors/process/data_directory.hpp"
-#include "policies/diagnostics/inspector/aligned_trace.hpp"
 #include "policies/diagnostics/inspector/waterfall_text.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/bench/progress.hpp"
@@ -18,6 +17,8 @@ namespace troupe::tools::inspect {
 
 namespace {
 
+namespace inspection = policies::inspection;
+
 struct request_arguments {
   std::string target; ///< A trace ID, or the first word of a command
   std::chrono::nanoseconds timeout = std::chrono::minutes(2);
@@ -33,30 +34,34 @@ std::string waterfall_path(const std::string& id, bool all) {
   return fmt::format("/troupe/v1/inspect/waterfall?trace={}{}", id, all ? "&all=true" : "");
 }
 
-bool has_spans(const api::json::object& waterfall) { return api::int_at(waterfall, {"spanCount"}) > 0; }
-
-void print_waterfall(const api::json::object& waterfall, const inspect_settings& s) {
-  if (s.where.format != "table") return print_document(waterfall, s.where.format);
-  fmt::print("{}", policies::inspection::waterfall_text(waterfall, s.all ? 0 : terminal_columns()));
+/// The waterfall has only warnings, and no trace ID, if it could not be read.
+void print_waterfall(const inspection::trace_waterfall& waterfall, const inspect_settings& s) {
+  if (s.where.format == "table") return fmt::print("{}", waterfall_text(waterfall, s.all ? 0 : terminal_columns()));
+  if (!waterfall.trace_id.empty()) return print_document(encode(waterfall), s.where.format);
+  api::json::object warnings;
+  warnings["warnings"] = api::json::array(waterfall.warnings.begin(), waterfall.warnings.end());
+  print_document(warnings, s.where.format);
 }
 
 int show_recent_requests(const inspect_settings& s) {
   const auto response = tracing_response(unwrap(open_inspector(s))->get("/troupe/v1/inspect/requests"), s);
   if (s.where.format == "table")
-    fmt::print("{}", policies::inspection::recent_requests_text(response, s.all, terminal_columns()));
+    fmt::print("{}", recent_requests_text(inspection::decode_nodes<inspection::requests_report>(response), s.all,
+                                          terminal_columns()));
   else
     print_document(response, s.where.format);
   return 0;
 }
 
 int show_recorded_trace(const inspect_settings& s, const std::string& id) {
-  if (!policies::inspection::read_trace_id(id))
+  if (!inspection::read_trace_id(id))
     throw command_error(fmt::format("\"{}\" is not a trace ID of 32 hexadecimal digits. To trace a command, run: "
                                     "troupe inspect request -- COMMAND",
                                     id));
-  const auto waterfall = tracing_response(unwrap(open_inspector(s))->get(waterfall_path(id, s.all)), s);
+  const auto response = tracing_response(unwrap(open_inspector(s))->get(waterfall_path(id, s.all)), s);
+  const auto waterfall = inspection::decode<inspection::trace_waterfall>(response);
   print_waterfall(waterfall, s);
-  if (has_spans(waterfall)) return 0;
+  if (waterfall.span_count > 0) return 0;
   throw command_error("no node has this trace; it may have expired. To list traces, run: troupe inspect request");
 }
 
@@ -116,38 +121,36 @@ int run_traced_command(const std::vector<std::string>& command, const server_opt
 }
 
 /// Returns the trace when it is finished, at the timeout, or after a signal.
-api::json::object await_trace(api_client& cluster, const inspect_settings& s, const std::string& id,
-                              std::chrono::nanoseconds timeout) {
+inspection::trace_waterfall await_trace(api_client& cluster, const inspect_settings& s, const std::string& id,
+                                        std::chrono::nanoseconds timeout) {
   using namespace std::chrono_literals;
   using clock = std::chrono::steady_clock;
   const auto start = clock::now();
   bench::progress progress;
-  api::json::object waterfall;
+  inspection::trace_waterfall waterfall;
   for (std::chrono::nanoseconds interval = 300ms;;) {
     // A signal ends this wait early.
     if (!bench::interrupted()) ::poll(nullptr, 0, static_cast<int>(std::min(interval, timeout) / 1ms));
     const auto sent = clock::now();
-    auto response = cluster.get(waterfall_path(id, s.all));
+    const auto response = cluster.get(waterfall_path(id, s.all));
     if (!response) {
-      api::ensure_array(waterfall, "warnings")
-          .emplace_back(fmt::format("cannot read the trace: {}. To retry, run: troupe inspect request {}",
-                                    response.error().message, id));
+      waterfall.warnings.push_back(fmt::format("cannot read the trace: {}. To retry, run: troupe inspect request {}",
+                                               response.error().message, id));
       return waterfall;
     }
-    waterfall = std::move(*response);
-    if (!has_spans(waterfall) || api::bool_at(waterfall, {"finished"})) return waterfall;
+    waterfall = inspection::decode<inspection::trace_waterfall>(*response);
+    if (waterfall.span_count <= 0 || waterfall.finished) return waterfall;
     if (bench::interrupted() || clock::now() - start >= timeout) break;
-    const auto& pending = api::list_at(waterfall, {"pending"});
-    const auto* work = pending.empty() ? nullptr : pending.front().if_string();
-    const auto line = fmt::format("Waiting ({}s, Ctrl-C to stop): {}", (clock::now() - start) / 1s,
-                                  work ? policies::inspection::trace_label(*work) : "more work may follow");
+    const auto work =
+        waterfall.pending.empty() ? "more work may follow" : inspection::trace_label(waterfall.pending[0]);
+    const auto line = fmt::format("Waiting ({}s, Ctrl-C to stop): {}", (clock::now() - start) / 1s, work);
     progress.say(line.substr(0, terminal_columns() - 1));
     // Collecting a large trace too often would slow down the work that it measures.
     interval = std::clamp<std::chrono::nanoseconds>(10 * (clock::now() - sent), 300ms, 3s);
   }
-  api::ensure_array(waterfall, "warnings")
-      .emplace_back(fmt::format("{} before the work finished. To see later steps, run: troupe inspect request {}",
-                                bench::interrupted() ? "interrupted" : "--timeout expired", id));
+  waterfall.warnings.push_back(
+      fmt::format("{} before the work finished. To see later steps, run: troupe inspect request {}",
+                  bench::interrupted() ? "interrupted" : "--timeout expired", id));
   return waterfall;
 }
 
@@ -163,10 +166,10 @@ int trace_command(inspect_settings s, const std::vector<std::string>& command, s
   bench::catch_signals();
   const int status = run_traced_command(command, from, server, id, s.where.format != "table");
   const auto waterfall = await_trace(*cluster, s, id, timeout);
-  if (s.where.format == "table" && has_spans(waterfall)) fmt::print("\n");
+  if (s.where.format == "table" && waterfall.span_count > 0) fmt::print("\n");
   print_waterfall(waterfall, s);
-  if (has_spans(waterfall)) return status;
-  if (waterfall.contains("spanCount"))
+  if (waterfall.span_count > 0) return status;
+  if (!waterfall.trace_id.empty())
     fmt::print(stderr,
                "No traced request reached {}.\nThe command must use the cluster from $KUBECONFIG, as a user who may "
                "inspect it. Put --kubeconfig\nand --context before \"--\", and do not use --server or --raw. Other "

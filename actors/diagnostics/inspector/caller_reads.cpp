@@ -10,7 +10,6 @@ namespace troupe::actors::inspector {
 
 namespace {
 
-namespace inspection = policies::inspection;
 using query_topic = inspection::node_query::topic;
 
 constexpr std::size_t parallel_reads_max = 16;
@@ -126,17 +125,6 @@ log_tail_actor::behavior_type log_tail(stateful<log_tail_state, log_tail_actor::
 
 } // namespace
 
-task<json::object> query_all(inspector_state& state, const char* kind, const std::string* objects) {
-  json::object question;
-  question["what"] = kind;
-  if (objects) question["objects"] = *objects;
-  auto query = state.gather(std::move(question), "", caf::timespan::zero());
-  auto results = co_await query;
-  json::object out;
-  out["nodes"] = std::move(results);
-  co_return out;
-}
-
 task<bool> caller_reads::fill_gaps() {
   const auto gaps = notes.take_gaps();
   if (gaps.empty()) co_return false;
@@ -207,7 +195,8 @@ task<bool> caller_reads::is_allowed(json::object spec) {
 task<> caller_reads::read_actors() {
   const auto allowed = co_await is_allowed(path_permission("/troupe/v1/inspect/actors"));
   if (!allowed) co_return notes.learn(std::nullopt);
-  const auto samples = co_await query_all(state_, "actors");
+  const inspection::inspector_query query{inspection::actors_query()};
+  const auto samples = co_await query_all_nodes(state_, query);
   notes.learn(inspection::read_nodes(samples));
 }
 
@@ -219,7 +208,8 @@ task<> caller_reads::read_from_nodes(const inspection::node_query& query) {
   const auto allowed = co_await is_allowed(permission_for(query));
   if (!allowed) co_return notes.learn(query, failed_read(403, "forbidden"));
   if (query.about == query_topic::health) {
-    auto problems = co_await query_all(state_, "problems");
+    const inspection::inspector_query problems_query{inspection::problems_query()};
+    auto problems = co_await query_all_nodes(state_, problems_query);
     co_return notes.learn(query, std::move(problems));
   }
   try {

@@ -36,7 +36,4 @@ private:
   std::size_t own_bytes_ = 0;
 };
 
-/// Returns `{"nodes": [...]}` with the result of each node.
-task<json::object> query_all(inspector_state& state, const char* kind, const std::string* objects = nullptr);
-
 } // namespace troupe::actors::inspector

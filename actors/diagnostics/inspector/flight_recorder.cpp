@@ -13,30 +13,27 @@ namespace troupe::actors::inspector {
 
 namespace {
 
-struct recorded_actor {
-  std::uint64_t id, mailbox, running_ns;
-  const char* running_type;
-  std::int64_t active_ns;
-};
+namespace inspection = policies::inspection;
 
-std::vector<recorded_actor> recorded_actors(const caf::actor_system& system) {
-  std::vector<recorded_actor> out;
+/// Copies only counters, because the table of actors is locked meanwhile.
+std::vector<inspection::recording_candidate> recording_candidates(const caf::actor_system& system) {
+  std::vector<inspection::recording_candidate> out;
   const auto now = stats_now_ns();
   probe_table::instance().for_each(system, [&](probe& p) {
     const std::uint64_t handled = p.handled, received = p.received, running_ns = p.running_ns(now);
-    out.push_back({p.id, received - std::min(received, handled), running_ns, p.running_type.load(),
-                   running_ns > 0 ? now : p.advanced_ns.load()});
+    out.push_back({.actor = {.id = p.id,
+                             .mailbox = received - std::min(received, handled),
+                             .running_ns = running_ns,
+                             .running_type = running_ns > 0 ? p.running_type.load() : ""},
+                   .active_ns = running_ns > 0 ? now : p.advanced_ns.load()});
   });
   return out;
 }
 
-/// Adds each request's resource, because the support bundle omits the path.
-api::json::array recorded_requests(environment& env) {
-  auto out = env.steps().slow_requests(env.now());
-  for (auto& each : out) {
-    const std::string path(api::string_at(each, {"path"}));
-    each.as_object()["resource"] = path.substr(0, path.find('/'));
-  }
+std::vector<inspection::slow_request_report> recorded_requests(environment& env) {
+  auto out = inspection::decode_list<inspection::slow_request_report>(env.steps().slow_requests(env.now()));
+  for (auto& each : out)
+    each.resource = each.path.substr(0, each.path.find('/'));
   return out;
 }
 
@@ -57,32 +54,23 @@ std::map<std::uint64_t, std::string> actor_subjects(const caf::actor_system& sys
   return out;
 }
 
-api::json::object flight_recorder::capture(std::string_view reason, std::uint64_t culprit) const {
-  auto all = recorded_actors(system_);
+inspection::flight_recording flight_recorder::capture(std::string_view reason, std::uint64_t culprit) const {
+  auto candidates = recording_candidates(system_);
   auto names = actor_subjects(system_);
   const auto stalled = stalls.get();
-  std::ranges::sort(all, std::greater<>(), [&](const recorded_actor& each) {
-    return std::tuple(each.id == culprit, stalled.contains(each.id), each.active_ns);
-  });
-  api::json::object out{
-      {"node", settings.node}, {"version", settings.version}, {"time", api::format_time(settings.env->now())},
-      {"reason", reason},      {"actor", names[culprit]},     {"omittedActors", all.size()}};
-  out["slowRequests"] = recorded_requests(*settings.env);
-  auto& kept = out["actors"].emplace_array();
-  auto bytes = api::json::serialize(out).size();
-  for (const auto& each : all) {
-    api::json::object entry{{"id", each.id}, {"name", names[each.id]}, {"mailbox", each.mailbox}};
-    if (each.running_ns > 0) {
-      entry["runningNs"] = each.running_ns;
-      entry["runningType"] = each.running_type;
-    }
-    if (const auto found = stalled.find(each.id); found != stalled.end()) entry["stall"] = found->second;
-    entry["lastMessages"] = last_messages(each.id);
-    bytes += api::json::serialize(entry).size() + 1;
-    if (bytes > policies::inspection::recording_bytes_max) break;
-    kept.push_back(std::move(entry));
+  for (auto& each : candidates) {
+    each.actor.name = names[each.actor.id];
+    if (const auto found = stalled.find(each.actor.id); found != stalled.end()) each.actor.stall = found->second;
   }
-  out.at("omittedActors") = all.size() - kept.size();
+  inspection::flight_recording out{.node = settings.node,
+                                   .version = settings.version,
+                                   .time = api::format_time(settings.env->now()),
+                                   .reason = std::string(reason),
+                                   .actor = names[culprit],
+                                   .slow_requests = recorded_requests(*settings.env)};
+  add_recorded_actors(out, std::move(candidates), culprit, [](std::uint64_t id) {
+    return inspection::decode_list<inspection::recent_message>(last_messages(id));
+  });
   return out;
 }
 
@@ -97,7 +85,7 @@ bool flight_recorder::save(std::string_view reason, std::uint64_t culprit) {
       std::promise<void> done;
       auto finished = done.get_future().share();
       // The thread is detached, because a hung disk must not keep the process from stopping.
-      std::thread([self = shared_from_this(), content = api::json::serialize(capture(reason, culprit)),
+      std::thread([self = shared_from_this(), content = api::json::serialize(encode(capture(reason, culprit))),
                    result = std::move(done)]() mutable {
         self->write(content);
         result.set_value();

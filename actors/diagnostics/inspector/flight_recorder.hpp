@@ -23,14 +23,15 @@ public:
   flight_recorder(const caf::actor_system& system, options given) : settings(std::move(given)), system_(system) {}
 
   /// The actor `culprit` comes first, then the stalled actors, then the most recently active ones that fit.
-  [[nodiscard]] api::json::object capture(std::string_view reason, std::uint64_t culprit = 0) const;
+  [[nodiscard]] policies::inspection::flight_recording capture(std::string_view reason,
+                                                               std::uint64_t culprit = 0) const;
   /// Captures a recording, and writes it on a new thread. Returns false if the last one is too recent or unfinished.
   bool save(std::string_view reason, std::uint64_t culprit);
   void await_saved(std::chrono::seconds timeout) const;
 
   const options settings;
-  const reloadable<std::map<std::uint64_t, api::json::object>> stalls{}; ///< By actor
-  std::atomic<std::uint64_t> skipped{0};                                 ///< Crashes and stalls without a recording
+  const reloadable<std::map<std::uint64_t, policies::inspection::stall_report>> stalls{}; ///< By actor
+  std::atomic<std::uint64_t> skipped{0}; ///< Crashes and stalls without a recording
   /// Each running read of the saved recordings shares the ownership.
   const std::shared_ptr<int> readers = std::make_shared<int>();
 

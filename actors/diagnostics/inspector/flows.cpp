@@ -3,30 +3,29 @@
 
 namespace troupe::actors::inspector {
 
-json::object report_flows(inspector_state& state, const json::object&) {
-  const auto node = state.local().sample(true);
-  json::array names, received, connections;
+inspection::flow_report report_flows(const local_actors& local) {
+  const auto node = local.sample(true);
+  inspection::flow_report out{.window_ns = node.window_ns};
   for (const auto& actor : node.actors) {
-    names.push_back(json::object{
-        {"id", actor.id}, {"name", actor.shown_name()}, {"kind", actor.name}, {"component", actor.component}});
-    for (const auto& from : recent_activity_of(actor.id, node.at_ns).senders()) {
-      json::object entry{{"receiver", actor.id},  {"sender", from.sender}, {"senderKind", from.kind},
-                         {"count", from.count},   {"bytes", from.bytes},   {"queueNs", from.queue_ns},
-                         {"type", from.last_type}};
-      if (from.process != 0) entry["senderNode"] = linked_node_name(from.process);
-      received.push_back(std::move(entry));
-    }
+    out.actors.push_back(
+        {.id = actor.id, .name = actor.shown_name(), .kind = actor.name, .component = actor.component});
+    for (const auto& from : recent_activity_of(actor.id, node.at_ns).senders())
+      out.received.push_back({.receiver = actor.id,
+                              .sender = from.sender,
+                              .sender_kind = from.kind,
+                              .count = from.count,
+                              .bytes = from.bytes,
+                              .queue_ns = from.queue_ns,
+                              .last_type = from.last_type,
+                              .sender_node = from.process == 0 ? "" : linked_node_name(from.process)});
   }
   for (const auto& each : all_link_stats())
-    connections.push_back(json::object{{"peer", each.peer},
-                                       {"roundTripNs", each.round_trips_ns.back()},
-                                       {"roundTripMaxNs", std::ranges::max(each.round_trips_ns)},
-                                       {"timedOut", each.timed_out},
-                                       {"bytesPerSecond", each.bytes_per_second}});
-  return {{"windowNs", node.window_ns},
-          {"actors", std::move(names)},
-          {"received", std::move(received)},
-          {"links", std::move(connections)}};
+    out.links.push_back({.peer = each.peer,
+                         .round_trip_ns = each.round_trips_ns.back(),
+                         .round_trip_max_ns = std::ranges::max(each.round_trips_ns),
+                         .timed_out = each.timed_out,
+                         .bytes_per_second = each.bytes_per_second});
+  return out;
 }
 
 } // namespace troupe::actors::inspector

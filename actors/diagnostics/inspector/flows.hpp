@@ -1,9 +1,10 @@
 #pragma once
 #include "actors/diagnostics/inspector/inspector.hpp"
+#include "policies/diagnostics/inspector/flows.hpp"
 
 namespace troupe::actors::inspector {
 
-/// Returns this node's report for `policies::inspection::join_flows`.
-[[nodiscard]] json::object report_flows(inspector_state& state, const json::object& parameters);
+/// Returns what the actors of this node have recently received, and the measurements of its links.
+[[nodiscard]] inspection::flow_report report_flows(const local_actors& local);
 
 } // namespace troupe::actors::inspector

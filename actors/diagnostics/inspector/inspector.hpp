@@ -9,7 +9,10 @@
 #include "actors/framework/events/interface.hpp"
 #include "actors/store/interface/shards.hpp"
 #include "actors/store/interface/sync_board.hpp"
-#include "policies/diagnostics/inspector/sample.hpp"
+#include "policies/diagnostics/inspector/actor_details.hpp"
+#include "policies/diagnostics/inspector/message_trace.hpp"
+#include "policies/diagnostics/inspector/queries.hpp"
+#include "policies/diagnostics/inspector/store_report.hpp"
 #include "policies/metrics/interface/history.hpp"
 #include "policies/text/error.hpp"
 #include <caf/typed_event_based_actor.hpp>
@@ -22,6 +25,9 @@
 namespace troupe::actors::inspector {
 
 namespace json = api::json;
+namespace inspection = policies::inspection;
+template <class Report> using query_result = inspection::query_result<Report>;
+
 class flight_recorder;
 class window;
 class inspector_state;
@@ -31,27 +37,23 @@ struct inspector_config {
   std::uint64_t node_id = 1;
   std::string node_name;
   bool control_plane = true;
-  caf::timespan node_timeout{std::chrono::seconds(3)};  ///< for the answer of another node
-  caf::timespan actor_timeout{std::chrono::seconds(1)}; ///< for that of an actor
-  caf::timespan api_timeout{std::chrono::seconds(10)};  ///< for reading an object
-  caf::timespan snapshot_timeout{std::chrono::seconds(30)}; ///< of a shard: it waits for the disk
-  caf::timespan trace_lease{std::chrono::seconds(5)};   ///< a trace that nobody asks for so long ends
-  caf::timespan drain_lease{std::chrono::seconds(10)};  ///< an actor goes on if nobody fetches what was in its mailbox
-  std::shared_ptr<events::recorder_actor> recorder;     ///< of actions; may be null, and filled later
-  std::shared_ptr<window> direct;                       ///< where people ask this process alone; may be null
-  std::shared_ptr<const store::sync_board> syncs;       ///< of the logs of this process; may be null
-  environment_ptr env = nullptr;                        ///< whose board of steps is shown; may be null
-  std::function<policies::metrics::load_reading()> read_load = nullptr; ///< null: no history is kept
+  caf::timespan node_timeout{std::chrono::seconds(3)};      ///< For the response of another node
+  caf::timespan actor_timeout{std::chrono::seconds(1)};     ///< For the response of a local actor
+  caf::timespan api_timeout{std::chrono::seconds(10)};      ///< For reading an object
+  caf::timespan snapshot_timeout{std::chrono::seconds(30)}; ///< A snapshot of a shard waits for the disk.
+  caf::timespan trace_lease{std::chrono::seconds(5)};       ///< A trace ends if its client stops polling for this long.
+  caf::timespan drain_lease{std::chrono::seconds(10)};      ///< So does a drain, and its actor resumes.
+  std::shared_ptr<events::recorder_actor> recorder;         ///< Records actions as Events. May be null, or set later.
+  std::shared_ptr<window> direct;                           ///< The debug endpoint on the node's own port, or null
+  std::shared_ptr<const store::sync_board> syncs;           ///< The statistics of this process's Raft logs, or null
+  environment_ptr env = nullptr;                            ///< May be null
+  std::function<policies::metrics::load_reading()> read_load = nullptr; ///< If it is null, no history is kept.
   /// Handles a request of `troupe upgrade`, and may block. It is null in the simulation, and otherwise needs `env`.
   std::function<api::json::object(const api::json::object&)> upgrade = nullptr;
   caf::timespan upgrade_timeout{std::chrono::seconds(110)};
   std::shared_ptr<flight_recorder> flight = nullptr; ///< Null in the simulation
 };
 
-inline json::object error_result(std::string_view text) { return {{"error", text}}; }
-inline json::object done_result(std::string_view text) { return {{"done", text}}; }
-/// Returns `base` with the members of `more` added or replaced.
-[[nodiscard]] json::object merged(json::object base, json::object more);
 /// Returns an actor of this process, or null if it has exited.
 [[nodiscard]] caf::actor living_actor(self_pointer self, std::uint64_t id);
 
@@ -61,8 +63,8 @@ public:
   struct peer {
     std::string name;
     bool control_plane = false;
-    policies::inspection::node_sample placement; ///< Only the components are set.
-    inspector_actor handle;                      ///< Null for this node, and for a node that is not connected
+    inspection::node_sample placement; ///< Only the components are set.
+    inspector_actor handle;            ///< Null for this node, and for a node that is not connected
   };
   using address_map = std::map<std::string, std::vector<std::string>>;
 
@@ -81,30 +83,31 @@ private:
   std::map<std::string, std::string> store_processes_;
 };
 
-/// Describes and controls the actors of this process. `by` names the user for the log.
+/// Describes and controls the actors of this process. `user` is for the log.
 class local_actors {
 public:
   local_actors(self_pointer self, const inspector_config& config) : self_(self), config_(config) {}
   void bind(const dependencies& needs) { needs.bind(roles::shard_manager, shards_); }
   void role_changed(const std::string& role, const caf::strong_actor_ptr& provider);
 
-  [[nodiscard]] policies::inspection::node_sample sample(bool all) const;
-  task<json::object> describe_actor(std::uint64_t id) const;
-  /// Lists the state of each member under "shards".
-  task<json::object> describe_store() const;
-  /// Makes this node's member of a shard sync its state and truncate its log.
-  task<json::object> take_snapshot(std::uint32_t shard, std::string by) const;
+  /// Without `all`, the inspector and its children are left out.
+  [[nodiscard]] inspection::node_sample sample(bool all) const;
+  task<query_result<inspection::actor_details>> describe_actor(std::uint64_t id) const;
+  task<query_result<inspection::store_report>> describe_store() const;
 
-  task<json::object> restart_actor(std::uint64_t id, std::string by) const;
-  json::object pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by) const;
-  json::object resume_actor(std::uint64_t id, const std::string& by) const;
+  using action_result = query_result<inspection::action_report>;
+  /// Makes this node's member of a shard sync its state and truncate its log.
+  task<action_result> take_snapshot(std::uint32_t shard, std::string user) const;
+  task<action_result> restart_actor(std::uint64_t id, std::string user) const;
+  action_result pause_actor(std::uint64_t id, std::chrono::seconds duration, const std::string& user) const;
+  action_result resume_actor(std::uint64_t id, const std::string& user) const;
   [[nodiscard]] error_or<> check_pausable(std::uint64_t id) const;
 
 private:
   /// Returns this node's own member of the shard, or null. The directory may resolve the role to another node's.
   [[nodiscard]] caf::actor own_member(std::uint32_t shard) const;
-  /// The result has a "state", or a "stateError" with the reason why there is none.
-  task<json::object> read_state(caf::actor target, std::string kind) const;
+  /// Returns the actor's state in its own format, which may contain secrets.
+  task<error_or<json::value>> read_state(caf::actor target, std::string kind) const;
 
   self_pointer self_;
   const inspector_config& config_;
@@ -120,18 +123,18 @@ public:
   ~message_tracer();
 
   /// Returns the messages since the session's last request. The first request begins the trace.
-  json::object trace(const json::object& question);
+  inspection::message_report trace(const inspection::trace_query& query, const std::string& user);
   /// Ends the trace if its count of requests is still `polls`.
   void expire(const std::string& session, std::uint64_t polls);
   /// Removes messages from an actor's mailbox, and returns those removed since the last call.
-  json::object drain_actor(std::uint64_t id, bool end, const std::string& by) const;
+  inspection::message_report drain_actor(const inspection::drain_query& query, const std::string& user) const;
 
 private:
   struct open_trace {
     std::uint32_t number = 0;
     std::uint64_t polls = 0;
   };
-  void add_messages(const std::vector<traced_message>& found, json::object& to) const;
+  void add_messages(const std::vector<traced_message>& found, inspection::message_report& report) const;
 
   self_pointer self_;
   const inspector_config& config_;
@@ -148,7 +151,8 @@ public:
   inspector_actor::behavior_type start(const directory::directory_actor& directory, inspector_config settings);
 
   /// Queries the named node, or all nodes if `node` is empty. Waits for `node_timeout` plus `work_timeout`.
-  task<json::array> gather(json::object question, std::string node, caf::timespan work_timeout);
+  /// Returns the encoded result of each node, for a `nodes_response` or for `decode_results`.
+  task<json::array> gather(inspection::inspector_query query, std::string node, caf::timespan work_timeout);
   void record(events::report event);
   [[nodiscard]] const inspector_config& config() const { return config_; }
   [[nodiscard]] const peer_table& peers() const { return peers_; }
@@ -163,18 +167,18 @@ public:
   std::map<std::string, std::weak_ptr<void>> failure_requests;
 
 private:
+  struct query_handlers;
+
   /// Only this process and the inspectors of control-plane nodes act for administrators.
   [[nodiscard]] bool trusts(const caf::strong_actor_ptr& caller) const;
-  task<std::string> serve_peer(json::object question);
-  task<> query_node(std::uint64_t id, const json::object& question, caf::timespan timeout, json::value& result);
+  task<std::string> serve_peer(inspection::inspector_query query);
+  task<> query_node(std::uint64_t id, const inspection::inspector_query& query, caf::timespan timeout,
+                    json::value& result);
   /// Executes a query in this process, and adds the node's ID and name.
-  task<json::object> query_self(const json::object& question);
-  task<json::object> execute(const json::object& question);
-  task<json::object> order_chaos(const json::object& question);
-  task<json::object> run_upgrade_job(const json::object& request);
-  /// Returns what this process has recently done with the objects.
-  [[nodiscard]] json::array steps_of(const json::object& question) const;
-  [[nodiscard]] json::object history_of(const json::object& question) const;
+  task<json::object> query_self(const inspection::inspector_query& query);
+  task<json::object> execute(const inspection::inspector_query& query);
+  /// A `span` of 0 selects the whole history.
+  [[nodiscard]] json::object report_history(std::chrono::minutes span) const;
   /// Takes a reading, and sets the timer for the next.
   void note_load();
 
@@ -189,7 +193,10 @@ private:
   chaos::chaos_actor chaos_;       ///< Null without --allow-chaos
 };
 
-/// `inspector(self, directory, config)`. One in each process.
+/// Returns a `nodes_response` with the results of all nodes.
+task<json::object> query_all_nodes(inspector_state& state, inspection::inspector_query query);
+
+/// Each process runs one inspector.
 inspector_actor::behavior_type inspector(self_pointer self, directory::directory_actor directory,
                                          inspector_config config);
 

@@ -3,7 +3,6 @@
 #include "actors/framework/base/tracing.hpp"
 #include "actors/framework/base/vitals.hpp"
 #include "net/process/log_ring.hpp"
-#include "policies/diagnostics/inspector/node_logs.hpp"
 #include <spdlog/sinks/sink.h>
 #include <spdlog/spdlog.h>
 
@@ -44,28 +43,20 @@ const retaining_sink* find_retaining_sink() {
 
 void retain_process_log() { spdlog::default_logger_raw()->sinks().push_back(std::make_shared<retaining_sink>()); }
 
-json::object report_logs(inspector_state& state, const json::object& parameters) {
+query_result<inspection::log_report> report_logs(inspector_state& state, const inspection::logs_query& parameters) {
   const auto* sink = find_retaining_sink();
-  if (!sink) return error_result("this process does not keep its log in memory");
-  const auto query =
-      policies::inspection::parse_node_log_query(parameters, state.config().node_id, sink->run, logger_now());
-  if (!query) return error_result(query.error().message());
+  if (!sink) return inspection::query_failure("this process does not keep its log in memory");
+  const auto query = parse_node_log_query(parameters, state.config().node_id, sink->run, logger_now());
+  if (!query) return inspection::query_failure(query.error().message());
   auto page = sink->ring.read(query->from);
-  std::vector<policies::inspection::node_log_line> lines;
-  lines.reserve(page.records.size());
+  inspection::retained_log log{
+      .next = page.next, .evicted = page.missed, .run = sink->run, .destination = sink->destination};
   for (auto& record : page.records)
-    lines.push_back({std::chrono::floor<api::duration>(record.time), static_cast<std::size_t>(record.level),
-                     record.actor_id, record.actor_kind, std::move(record.actor_label), std::move(record.message)});
-  json::array selected;
-  if (!lines.empty()) selected = select_log_lines(lines, *query, state.local().sample(true).actors);
-  const bool wants_older = selected.size() < query->tail && (lines.empty() || lines.front().time >= query->since);
-  return {{"lines", std::move(selected)},
-          {"run", sink->run},
-          {"next", page.next},
-          {"missed", wants_older ? page.missed : 0},
-          {"fromStart", wants_older && query->from == 0 && page.missed == 0},
-          {"restarted", query->restarted},
-          {"destination", sink->destination}};
+    log.lines.push_back({std::chrono::floor<api::duration>(record.time), static_cast<std::size_t>(record.level),
+                         record.actor_id, record.actor_kind, std::move(record.actor_label), std::move(record.message)});
+  // A sample is costly, and most polls find no lines.
+  const auto node = log.lines.empty() ? inspection::node_sample() : state.local().sample(true);
+  return build_log_report(log, *query, node.actors);
 }
 
 } // namespace troupe::actors::inspector

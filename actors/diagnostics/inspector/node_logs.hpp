@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/diagnostics/inspector/node_logs.hpp"
 
 namespace troupe::actors::inspector {
 
@@ -9,6 +9,7 @@ class inspector_state;
 void retain_process_log();
 
 /// Serves `GET inspect/logs` on one node.
-[[nodiscard]] api::json::object report_logs(inspector_state& state, const api::json::object& parameters);
+[[nodiscard]] policies::inspection::query_result<policies::inspection::log_report>
+report_logs(inspector_state& state, const policies::inspection::logs_query& parameters);
 
 } // namespace troupe::actors::inspector

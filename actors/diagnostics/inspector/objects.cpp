@@ -1,4 +1,4 @@
-#include "actors/diagnostics/inspector/asked.hpp"
+#include "actors/diagnostics/inspector/http.hpp"
 #include "actors/diagnostics/inspector/caller_reads.hpp"
 #include "policies/diagnostics/inspector/follow.hpp"
 #include "policies/diagnostics/why/diagnosis.hpp"
@@ -8,8 +8,6 @@
 namespace troupe::actors::inspector {
 
 namespace {
-
-namespace inspection = policies::inspection;
 
 api::status status_of(const inspection::read_error& e) {
   return e.code == 0 ? api::service_unavailable(e.message) : api::status{e.code, e.reason, e.message};
@@ -28,7 +26,7 @@ task<> send_stations(inspector_state& state, const apiserver::http_exchange& x,
                      const inspection::target& target, const std::string& ns) {
   constexpr int not_found = 404;
   if (!found && found.error().code != not_found) {
-    refuse(x, status_of(found.error()));
+    reject(x, status_of(found.error()));
     co_return;
   }
   inspection::cast_of_objects cast;
@@ -36,10 +34,11 @@ task<> send_stations(inspector_state& state, const apiserver::http_exchange& x,
   else cast.objects.push_back(inspection::trace_of(target, ns)); // A deleted object still has its recorded steps.
   std::string names;
   for (auto& o : cast.objects) names += (names.empty() ? "" : ",") + inspection::noted_name(o);
-  const auto steps = co_await query_all(state, "steps", &names);
+  const inspection::inspector_query query{inspection::steps_query{names}};
+  const auto steps = co_await query_all_nodes(state, query);
   auto ways = inspection::read_ways(steps, cast.objects);
   if (!found && ways.empty()) {
-    refuse(x, status_of(found.error()));
+    reject(x, status_of(found.error()));
     co_return;
   }
   json::object out;
@@ -71,9 +70,9 @@ task<> serve_object(inspector_state& state, apiserver::http_exchange_ptr x, apis
     }
     had_gaps = co_await reads.fill_gaps();
   }
-  if (reads.failure) co_return refuse(*x, *reads.failure);
-  if (!target) co_return refuse(*x, status_of(target.error()));
-  if (!result) co_return refuse(*x, status_of(result.error()));
+  if (reads.failure) co_return reject(*x, *reads.failure);
+  if (!target) co_return reject(*x, status_of(target.error()));
+  if (!result) co_return reject(*x, status_of(result.error()));
   if (!follow) co_return respond(*x, 200, *result);
   co_await send_stations(state, *x, found, *target, ns);
 }

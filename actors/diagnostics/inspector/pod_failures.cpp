@@ -1,9 +1,9 @@
 #include "actors/diagnostics/inspector/pod_failures.hpp"
 #include "actors/apiserver/interface/render.hpp"
-#include "actors/diagnostics/inspector/asked.hpp"
 #include "actors/diagnostics/inspector/caller_reads.hpp"
+#include "actors/diagnostics/inspector/http.hpp"
 #include "actors/framework/pod_failures/recorder.hpp"
-#include "policies/api/pod.hpp"
+#include "policies/diagnostics/inspector/observed_pods.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>
 
@@ -11,10 +11,6 @@ namespace troupe::actors::inspector {
 
 namespace {
 
-namespace inspection = policies::inspection;
-
-/// Every node receives the list of pods.
-constexpr std::size_t observed_pods_max = 500;
 /// Further failures are reported without their causes.
 constexpr std::size_t explanation_rounds_max = 200;
 constexpr long requests_per_user_max = 8;
@@ -93,23 +89,10 @@ private:
   std::size_t rounds_ = 0;
 };
 
-json::object failures_question(const std::vector<corev1::pod>& pods) {
-  json::object question{{"what", "podFailures"}};
-  for (const auto pod : pods) {
-    auto& ips = api::ensure_array(api::ensure_object(question, {"pods", pod.uid()}), "ips");
-    for (const auto each : pod.status().pod_ips())
-      ips.emplace_back(each.ip());
-  }
-  return question;
-}
-
-/// Returns the pods that can have failures. Those that are not ready come first.
-std::vector<corev1::pod> observable_pods(const apiserver::reply& reply) {
+std::vector<corev1::pod> pods_in(const apiserver::reply& reply) {
   std::vector<corev1::pod> out;
   for (const auto& each : reply.object ? std::span(&reply.object, 1) : std::span(reply.items))
-    if (const corev1::pod pod = *each; !pod.status().pod_ip().empty() || api::is_terminal(pod)) out.push_back(pod);
-  std::ranges::stable_sort(
-      out, {}, [](corev1::pod pod) { return std::pair(pod.status().phase() == "Succeeded", api::is_pod_ready(pod)); });
+    out.emplace_back(*each);
   return out;
 }
 
@@ -132,14 +115,13 @@ task<inspection::node_response> observe_pods(inspector_state& state, const apise
   if (!response) co_return observation_error(503, "ServiceUnavailable", apiserver::failure_message(response));
   const auto& reply = **response;
   if (!reply.ok()) co_return observation_error(reply.code, reply.reason(), reply.message());
-  auto pods = observable_pods(reply);
+  const auto selected = inspection::select_observed_pods(pods_in(reply));
   json::object out;
-  out["truncated"] = pods.size() > observed_pods_max;
-  pods.resize(std::min(pods.size(), observed_pods_max));
+  out["truncated"] = selected.truncated;
   auto& entries = out["pods"].emplace_object();
   pod_observer observer(state, user);
   std::vector<corev1::pod> visible;
-  for (const auto pod : pods) {
+  for (const auto pod : selected.pods) {
     const auto authorized = co_await observer.authorize(pod);
     if (authorized) {
       visible.push_back(pod);
@@ -151,7 +133,7 @@ task<inspection::node_response> observe_pods(inspector_state& state, const apise
   }
   if (visible.empty()) co_return out;
   const auto start = observer.now();
-  auto query = state.gather(failures_question(visible), "", caf::timespan::zero());
+  auto query = state.gather({inspection::failures_query_for(visible)}, "", caf::timespan::zero());
   const auto nodes = co_await query;
   const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::abs(observer.now() - start));
   for (const auto pod : visible) {
@@ -164,26 +146,25 @@ task<inspection::node_response> observe_pods(inspector_state& state, const apise
 }
 
 task<> serve_pod_failures(inspector_state& state, apiserver::http_exchange_ptr x, apiserver::user user) {
-  if (x->request.method != "GET") co_return refuse(*x, apiserver::wrong_method());
+  if (x->request.method != "GET") co_return reject(*x, apiserver::wrong_method());
   const auto query = net::http::parse_query(x->request.query);
   const std::string ns(net::http::first(query, "namespace")), name(net::http::first(query, "pod"));
   if (ns.empty() && !name.empty())
-    co_return refuse(*x, api::bad_request("select the pod's namespace with ?namespace="));
+    co_return reject(*x, api::bad_request("select the pod's namespace with ?namespace="));
   // Any tenant may send this request, and API Priority and Fairness does not cover it.
   std::erase_if(state.failure_requests, [](const auto& each) { return each.second.expired(); });
   auto running = state.failure_requests[user.name].lock();
   if (!running) state.failure_requests[user.name] = running = std::make_shared<bool>();
   if (running.use_count() > requests_per_user_max)
-    co_return refuse(*x, api::too_many_requests("too many diagnoses at once; try again"));
+    co_return reject(*x, api::too_many_requests("too many diagnoses at once; try again"));
   const auto result = co_await observe_pods(state, user, ns, name);
   if (result) co_return respond(*x, 200, *result);
   const api::status error{result.error().code, result.error().reason, result.error().message};
-  refuse(*x, error);
+  reject(*x, error);
 }
 
-json::object report_pod_failures(caf::local_actor& self, const json::object& question) {
-  const auto& pods = api::object_or_empty(question, {"pods"});
-  return pod_failures::recorder(self).with_log([&](auto& log, auto now) { return log.report(pods, now); });
+json::object report_pod_failures(caf::local_actor& self, const inspection::pod_failures_query& query) {
+  return pod_failures::recorder(self).with_log([&](auto& log, auto now) { return log.report(query.pods, now); });
 }
 
 } // namespace troupe::actors::inspector

@@ -11,6 +11,6 @@ task<policies::inspection::node_response> observe_pods(inspector_state& state, c
 task<> serve_pod_failures(inspector_state& state, apiserver::http_exchange_ptr x, apiserver::user user);
 
 /// Handles the query that `observe_pods` sends to each node.
-[[nodiscard]] json::object report_pod_failures(caf::local_actor& self, const json::object& question);
+[[nodiscard]] json::object report_pod_failures(caf::local_actor& self, const inspection::pod_failures_query& query);
 
 } // namespace troupe::actors::inspector

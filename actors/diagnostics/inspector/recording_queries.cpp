@@ -3,6 +3,7 @@
 #include "actors/diagnostics/inspector/recording_files.hpp"
 #include "actors/framework/base/blocking_actor.hpp"
 #include "actors/framework/base/probe.hpp"
+#include "actors/framework/blocking/blocking_call.hpp"
 #include "net/process/thread_stack.hpp"
 #include "policies/text/strings.hpp"
 
@@ -11,70 +12,39 @@ namespace troupe::actors::inspector {
 namespace {
 
 constexpr std::string_view no_flight_recorder = "the node has no flight recorder";
+constexpr std::chrono::seconds recording_read_timeout{2};
 
-using recording_reader_actor = caf::typed_actor<
-    /// Runs its job, responds with JSON, and exits.
-    caf::replies_to<call_atom>::with<std::string>>;
-
-struct recording_reader_state {
-  static inline const char* name = "recording_reader";
-};
-
-recording_reader_actor::behavior_type
-recording_reader(stateful<recording_reader_state, recording_reader_actor::base>* self,
-                 const std::function<json::object()>& job) {
-  return {[=](call_atom) {
-    auto response = json::serialize(job());
-    self->quit();
-    return response;
-  }};
-}
-
-json::object recording_result(error_or<json::object> recording) {
-  if (!recording) return error_result(recording.error().message());
-  json::object out;
-  out["recording"] = std::move(*recording);
-  return out;
-}
-
-json::object list_recordings(const flight_recorder& recorder) {
-  const auto ids = saved_recording_ids(recorder.settings.data_dir);
-  if (!ids) return error_result(ids.error().message());
-  json::object out;
-  out["skipped"] = recorder.skipped.load();
-  auto& list = out["recordings"].emplace_array();
-  for (const auto id : *ids) {
-    const auto saved = read_recording(recorder.settings.data_dir, id).value_or(json::object());
-    list.push_back(json::object{{"id", id},
-                                {"time", api::string_at(saved, {"time"})},
-                                {"reason", api::string_at(saved, {"reason"}, "(unreadable)")},
-                                {"actor", api::string_at(saved, {"actor"})}});
-  }
-  return out;
-}
-
-/// The disk may hang, so the number of threads is limited.
-task<json::object> read_on_own_thread(inspector_state& state, caf::timespan timeout,
-                                      std::function<json::object()> work) {
+/// Runs `read(recorder)` on its own thread. The disk may hang, so the number of these threads is limited.
+template <class Report, class Read>
+task<query_result<Report>> read_on_own_thread(inspector_state& state, caf::timespan timeout, Read read) {
   constexpr long readers_max = 8;
   const auto recorder = state.config().flight;
-  if (!recorder) co_return error_result(no_flight_recorder);
+  if (!recorder) co_return inspection::query_failure(no_flight_recorder);
   if (recorder->readers.use_count() > readers_max)
-    co_return error_result("too many requests are waiting for the node's disk; retry in a moment");
+    co_return inspection::query_failure("too many requests are waiting for the node's disk; retry in a moment");
   // Copies of the job share one slot.
   const auto slot = std::make_shared<std::shared_ptr<int>>(recorder->readers);
-  const std::function<json::object()> job = [slot, run = std::move(work)] { return run(); };
-  const auto reader = spawn_blocking(*state.actor(), *recorder->settings.env, recording_reader, job);
-  const auto result = co_await state.actor()->request(reader, timeout, call_atom::value).or_error();
-  if (!result) co_return error_result("timed out reading from the node's disk; retry in a moment");
-  co_return api::parse_or_empty(*result);
+  const auto job = [slot, recorder, read]() -> error_or<Report> { return read(*recorder); };
+  try {
+    auto result = co_await blocking_call(state.actor()->core(), *recorder->settings.env, timeout, job);
+    if (!result) co_return inspection::query_failure(result.error().message());
+    co_return std::move(*result);
+  } catch (const request_error&) {
+    co_return inspection::query_failure("timed out reading from the node's disk; retry in a moment");
+  } catch (const std::exception& thrown) {
+    co_return inspection::query_failure(thrown.what());
+  }
 }
 
-/// Lists all recordings if `id` is 0.
-task<json::object> read_saved_recordings(inspector_state& state, std::uint64_t id) {
-  return read_on_own_thread(state, std::chrono::seconds(2), [recorder = state.config().flight, id] {
-    return id == 0 ? list_recordings(*recorder) : recording_result(read_recording(recorder->settings.data_dir, id));
-  });
+error_or<inspection::recording_list> list_recordings(const flight_recorder& recorder) {
+  const auto& data_dir = recorder.settings.data_dir;
+  const auto ids = saved_recording_ids(data_dir);
+  if (!ids) return tl::make_unexpected(ids.error());
+  inspection::recording_list out{.skipped = recorder.skipped.load()};
+  for (const auto id : *ids)
+    out.recordings.push_back(
+        inspection::summarize_recording(id, read_recording(data_dir, id).value_or(json::object())));
+  return out;
 }
 
 /// Returns the thread of a blocking actor whose handler has run for two seconds, or 0.
@@ -88,44 +58,42 @@ pid_t long_blocked_thread(const caf::actor_system& system, std::uint64_t id) {
   return found;
 }
 
-task<json::object> read_thread_stack(inspector_state& state, pid_t thread) {
+task<inspection::thread_report> read_thread_stack(inspector_state& state, pid_t thread) {
   // The blocked actor has already used up two of the three seconds in which a node must respond.
-  return read_on_own_thread(state, std::chrono::milliseconds(700), [thread]() -> json::object {
-    const auto frames = net::process::stack_of(thread);
-    if (!frames) return error_result(frames.error().message());
-    json::object out;
-    out["stack"] = json::array(frames->begin(), frames->end());
-    return out;
-  });
+  constexpr std::chrono::milliseconds timeout{700};
+  const auto read = [thread](const flight_recorder&) { return net::process::stack_of(thread); };
+  auto frames = co_await read_on_own_thread<std::vector<std::string>>(state, timeout, read);
+  if (!frames) co_return inspection::thread_report{.error = frames.error().message};
+  co_return inspection::thread_report{.stack = std::move(*frames)};
 }
-
-std::string_view recording_parameter(const json::object& parameters) { return api::string_at(parameters, {"id"}); }
 
 } // namespace
 
-task<json::object> report_recordings(inspector_state& state, const json::object&) {
-  return read_saved_recordings(state, 0);
+task<query_result<inspection::recording_list>> report_recordings(inspector_state& state) {
+  return read_on_own_thread<inspection::recording_list>(state, recording_read_timeout, list_recordings);
 }
 
-task<json::object> report_recording(inspector_state& state, const json::object& parameters) {
-  if (!state.config().flight) co_return error_result(no_flight_recorder);
-  const auto wanted = recording_parameter(parameters);
-  if (wanted.empty() || wanted == "live") co_return recording_result(state.config().flight->capture("Live"));
-  const auto id = text::parse_integer<std::uint64_t>(wanted).value_or(0);
-  if (id == 0) co_return error_result("the ID of a recording must be a positive number or \"live\"");
-  co_return co_await read_saved_recordings(state, id);
+task<query_result<inspection::recording_report>> report_recording(inspector_state& state,
+                                                                  inspection::recording_query query) {
+  const auto& recorder = state.config().flight;
+  if (!recorder) co_return inspection::query_failure(no_flight_recorder);
+  if (query.id.empty() || query.id == "live") co_return inspection::recording_report{encode(recorder->capture("Live"))};
+  const auto id = text::parse_integer<std::uint64_t>(query.id).value_or(0);
+  if (id == 0) co_return inspection::query_failure("the ID of a recording must be a positive number or \"live\"");
+  const auto read = [id](const flight_recorder& source) { return read_recording(source.settings.data_dir, id); };
+  auto saved = co_await read_on_own_thread<json::object>(state, recording_read_timeout, read);
+  if (!saved) co_return tl::make_unexpected(saved.error());
+  co_return inspection::recording_report{std::move(*saved)};
 }
 
-task<json::object> describe_with_stall(inspector_state& state, std::uint64_t id) {
-  auto out = co_await state.local().describe_actor(id);
-  if (!state.config().flight) co_return out;
+task<query_result<inspection::actor_details>> describe_with_stall(inspector_state& state, std::uint64_t id) {
+  auto details = co_await state.local().describe_actor(id);
+  if (!details || !state.config().flight) co_return details;
   const auto stalls = state.config().flight->stalls.get();
-  if (const auto found = stalls.find(id); found != stalls.end()) out["stall"] = found->second;
-  if (const auto thread = long_blocked_thread(state.actor()->home_system(), id); thread != 0) {
-    auto stack = co_await read_thread_stack(state, thread);
-    out["thread"] = std::move(stack);
-  }
-  co_return out;
+  if (const auto found = stalls.find(id); found != stalls.end()) details->stall = found->second;
+  if (const auto thread = long_blocked_thread(state.actor()->home_system(), id); thread != 0)
+    details->thread = co_await read_thread_stack(state, thread);
+  co_return details;
 }
 
 } // namespace troupe::actors::inspector

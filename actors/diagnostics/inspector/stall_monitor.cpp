@@ -65,7 +65,7 @@ private:
   struct episode {
     inspection::actor_stall stall;
     health::problem problem;
-    api::json::object stack{};
+    inspection::thread_report stack{};
     bool is_recorded = false;
 
     [[nodiscard]] bool lacks_recording() const { return !is_recorded && stall.needs_recording(); }
@@ -124,29 +124,23 @@ private:
       settings.problems.raise(each.problem);
   }
 
-  api::json::object read_stack(std::uint64_t actor, std::size_t thread) {
-    api::json::object out;
-    if (threads_.activity()[thread].actor != actor) return out;
-    if (const auto frames = net::process::stack_of(kernel_id_of(handle_of(thread)))) {
-      spdlog::warn("inspector: stuck_handler actor={} stack={:?}", actor, text::join(*frames, " < "));
-      out["stack"] = api::json::array(frames->begin(), frames->end());
-    } else {
-      out["stackError"] = frames.error().message();
-    }
-    return out;
+  inspection::thread_report read_stack(std::uint64_t actor, std::size_t thread) {
+    if (threads_.activity()[thread].actor != actor) return {};
+    const auto frames = net::process::stack_of(kernel_id_of(handle_of(thread)));
+    if (!frames) return {.error = frames.error().message()};
+    spdlog::warn("inspector: stuck_handler actor={} stack={:?}", actor, text::join(*frames, " < "));
+    return {.stack = *frames};
   }
 
   void publish() {
-    std::map<std::uint64_t, api::json::object> documents;
+    std::map<std::uint64_t, inspection::stall_report> reports;
     for (auto& [id, each] : ongoing_) {
       const auto thread = each.stall.actor.thread;
       if (each.stall.kind == inspection::stall_kind::stuck_handler && thread && each.stack.empty())
         each.stack = read_stack(id, *thread);
-      auto& shown = documents[id] = each.stack;
-      shown["reason"] = each.problem.reason;
-      shown["cause"] = each.problem.cause;
+      reports[id] = {each.stack, std::string(each.problem.reason), each.problem.cause};
     }
-    recorder_.stalls.set(std::move(documents));
+    recorder_.stalls.set(std::move(reports));
   }
 
   handover_scheduler& threads_;

@@ -1,5 +1,4 @@
 #include "policies/diagnostics/inspector/aligned_trace.hpp"
-#include "policies/framework/peer_error.hpp"
 #include "policies/framework/tracing/traceparent.hpp"
 #include "policies/text/encoding.hpp"
 #include <fmt/format.h>
@@ -26,6 +25,22 @@ struct reported_span {
   aligned_span span;
   std::size_t clock = 0;
 };
+
+api::json::array encode_span(const aligned_span& span) {
+  api::json::array out;
+  for (const auto id : {span.id, span.parent, span.actor})
+    out.emplace_back(static_cast<std::int64_t>(id));
+  const std::string_view labels[] = {span.actor_kind, span.actor_name, span.name, span.detail};
+  for (const auto label : labels)
+    out.emplace_back(label);
+  for (const auto time : {span.caused_ns, span.arrived_ns, span.queued_ns, span.start_ns, span.end_ns})
+    out.emplace_back(time);
+  for (const auto category : {span.wait, span.work})
+    out.emplace_back(static_cast<int>(category));
+  for (const bool flag : {span.milestone, span.failed})
+    out.emplace_back(flag ? 1 : 0);
+  return out;
+}
 
 /// Reads the fields of `encode_span` in order. A missing or invalid field is zero or empty.
 class span_fields {
@@ -68,42 +83,31 @@ aligned_span decode_span(const api::json::array& encoded) {
   return out;
 }
 
-/// Appends the spans of a node, and returns what the round trip of the query shows about its clock.
-clock_bounds read_span_report(const api::json::value& report, std::size_t clock, aligned_trace& trace,
-                              std::vector<reported_span>& spans) {
-  const auto node = trace_label(api::string_at(report, {"name"}));
-  const auto& encoded = api::list_at(report, {"spans"});
-  const auto before = spans.size();
-  clock_bounds out{.now = std::clamp(api::int_at(report, {"nowNs"}), -max_clock_reading, max_clock_reading)};
-  auto oldest = out.now;
-  for (const auto& each : encoded) {
-    if (!each.is_array() || spans.size() - before == max_spans_per_node) continue;
-    auto span = decode_span(each.get_array());
-    if (span.id == 0) continue;
-    span.trace = trace.id;
-    span.node = node;
-    oldest = std::min(oldest, out.plausible(span.start_ns));
-    spans.push_back({std::move(span), clock});
-  }
-  const auto reason = api::string_at(report, {"error"});
-  if (!reason.empty() && peer_error_in(report) == peer_error::unsupported_query) trace.old_nodes.push_back(node);
-  if (!reason.empty())
-    trace.warnings.push_back(fmt::format("node {} is missing from the trace: {}", node, trace_label(reason)));
-  const auto dropped = static_cast<std::size_t>(std::max<std::int64_t>(api::int_at(report, {"dropped"}), 0)) +
-                       encoded.size() - (spans.size() - before);
-  if (dropped > 0) {
+/// Adds what the user must know about a node: missing spans and blocked actors.
+void add_node_warnings(const node_result<collected_spans>& result, aligned_trace& trace) {
+  const auto node = trace_label(result.name);
+  const auto& report = result.report;
+  if (result.error_code == peer_error::unsupported_query) trace.old_nodes.push_back(node);
+  if (!result.error.empty())
+    trace.warnings.push_back(fmt::format("node {} is missing from the trace: {}", node, trace_label(result.error)));
+  if (const auto dropped = report.dropped + report.spans.rejected; dropped > 0) {
     trace.warnings.push_back(fmt::format("node {} dropped {} spans; trace a smaller change", node, dropped));
     trace.truncated = true;
   }
-  const auto blocked = api::strings_at(report, {"blockedActors"});
-  for (std::size_t i = 0; i < std::min(blocked.size(), max_blocked_per_node); ++i)
-    trace.blocked_actors.push_back(fmt::format("node {}: {}", node, trace_label(blocked[i])));
-  const auto received = api::int_at(report, {"receivedNs"});
-  trace.now_ns = std::max(trace.now_ns, received);
-  if (api::bool_at(report, {"collector"})) return out;
+  for (std::size_t i = 0; i < std::min(report.blocked_actors.size(), max_blocked_per_node); ++i)
+    trace.blocked_actors.push_back(fmt::format("node {}: {}", node, trace_label(report.blocked_actors[i])));
+}
+
+/// Returns what the round trip of the query shows about a node's clock.
+clock_bounds initial_clock_bounds(const collected_spans& report) {
+  clock_bounds out{.now = std::clamp(report.now_ns, -max_clock_reading, max_clock_reading)};
+  if (report.round_trip.is_local) return out;
+  auto oldest = out.now;
+  for (const auto& span : report.spans.items)
+    oldest = std::min(oldest, out.plausible(span.start_ns));
   const auto drift = (out.now - oldest) / 20'000; // The clocks may have drifted by 50 ppm since the first span.
-  out.low = api::int_at(report, {"sentNs"}) - out.now - drift;
-  out.high = std::max(out.low, received - out.now + drift);
+  out.low = report.round_trip.sent_ns - out.now - drift;
+  out.high = std::max(out.low, report.round_trip.received_ns - out.now + drift);
   return out;
 }
 
@@ -168,29 +172,50 @@ std::string trace_label(std::string_view input) {
   return out;
 }
 
-api::json::array encode_span(const tracing::span& span, std::string_view actor_name) {
+api::json::array span_list_codec::write(const span_list& spans) {
   api::json::array out;
-  for (const auto id : {span.id, span.parent, span.actor})
-    out.emplace_back(static_cast<std::int64_t>(id));
-  const std::string_view labels[] = {span.actor_kind, actor_name, span.name, span.detail};
-  for (const auto label : labels)
-    out.emplace_back(label);
-  for (const auto time : {span.caused_ns, span.arrived_ns, span.queued_ns, span.start_ns, span.end_ns})
-    out.emplace_back(time);
-  for (const auto category : {span.wait, span.work})
-    out.emplace_back(static_cast<int>(category));
-  for (const bool flag : {span.milestone, span.failed})
-    out.emplace_back(flag ? 1 : 0);
+  for (const auto& span : spans.items)
+    out.push_back(encode_span(span));
   return out;
 }
 
-aligned_trace align_trace(tracing::trace_id id, const api::json::array& reports) {
+span_list span_list_codec::read(const api::json::object& parent, std::string_view key) {
+  const auto& encoded = api::list_at(parent, {key});
+  span_list out;
+  for (const auto& each : encoded) {
+    if (!each.is_array() || out.items.size() == max_spans_per_node) continue;
+    if (auto span = decode_span(each.get_array()); span.id != 0) out.items.push_back(std::move(span));
+  }
+  out.rejected = encoded.size() - out.items.size();
+  return out;
+}
+
+std::vector<std::string> describe_blocked_actors(std::vector<actor_sample> actors) {
+  constexpr std::uint64_t blocked_ns = 500'000'000;
+  std::erase_if(actors, [](const actor_sample& each) { return !each.paused && each.waiting_ns < blocked_ns; });
+  std::ranges::sort(actors, std::greater(), [](const auto& each) { return std::pair(each.paused, each.waiting_ns); });
+  actors.resize(std::min(actors.size(), max_blocked_per_node));
+  std::vector<std::string> out;
+  for (const auto& each : actors)
+    out.push_back("actor " + each.shown_name() + (each.paused ? " is paused" : " is behind with its messages"));
+  return out;
+}
+
+aligned_trace align_trace(tracing::trace_id id, node_results<collected_spans> results) {
   aligned_trace out{.id = id};
   std::vector<reported_span> reported;
   std::vector<clock_bounds> clocks;
-  clocks.reserve(reports.size());
-  for (const auto& report : reports)
-    clocks.push_back(read_span_report(report, clocks.size(), out, reported));
+  for (auto& result : results) {
+    add_node_warnings(result, out);
+    out.now_ns = std::max(out.now_ns, result.report.round_trip.received_ns);
+    clocks.push_back(initial_clock_bounds(result.report));
+    const auto node = trace_label(result.name);
+    for (auto& span : result.report.spans.items) {
+      span.trace = id;
+      span.node = node;
+      reported.push_back({std::move(span), clocks.size() - 1});
+    }
+  }
   const auto count = reported.size();
   auto linked = link_to_parents(std::move(reported));
   if (linked.size() < count)

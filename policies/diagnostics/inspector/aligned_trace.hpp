@@ -1,5 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/diagnostics/inspector/node_result.hpp"
+#include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/framework/tracing/span.hpp"
 #include <optional>
 
@@ -27,12 +28,57 @@ struct aligned_trace {
   std::vector<std::string> old_nodes{}; ///< Their release records no spans.
 };
 
-/// Encodes a span as a list, because a trace can have many thousands. New fields go at the end.
-[[nodiscard]] api::json::array encode_span(const tracing::span& span, std::string_view actor_name);
+struct span_list {
+  std::vector<aligned_span> items{}; ///< Their times are on the reporting node's clock.
+  std::size_t rejected = 0;          ///< The decoder found them invalid, or beyond `max_spans_per_node`.
+};
 
-/// Each report has "name", and either "error" or "spans", "dropped" and "nowNs". These are not trusted. The collector
-/// adds "sentNs" and "receivedNs" for its query, and "collector" to its own report.
-[[nodiscard]] aligned_trace align_trace(tracing::trace_id id, const api::json::array& reports);
+/// Encodes each span as a list, because a trace can have many thousands. New fields go at the end.
+struct span_list_codec {
+  [[nodiscard]] static api::json::array write(const span_list& spans);
+  [[nodiscard]] static span_list read(const api::json::object& parent, std::string_view key);
+};
+
+/// A node's report for a `spans_query`.
+struct span_report {
+  std::int64_t now_ns = 0;
+  std::uint64_t dropped = 0;
+  span_list spans{};
+  std::vector<std::string> blocked_actors{};
+
+  static void fields(auto& self, auto field) {
+    field("nowNs", self.now_ns);
+    field("dropped", self.dropped);
+    field.custom("spans", self.spans, span_list_codec());
+    field("blockedActors", self.blocked_actors);
+  }
+};
+
+/// The collector adds this to each node's report, because the round trip bounds the offset of the node's clock.
+struct query_round_trip {
+  std::int64_t sent_ns = 0, received_ns = 0;
+  bool is_local = false; ///< The report is the collector's own.
+
+  static void fields(auto& self, auto field) {
+    field("sentNs", self.sent_ns);
+    field("receivedNs", self.received_ns);
+    field("collector", self.is_local);
+  }
+};
+
+struct collected_spans : span_report {
+  query_round_trip round_trip{};
+
+  static void fields(auto& self, auto field) {
+    span_report::fields(self, field);
+    query_round_trip::fields(self.round_trip, field);
+  }
+};
+
+/// Describes the actors that may keep a trace from finishing: the paused ones, and then those that are furthest behind.
+[[nodiscard]] std::vector<std::string> describe_blocked_actors(std::vector<actor_sample> actors);
+
+[[nodiscard]] aligned_trace align_trace(tracing::trace_id id, node_results<collected_spans> results);
 
 [[nodiscard]] std::string trace_id_text(tracing::trace_id id);
 /// Returns an empty ID if `input` is not valid in a traceparent header.

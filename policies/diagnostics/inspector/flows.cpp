@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/flows.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -7,43 +8,25 @@ namespace troupe::policies::inspection {
 
 namespace {
 
-namespace json = api::json;
+/// Keeps sums of reported values from overflowing, and exact in the dashboard's doubles.
+std::uint64_t bounded_count(std::uint64_t reported) { return std::min(reported, std::uint64_t{1} << 52); }
 
-/// The upper limit keeps sums of reported values from overflowing.
-std::uint64_t reported_count(const json::value& item, std::string_view field) {
-  return static_cast<std::uint64_t>(std::clamp<std::int64_t>(api::int_at(item, {field}), 0, std::int64_t{1} << 52));
+double bounded_rate(double reported) { return std::clamp(reported, 0.0, 1e15); }
+
+flow_end grouped_end(const flow_end& end, std::string_view level) {
+  if (level == "node") return {.node = end.node};
+  return level == "component" ? flow_end{.node = end.node, .component = end.component} : end;
 }
 
-struct flow_end {
-  std::string node, component, actor;
-  std::uint64_t id = 0;
-  auto operator<=>(const flow_end&) const = default;
-
-  [[nodiscard]] flow_end grouped(std::string_view level) const {
-    if (level == "node") return {.node = node};
-    return level == "component" ? flow_end{.node = node, .component = component} : *this;
-  }
-  [[nodiscard]] json::object to_json() const {
-    json::object out;
-    out["node"] = node;
-    if (!component.empty()) out["component"] = component;
-    if (actor.empty()) return out;
-    out["actor"] = actor;
-    out["id"] = id;
-    return out;
-  }
-};
-
+/// Refers to the results, which must outlive it.
 class flow_end_index {
 public:
-  explicit flow_end_index(const json::array& reports) {
-    for (const auto& report : reports)
-      for (const auto& actor : api::list_at(report, {"actors"})) {
-        const auto node = api::string_at(report, {"name"});
-        const auto group = api::string_at(actor, {"component"});
-        actors_[{node, reported_count(actor, "id")}] = &actor;
-        const auto entry = components_.try_emplace({node, api::string_at(actor, {"kind"})}, group).first;
-        if (entry->second != group) entry->second = "shared";
+  explicit flow_end_index(const node_results<flow_report>& results) {
+    for (const auto& node : results)
+      for (const auto& actor : node.report.actors) {
+        actors_[{node.name, actor.id}] = &actor;
+        const auto entry = components_.try_emplace({node.name, actor.kind}, actor.component).first;
+        if (entry->second != actor.component) entry->second = "shared";
       }
   }
 
@@ -51,8 +34,8 @@ public:
   [[nodiscard]] flow_end find(std::string_view node, std::uint64_t id, std::string_view kind) const {
     flow_end out{std::string(node), "unknown", std::string(kind.empty() ? "(unknown)" : kind)};
     if (const auto actor = actors_.find({node, id}); actor != actors_.end()) {
-      out.component = api::string_at(*actor->second, {"component"});
-      out.actor = api::string_at(*actor->second, {"name"});
+      out.component = actor->second->component;
+      out.actor = actor->second->name;
       out.id = id;
     } else if (const auto group = components_.find({node, kind}); group != components_.end()) {
       out.component = group->second;
@@ -65,7 +48,7 @@ public:
   }
 
 private:
-  std::map<std::pair<std::string_view, std::uint64_t>, const json::value*> actors_;
+  std::map<std::pair<std::string_view, std::uint64_t>, const flow_actor*> actors_;
   std::map<std::pair<std::string_view, std::string_view>, std::string_view> components_; ///< By node and kind
 };
 
@@ -74,122 +57,92 @@ struct flow_total {
   std::uint64_t count = 0, bytes = 0, queue_ns = 0, largest_count = 0;
   std::string_view type;
 
-  void add(const json::value& received) {
-    const auto messages = reported_count(received, "count");
+  void add(const received_messages& received) {
+    const auto messages = bounded_count(received.count);
     count += messages;
-    bytes += reported_count(received, "bytes");
-    queue_ns += reported_count(received, "queueNs");
-    if (messages >= largest_count) type = api::string_at(received, {"type"});
+    bytes += bounded_count(received.bytes);
+    queue_ns += bounded_count(received.queue_ns);
+    if (messages >= largest_count) type = received.last_type;
     largest_count = std::max(largest_count, messages);
   }
-  [[nodiscard]] json::object to_json(const flow_end& from, const flow_end& to) const {
-    json::object out{{"from", from.to_json()},
-                     {"to", to.to_json()},
-                     {"messagesPerSecond", static_cast<double>(count) / seconds},
-                     {"bytesPerSecond", nullptr},
-                     {"queueMeanNs", count == 0 ? 0 : queue_ns / count},
-                     {"type", type}};
-    if (bytes > 0) out["bytesPerSecond"] = static_cast<double>(bytes) / seconds;
-    return out;
+  [[nodiscard]] message_flow rates(const flow_end& from, const flow_end& to) const {
+    return {.from = from,
+            .to = to,
+            .messages_per_second = static_cast<double>(count) / seconds,
+            .bytes_per_second = static_cast<double>(bytes) / seconds,
+            .queue_mean_ns = count == 0 ? 0 : queue_ns / count,
+            .type = std::string(type)};
   }
 };
 
-double flow_rate(const json::value& item, std::string_view field) {
-  const auto* rate = api::find(item, {field});
-  return rate && rate->is_number() ? std::clamp(rate->to_number<double>(), 0.0, 1e15) : 0;
+link_measurement bounded_link(link_measurement link) {
+  for (auto* value : {&link.round_trip_ns, &link.round_trip_max_ns, &link.bytes_per_second})
+    *value = bounded_count(*value);
+  return link;
 }
 
-json::object joined_link(std::string_view node, const json::value& reported) {
-  json::object out{{"node", node},
-                   {"peer", api::string_at(reported, {"peer"})},
-                   {"up", true},
-                   {"timedOut", api::bool_at(reported, {"timedOut"})},
-                   {"bytesPerSecond", reported_count(reported, "bytesPerSecond")}};
-  for (const auto* field : {"roundTripNs", "roundTripMaxNs"}) {
-    const auto ns = reported_count(reported, field);
-    out[field] = ns == 0 ? json::value() : json::value(ns);
-  }
+std::string flow_end_text(const flow_end& end) {
+  auto out = short_line(end.node);
+  if (const auto& name = end.actor.empty() ? end.component : end.actor; !name.empty()) out += " " + short_line(name);
+  if (end.id != 0) out += fmt::format(" ({})", end.id);
   return out;
 }
 
-std::string flow_end_text(const json::value& item, std::string_view side) {
-  auto out = short_line(api::string_at(item, {side, "node"}));
-  const auto name = api::string_at(item, {side, "actor"}, api::string_at(item, {side, "component"}));
-  if (!name.empty()) out += " " + short_line(name);
-  if (const auto id = api::int_at(item, {side, "id"}); id != 0) out += fmt::format(" ({})", id);
-  return out;
+const char* link_status_text(const link_measurement& link) {
+  if (link.round_trip_ns >= slow_delay_ns) return link.timed_out ? "SLOW (the probe timed out)" : "SLOW";
+  if (link.round_trip_ns == 0) return "not measured at this end";
+  return link.round_trip_max_ns >= slow_delay_ns ? "was slow" : "ok";
 }
 
-cells flow_links_table(const json::array& links) {
+cells flow_links_table(const std::vector<flow_link>& links) {
   cells out(1);
   out[0] = {"LINK FROM", "TO", "ROUND TRIP", "RECENT MAX", "BYTES/S", "STATUS"};
-  for (const auto& item : links) {
-    const auto latest = reported_count(item, "roundTripNs"), longest = reported_count(item, "roundTripMaxNs");
-    const auto* verdict = longest >= slow_delay_ns ? "was slow" : "ok";
-    if (latest == 0) verdict = "not measured at this end";
-    if (latest >= slow_delay_ns) verdict = api::bool_at(item, {"timedOut"}) ? "SLOW (the probe timed out)" : "SLOW";
-    out.push_back({short_line(api::string_at(item, {"node"})), short_line(api::string_at(item, {"peer"})),
-                   duration_cell(latest), duration_cell(longest), short_bytes(reported_count(item, "bytesPerSecond")),
-                   verdict});
-  }
+  for (const auto& [node, link] : links)
+    out.push_back({short_line(node), short_line(link.peer), duration_cell(link.round_trip_ns),
+                   duration_cell(link.round_trip_max_ns), short_bytes(link.bytes_per_second), link_status_text(link)});
   return out;
 }
 
 } // namespace
 
-json::object join_flows(const json::array& reports, std::string_view level) {
-  const flow_end_index ends(reports);
+flow_graph join_flows(const node_results<flow_report>& results, std::string_view level) {
+  const flow_end_index ends(results);
   std::map<std::pair<flow_end, flow_end>, flow_total> sums;
-  json::array flows, links, nodes;
-  for (const auto& report : reports) {
-    const auto node = api::string_at(report, {"name"});
-    json::object state{{"node", api::int_at(report, {"node"})}, {"name", node}};
-    if (const auto reason = api::string_at(report, {"error"}); !reason.empty()) state["error"] = reason;
-    nodes.push_back(std::move(state));
-    for (const auto& item : api::list_at(report, {"links"}))
-      links.push_back(joined_link(node, item));
-    for (const auto& item : api::list_at(report, {"received"})) {
-      const auto from = ends.find(api::string_at(item, {"senderNode"}, node), reported_count(item, "sender"),
-                                  api::string_at(item, {"senderKind"}));
-      const auto to = ends.find(node, reported_count(item, "receiver"), {});
-      auto& sum = sums[{from.grouped(level), to.grouped(level)}];
-      sum.seconds = std::max(1.0, static_cast<double>(reported_count(report, "windowNs")) / 1e9);
-      sum.add(item);
+  flow_graph out;
+  for (const auto& node : results) {
+    out.nodes.push_back({node.node, node.name, node.error});
+    for (const auto& link : node.report.links)
+      out.links.push_back({node.name, bounded_link(link)});
+    for (const auto& each : node.report.received) {
+      const auto from =
+          ends.find(each.sender_node.empty() ? node.name : each.sender_node, each.sender, each.sender_kind);
+      const auto to = ends.find(node.name, each.receiver, {});
+      auto& sum = sums[{grouped_end(from, level), grouped_end(to, level)}];
+      sum.seconds = std::max(1.0, static_cast<double>(node.report.window_ns) / 1e9);
+      sum.add(each);
     }
   }
   for (const auto& [between, sum] : sums)
-    flows.push_back(sum.to_json(between.first, between.second));
-  const auto sort_by = [](json::array& items, std::string_view field) {
-    std::sort(items.begin(), items.end(), [field](const json::value& a, const json::value& b) {
-      return flow_rate(a, field) > flow_rate(b, field);
-    });
-  };
-  sort_by(flows, "messagesPerSecond");
-  sort_by(links, "roundTripNs");
-  return {{"flows", std::move(flows)}, {"links", std::move(links)}, {"nodes", std::move(nodes)}};
+    out.flows.push_back(sum.rates(between.first, between.second));
+  std::ranges::sort(out.flows, std::greater(), &message_flow::messages_per_second);
+  std::ranges::sort(out.links, std::greater(), [](const flow_link& link) { return link.measured.round_trip_ns; });
+  return out;
 }
 
-void select_flows(json::object& response, std::string_view node) {
-  const auto keep = [&](std::string_view list, api::path one_end, api::path other_end) {
-    json::array kept;
-    for (const auto& item : api::list_at(response, {list}))
-      if (api::string_at(item, one_end) == node || api::string_at(item, other_end) == node) kept.push_back(item);
-    response[list] = std::move(kept);
-  };
-  keep("flows", {"from", "node"}, {"to", "node"});
-  keep("links", {"node"}, {"peer"});
-  keep("nodes", {"name"}, {"name"});
+void select_flows(flow_graph& graph, std::string_view node) {
+  std::erase_if(graph.flows, [&](const message_flow& flow) { return flow.from.node != node && flow.to.node != node; });
+  std::erase_if(graph.links, [&](const flow_link& link) { return link.node != node && link.measured.peer != node; });
+  std::erase_if(graph.nodes, [&](const flow_node& each) { return each.name != node; });
 }
 
-std::string slow_links_text(const json::object& response) {
+std::string slow_links_text(const flow_graph& graph) {
   constexpr std::size_t links_listed = 3;
   std::map<std::string, std::uint64_t> round_trips;
-  for (const auto& item : api::list_at(response, {"links"})) {
-    const auto ns = reported_count(item, "roundTripNs");
-    if (ns == 0) continue;
-    const auto one = short_line(api::string_at(item, {"node"})), other = short_line(api::string_at(item, {"peer"}));
+  for (const auto& [node, link] : graph.links) {
+    if (link.round_trip_ns == 0) continue;
+    const auto one = short_line(node), other = short_line(link.peer);
     auto& shortest = round_trips[fmt::format("{} <-> {}", std::min(one, other), std::max(one, other))];
-    shortest = shortest == 0 ? ns : std::min(shortest, ns);
+    shortest = shortest == 0 ? link.round_trip_ns : std::min(shortest, link.round_trip_ns);
   }
   std::vector<std::pair<std::uint64_t, std::string>> slowest;
   for (const auto& [ends, ns] : round_trips)
@@ -203,22 +156,20 @@ std::string slow_links_text(const json::object& response) {
   return out;
 }
 
-std::string flows_text(const json::object& response, std::size_t rows_max) {
-  const auto& links = api::list_at(response, {"links"});
-  const auto& flows = api::list_at(response, {"flows"});
+std::string flows_text(const flow_graph& graph, std::size_t rows_max) {
   cells lines{{"FROM", "TO", "MSG/S", "BYTES/S", "MEAN QUEUE", "RECENT TYPE"}};
-  for (const auto& item : flows) {
+  for (const auto& flow : graph.flows) {
     if (rows_max != 0 && lines.size() > rows_max) break;
-    const auto bytes = flow_rate(item, "bytesPerSecond");
-    lines.push_back({flow_end_text(item, "from"), flow_end_text(item, "to"),
-                     fmt::format("{:.2f}", flow_rate(item, "messagesPerSecond")),
+    const auto bytes = bounded_rate(flow.bytes_per_second);
+    lines.push_back({flow_end_text(flow.from), flow_end_text(flow.to),
+                     fmt::format("{:.2f}", bounded_rate(flow.messages_per_second)),
                      bytes > 0 ? short_bytes(static_cast<std::uint64_t>(bytes)) : "-",
-                     duration_cell(reported_count(item, "queueMeanNs")), short_line(api::string_at(item, {"type"}))});
+                     duration_cell(flow.queue_mean_ns), short_line(flow.type)});
   }
-  auto out = links.empty() ? std::string() : rendered(flow_links_table(links)) + "\n";
+  auto out = graph.links.empty() ? std::string() : rendered(flow_links_table(graph.links)) + "\n";
   out += rendered(lines) + "\n";
-  if (lines.size() <= flows.size())
-    out += fmt::format("Showing the busiest {} of {} flows. Use --rows 0 to show all.\n", rows_max, flows.size());
+  if (lines.size() <= graph.flows.size())
+    out += fmt::format("Showing the busiest {} of {} flows. Use --rows 0 to show all.\n", rows_max, graph.flows.size());
   return out + "Only flows between nodes have bytes: within a node, messages are not serialized.\n";
 }
 

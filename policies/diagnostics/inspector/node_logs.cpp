@@ -35,57 +35,9 @@ std::string_view log_component(const actor_sample* author, std::string_view pref
   return std::ranges::count(actor_groups, prefix) > 0 ? prefix : "shared";
 }
 
-/// Returns what is missing before the lines of a node's report, or an empty string.
-std::string log_gap_notice(const api::json::value& node, bool following) {
-  std::string out;
-  if (api::bool_at(node, {"restarted"})) out = "Troupe restarted, so its last lines before that may be missing; ";
-  if (const auto missed = api::int_at(node, {"missed"}); missed > 0)
-    out += fmt::format("{} {}", missed,
-                       following ? "lines were evicted before they were read; " : "older lines are not in memory; ");
-  if (!out.empty()) out += fmt::format("the full log is in {}", api::string_at(node, {"destination"}));
-  return out;
-}
-
-} // namespace
-
-error_or<node_log_query> parse_node_log_query(const api::json::object& parameters, std::uint64_t node, std::int64_t run,
-                                              api::time_point now) {
-  node_log_query out;
-  out.component = api::string_at(parameters, {"component"});
-  out.actor = current_name(api::string_at(parameters, {"actor"}));
-  if (const auto level = api::string_at(parameters, {"level"}); !level.empty()) {
-    const std::string_view wanted = level == "warn" ? "warning" : level;
-    out.level = static_cast<std::size_t>(std::ranges::find(node_log_levels, wanted) - std::begin(node_log_levels));
-    if (out.level == std::size(node_log_levels))
-      return troupe::failure(fmt::format("invalid level \"{}\": use {}", level, text::join(node_log_levels, ", ")));
-  }
-  for (auto cursor : text::split(api::string_at(parameters, {"cursor"}), ',')) {
-    if (cursor.empty()) continue;
-    const auto of_node = text::parse_integer<std::uint64_t>(text::take_until(cursor, '.'));
-    if (of_node && *of_node != node) continue;
-    const auto of_run = text::parse_integer<std::int64_t>(text::take_until(cursor, '.'));
-    const auto position = text::parse_integer<std::uint64_t>(cursor);
-    if (!of_node || !of_run || !position) return troupe::failure("invalid cursor: use NODE.RUN.NEXT from a response");
-    out.restarted = *of_run != run;
-    out.from = out.restarted ? 0 : *position;
-    return out;
-  }
-  if (const auto tail = api::string_at(parameters, {"tail"}); !tail.empty() && tail != "-1") {
-    const auto count = text::parse_integer<std::size_t>(tail);
-    if (!count) return troupe::failure(fmt::format("invalid tail \"{}\": use a number of lines, or -1 for all", tail));
-    out.tail = *count;
-  }
-  if (const auto since = api::string_at(parameters, {"since"}); !since.empty()) {
-    const auto age = units::parse(since, units::durations(1, 1));
-    if (!age) return troupe::failure("invalid since", age.error());
-    out.since = now - std::chrono::duration_cast<api::duration>(std::chrono::nanoseconds(*age));
-  }
-  return out;
-}
-
-api::json::array select_log_lines(const std::vector<node_log_line>& lines, const node_log_query& query,
-                                  const std::vector<actor_sample>& actors) {
-  api::json::array out;
+std::vector<log_entry> select_log_lines(const std::vector<node_log_line>& lines, const node_log_query& query,
+                                        const std::vector<actor_sample>& actors) {
+  std::vector<log_entry> out;
   for (auto line = lines.rbegin(); line != lines.rend() && out.size() < query.tail; ++line) {
     if (line->level < query.level || line->time < query.since) continue;
     // Filters see only redacted text, so they cannot be used to test guesses of a credential.
@@ -100,15 +52,76 @@ api::json::array select_log_lines(const std::vector<node_log_line>& lines, const
                              query.actor == std::to_string(line->actor_id) ||
                              (author && std::ranges::count(author->roles, query.actor) > 0);
     if (!is_selected) continue;
-    out.push_back(api::json::object{{"time", api::format_micro_time(line->time)},
-                                    {"level", node_log_levels[std::min(line->level, std::size(node_log_levels) - 1)]},
-                                    {"component", component},
-                                    {"actor", name},
-                                    {"actorId", line->actor_id},
-                                    {"message", message}});
+    out.push_back({.time = api::format_micro_time(line->time),
+                   .level = std::string(node_log_levels[std::min(line->level, std::size(node_log_levels) - 1)]),
+                   .component = std::string(component),
+                   .actor = name,
+                   .actor_id = line->actor_id,
+                   .message = message});
   }
   std::reverse(out.begin(), out.end());
   return out;
+}
+
+/// Returns what is missing before the lines of a node's report, or an empty string.
+std::string log_gap_notice(const log_report& report, bool following) {
+  std::string out;
+  if (report.restarted) out = "Troupe restarted, so its last lines before that may be missing; ";
+  if (report.missed > 0)
+    out += fmt::format("{} {}", report.missed,
+                       following ? "lines were evicted before they were read; " : "older lines are not in memory; ");
+  if (!out.empty()) out += fmt::format("the full log is in {}", report.destination);
+  return out;
+}
+
+} // namespace
+
+error_or<node_log_query> parse_node_log_query(const logs_query& parameters, std::uint64_t node, std::int64_t run,
+                                              api::time_point now) {
+  node_log_query out;
+  out.component = parameters.component;
+  out.actor = current_name(parameters.actor);
+  if (const std::string_view level = parameters.level; !level.empty()) {
+    const std::string_view wanted = level == "warn" ? "warning" : level;
+    out.level = static_cast<std::size_t>(std::ranges::find(node_log_levels, wanted) - std::begin(node_log_levels));
+    if (out.level == std::size(node_log_levels))
+      return troupe::failure(fmt::format("invalid level \"{}\": use {}", level, text::join(node_log_levels, ", ")));
+  }
+  for (auto cursor : text::split(parameters.cursor, ',')) {
+    if (cursor.empty()) continue;
+    const auto of_node = text::parse_integer<std::uint64_t>(text::take_until(cursor, '.'));
+    if (of_node && *of_node != node) continue;
+    const auto of_run = text::parse_integer<std::int64_t>(text::take_until(cursor, '.'));
+    const auto position = text::parse_integer<std::uint64_t>(cursor);
+    if (!of_node || !of_run || !position) return troupe::failure("invalid cursor: use NODE.RUN.NEXT from a response");
+    out.restarted = *of_run != run;
+    out.from = out.restarted ? 0 : *position;
+    return out;
+  }
+  if (const auto& tail = parameters.tail; !tail.empty() && tail != "-1") {
+    const auto count = text::parse_integer<std::size_t>(tail);
+    if (!count) return troupe::failure(fmt::format("invalid tail \"{}\": use a number of lines, or -1 for all", tail));
+    out.tail = *count;
+  }
+  if (const auto& since = parameters.since; !since.empty()) {
+    const auto age = units::parse(since, units::durations(1, 1));
+    if (!age) return troupe::failure("invalid since", age.error());
+    out.since = now - std::chrono::duration_cast<api::duration>(std::chrono::nanoseconds(*age));
+  }
+  return out;
+}
+
+log_report build_log_report(const retained_log& log, const node_log_query& query,
+                            const std::vector<actor_sample>& actors) {
+  auto selected = select_log_lines(log.lines, query, actors);
+  const bool wants_older = selected.size() < query.tail && (log.lines.empty() || log.lines.front().time >= query.since);
+  return {.lines = std::move(selected),
+          .run = log.run,
+          .next = log.next,
+          .missed = wants_older ? log.evicted : 0,
+          .from_start = wants_older && query.from == 0 && log.evicted == 0,
+          .restarted = query.restarted,
+          .destination = log.destination};
 }
 
 bool is_polling_audit(std::string_view message) {
@@ -121,37 +134,33 @@ bool is_polling_audit(std::string_view message) {
   return message.starts_with(" verb=GET ") || message.starts_with(" verb=POST path=\"/troupe/v1/inspect/trace?");
 }
 
-std::string node_log_text(const api::json::object& line) {
-  const auto field = [&](std::string_view key) { return api::string_at(line, {key}); };
-  return printable_log_text(fmt::format("{} {} {:<7} [{}] {}", field("node"), field("time"), field("level"),
-                                        field("actor"), field("message")));
+std::string node_log_text(const log_entry& line) {
+  return printable_log_text(
+      fmt::format("{} {} {:<7} [{}] {}", line.node, line.time, line.level, line.actor, line.message));
 }
 
-node_log_reader::batch node_log_reader::accept(const api::json::object& response) {
+node_log_reader::batch node_log_reader::accept(const node_results<log_report>& results) {
   batch out;
-  for (const auto& node : api::list_at(response, {"nodes"})) {
-    const auto id = api::int_at(node, {"node"});
-    const auto name = api::string_at(node, {"name"}), reason = api::string_at(node, {"error"});
+  for (const auto& result : results) {
+    const auto id = result.node;
     const auto add_notice = [&](std::string_view notice) {
-      if (!notice.empty()) out.notices.push_back(printable_log_text(fmt::format("node {}: {}", name, notice)));
+      if (!notice.empty()) out.notices.push_back(printable_log_text(fmt::format("node {}: {}", result.name, notice)));
     };
-    if (!reason.empty()) {
+    if (!result.error.empty()) {
       out.failed = true;
-      if (errors_[id] != reason)
+      if (errors_[id] != result.error)
         add_notice(fmt::format("{}; on that host, see 'journalctl -u troupe', or troupe.log in /var/log or <data-dir>",
-                               reason));
-      errors_[id] = reason;
+                               result.error));
+      errors_[id] = result.error;
       continue;
     }
     if (errors_.erase(id) > 0) add_notice("reconnected");
-    add_notice(log_gap_notice(node, cursors_.contains(id)));
-    cursors_[id] = fmt::format("{}.{}.{}", id, api::int_at(node, {"run"}), api::int_at(node, {"next"}));
-    for (const auto& line : api::list_at(node, {"lines"}))
-      if (line.is_object()) out.lines.emplace_back(line.get_object())["node"] = name;
+    add_notice(log_gap_notice(result.report, cursors_.contains(id)));
+    cursors_[id] = fmt::format("{}.{}.{}", id, result.report.run, result.report.next);
+    for (const auto& line : result.report.lines)
+      out.lines.emplace_back(line).node = result.name;
   }
-  std::stable_sort(out.lines.begin(), out.lines.end(), [](const auto& a, const auto& b) {
-    return api::string_at(a, {"time"}) < api::string_at(b, {"time"});
-  });
+  std::ranges::stable_sort(out.lines, {}, &log_entry::time);
   return out;
 }
 

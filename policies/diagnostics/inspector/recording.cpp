@@ -10,40 +10,35 @@ namespace {
 
 constexpr std::size_t recorded_actors_shown = 5;
 
-std::string recorded_word(const api::json::value& item, std::string_view key) {
-  return std::string(api::string_at(item, {key}));
+std::string recorded_duration(std::int64_t count, std::uint64_t unit_ns = 1) {
+  return short_duration(static_cast<std::uint64_t>(std::max<std::int64_t>(count, 0)) * unit_ns);
 }
 
-std::string recorded_duration(const api::json::value& item, std::string_view key, std::uint64_t unit_ns = 1) {
-  return short_duration(static_cast<std::uint64_t>(std::max<std::int64_t>(api::int_at(item, {key}), 0)) * unit_ns);
+std::string recorded_stall_text(const stall_report& stall) {
+  auto out = fmt::format("{}: {}\n", stall.reason, stall.cause);
+  for (const auto& frame : stall.thread.stack.value_or(std::vector<std::string>()))
+    out += fmt::format("  at {}\n", frame);
+  if (!stall.thread.error.empty()) out += fmt::format("  No stack: {}\n", stall.thread.error);
+  return out;
 }
 
-std::string recorded_actor_text(const api::json::value& actor) {
-  auto out = fmt::format("\n{} (actor {}), mailbox {}\n", recorded_word(actor, "name"), api::int_at(actor, {"id"}),
-                         api::int_at(actor, {"mailbox"}));
-  if (const auto* stall = api::find(actor, {"stall"})) {
-    out += fmt::format("{}: {}\n", recorded_word(*stall, "reason"), recorded_word(*stall, "cause"));
-    for (const auto& frame : api::strings_at(*stall, {"stack"}))
-      out += fmt::format("  at {}\n", frame);
-    if (const auto problem = recorded_word(*stall, "stackError"); !problem.empty())
-      out += fmt::format("  No stack: {}\n", problem);
-  }
+std::string recorded_actor_text(const recorded_actor& actor) {
+  auto out = fmt::format("\n{} (actor {}), mailbox {}\n", actor.name, actor.id, actor.mailbox);
+  if (actor.stall) out += recorded_stall_text(*actor.stall);
   cells rows{{"AGE", "SENDER", "QUEUE", "HANDLER", "MESSAGE"}};
-  for (const auto& each : api::list_at(actor, {"lastMessages"}))
-    rows.push_back({recorded_duration(each, "ageNs"), recorded_word(each, "senderName"),
-                    recorded_duration(each, "queueNs"), recorded_duration(each, "handlerNs"),
-                    recorded_word(each, "type")});
-  if (api::int_at(actor, {"runningNs"}) > 0)
-    rows.push_back({"running", "-", "-", recorded_duration(actor, "runningNs"), recorded_word(actor, "runningType")});
+  for (const auto& each : actor.last_messages)
+    rows.push_back({short_duration(each.age_ns), each.sender_name, short_duration(each.queue_ns),
+                    short_duration(each.handler_ns), each.type});
+  if (actor.running_ns > 0) rows.push_back({"running", "-", "-", short_duration(actor.running_ns), actor.running_type});
   return rows.size() > 1 ? out + rendered(rows) : out;
 }
 
-std::string recorded_requests_text(const api::json::array& requests) {
+std::string recorded_requests_text(const std::vector<slow_request_report>& requests) {
   if (requests.empty()) return "\nNo slow requests.\n";
   cells rows{{"AGE", "DURATION", "VERB", "OBJECT", "SLOWEST PHASE"}};
   for (const auto& each : requests)
-    rows.push_back({recorded_duration(each, "ageMs", 1'000'000), recorded_duration(each, "durationNs"),
-                    recorded_word(each, "verb"), recorded_word(each, "path"), recorded_word(each, "slowest")});
+    rows.push_back({recorded_duration(each.age_ms, 1'000'000), recorded_duration(each.duration_ns), each.verb,
+                    each.path, each.slowest});
   return "\nSlow requests\n" + rendered(rows);
 }
 
@@ -57,40 +52,61 @@ bool recording_limiter::admit(const std::string& fault, std::chrono::nanoseconds
   return true;
 }
 
-std::string recording_list_text(const api::json::object& response) {
+void add_recorded_actors(flight_recording& recording, std::vector<recording_candidate> candidates,
+                         std::uint64_t culprit,
+                         const std::function<std::vector<recent_message>(std::uint64_t)>& read_messages) {
+  std::ranges::sort(candidates, std::greater<>(), [culprit](const recording_candidate& each) {
+    return std::tuple(each.actor.id == culprit, each.actor.stall.has_value(), each.active_ns);
+  });
+  recording.omitted_actors = candidates.size();
+  auto bytes = api::json::serialize(encode(recording)).size();
+  for (auto& each : candidates) {
+    each.actor.last_messages = read_messages(each.actor.id);
+    bytes += api::json::serialize(encode(each.actor)).size() + 1;
+    if (bytes > recording_bytes_max) break;
+    recording.actors.push_back(std::move(each.actor));
+    --recording.omitted_actors;
+  }
+}
+
+recording_summary summarize_recording(std::uint64_t id, const api::json::object& saved) {
+  auto out = decode<recording_summary>(saved); // A recording has all keys of its summary, except for the ID.
+  out.id = id;
+  if (out.reason.empty()) out.reason = "(unreadable)";
+  return out;
+}
+
+std::string recording_list_text(const node_results<recording_list>& results) {
   cells rows{{"NODE", "ID", "TIME", "REASON", "ACTOR"}};
   std::string notes;
-  for (const auto& node : api::list_at(response, {"nodes"})) {
-    const auto name = recorded_word(node, "name");
-    for (const auto& each : api::list_at(node, {"recordings"}))
-      rows.push_back({name, std::to_string(api::int_at(each, {"id"})), recorded_word(each, "time"),
-                      recorded_word(each, "reason"), recorded_word(each, "actor")});
-    if (const auto problem = recorded_word(node, "error"); !problem.empty())
-      notes += fmt::format("The recordings of {} are unknown: {}\n", name, problem);
-    if (const auto skipped = api::int_at(node, {"skipped"}); skipped > 0)
-      notes += fmt::format("Recordings that {} skipped because it had just begun another: {}\n", name, skipped);
+  for (const auto& node : results) {
+    for (const auto& each : node.report.recordings)
+      rows.push_back({node.name, std::to_string(each.id), each.time, each.reason, each.actor});
+    if (!node.error.empty()) notes += fmt::format("The recordings of {} are unknown: {}\n", node.name, node.error);
+    if (const auto skipped = node.report.skipped; skipped > 0)
+      notes += fmt::format("Recordings that {} skipped because it had just begun another: {}\n", node.name, skipped);
   }
   const std::string none = "No saved recordings found. 'troupe inspect recording live' shows the current one.\n";
   return kubectl::printable((rows.size() > 1 ? rendered(rows) : none) + notes);
 }
 
-std::string recording_text(const api::json::object& recording, std::string_view actor) {
-  auto out = fmt::format("Recording of {} at {} ({})\n", api::string_at(recording, {"node"}),
-                         api::string_at(recording, {"time"}), api::string_at(recording, {"reason"}));
-  const auto& all = api::list_at(recording, {"actors"});
+std::string recording_text(const flight_recording& recording, std::string_view actor) {
+  auto out = fmt::format("Recording of {} at {} ({})\n", recording.node, recording.time, recording.reason);
+  const auto& all = recording.actors;
   std::size_t shown = 0;
   for (const auto& each : all) {
-    const bool is_selected = recorded_word(each, "name") == actor || std::to_string(api::int_at(each, {"id"})) == actor;
+    const bool is_selected = each.name == actor || std::to_string(each.id) == actor;
     if (actor.empty() ? shown >= recorded_actors_shown : !is_selected) continue;
     out += recorded_actor_text(each);
     ++shown;
   }
-  if (actor.empty()) out += recorded_requests_text(api::list_at(recording, {"slowRequests"}));
+  if (actor.empty()) out += recorded_requests_text(recording.slow_requests);
   if (!actor.empty() && shown == 0) out += fmt::format("This recording has no actor \"{}\".\n", actor);
   if (actor.empty() && shown < all.size())
     out += fmt::format("\nActors shown: {} of {}. Select one with --actor, or all with -o yaml.\n", shown, all.size());
-  if (const auto omitted = api::int_at(recording, {"omittedActors"}); omitted > 0 && (actor.empty() || shown == 0))
-    out += fmt::format("Less recently active actors that did not fit into the recording: {}.\n", omitted);
+  if (recording.omitted_actors > 0 && (actor.empty() || shown == 0))
+    out +=
+        fmt::format("Less recently active actors that did not fit into the recording: {}.\n", recording.omitted_actors);
   return kubectl::printable(out);
 }
 

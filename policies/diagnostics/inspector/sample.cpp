@@ -1,5 +1,6 @@
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/api/json_fields.hpp"
+#include "policies/diagnostics/inspector/actor_details.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -113,6 +114,12 @@ actor_sample read_actor(const json::object& encoded) {
   for (const auto& entry : api::list_at(encoded, {"types"}))
     out.types.push_back(api::decode_fields<type_timing>(entry, type_timing_fields));
   return out;
+}
+
+json::object actor_sample_codec::write(const actor_sample& actor) { return document(actor); }
+
+actor_sample actor_sample_codec::read(const json::object& parent, std::string_view key) {
+  return read_actor(api::object_or_empty(parent, {key}));
 }
 
 node_sample read_node(const json::value& v) {

@@ -1,5 +1,5 @@
 #include "policies/diagnostics/inspector/store.hpp"
-#include "policies/api/json_fields.hpp"
+#include "policies/diagnostics/inspector/store_report.hpp"
 #include "policies/store/interface/repair.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -12,54 +12,43 @@ namespace {
 
 namespace json = api::json;
 
-std::string role_of(const json::value& s) {
-  if (api::bool_at(s, {"leading"})) return "leader";
-  auto self = api::int_at(s, {"self"});
-  if (auto* members = api::array_at(s, {"members"}))
-    for (auto& m : *members)
-      if (api::int_at(m, {"id"}) == self) return api::bool_at(m, {"voter"}) ? "voter" : "learner";
-  return "learner";
+using node_names = std::map<std::uint64_t, std::string>;
+
+std::string role_of(const replica_report& replica) {
+  if (replica.leading) return "leader";
+  const auto own = std::ranges::find(replica.members, replica.member_id, &raft_peer_report::id);
+  return own != replica.members.end() && own->voter ? "voter" : "learner";
 }
 
-std::vector<std::string> missing_replicas(const json::value& s, const std::map<std::int64_t, std::string>& names) {
+std::vector<std::string> missing_replicas(const replica_report& leader, const node_names& names) {
   std::vector<cluster::group_member> members;
   cluster::node_ids hosts;
-  for (const auto& each : api::list_at(s, {"members"})) {
-    members.push_back(
-        {.id = static_cast<std::uint64_t>(api::int_at(each, {"id"})), .alive = api::bool_at(each, {"alive"})});
-    hosts.insert(cluster::node_of(members.back().id));
+  for (const auto& each : leader.members) {
+    members.push_back({.id = each.id, .alive = each.alive});
+    hosts.insert(cluster::node_of(each.id));
   }
   std::vector<std::string> out;
   for (const auto node : cluster::hosts_without_replica(members, hosts)) {
-    const auto name = names.find(static_cast<std::int64_t>(node));
+    const auto name = names.find(node);
     out.push_back(name == names.end() ? fmt::format("node {}", node) : name->second);
   }
   return out;
 }
 
-constexpr auto log_sync_fields = [](auto& syncs, auto field) {
-  field.count("count", syncs.count);
-  field.count("p50Ns", syncs.p50_ns);
-  field.count("p99Ns", syncs.p99_ns);
-  field.count("worstNs", syncs.worst_ns);
-  field.count("entries", syncs.entries);
-  field.count("entriesMax", syncs.entries_max);
-  field.count("bytes", syncs.bytes);
-};
-
+/// The output of `troupe inspect store -o json`, which is never read.
 constexpr auto shard_member_fields = [](auto& member, auto field) {
   field("shard", member.shard);
-  field.write_only("node", member.node);
-  field.write_only("role", member.role);
-  field.write_only("leader", member.leader);
+  field("node", member.node);
+  field("role", member.role);
+  field("leader", member.leader);
   field("term", member.term);
   field("revision", member.revision);
   field("compactRevision", member.compact_revision);
   field("commitIndex", member.commit_index);
   field("appliedIndex", member.applied_index);
   field("lastIndex", member.last_index);
-  field.count("snapshotIndex", member.snapshot_index);
-  field.write_only("lag", member.lag);
+  field("snapshotIndex", member.snapshot_index);
+  field("lag", member.lag);
   field("databaseBytes", member.database_bytes);
   field("watches", member.watches);
   field("leases", member.leases);
@@ -67,34 +56,47 @@ constexpr auto shard_member_fields = [](auto& member, auto field) {
   field("failed", member.failed);
   field("volatile", member.in_memory);
   field("scrubbedAt", member.scrubbed_at);
-  field.nested("syncs", member.syncs, log_sync_fields);
+  field.nested("syncs", member.syncs, [](auto& syncs, auto nested) { log_sync_report::fields(syncs, nested); });
 };
 
-shard_member read(const json::value& s, const std::map<std::int64_t, std::string>& names) {
-  auto m = api::decode_fields<shard_member>(s, shard_member_fields);
-  m.role = role_of(s);
-  if (auto leader = names.find(api::int_at(s, {"leader"})); leader != names.end()) m.leader = leader->second;
-  if (m.role == "leader") m.missing = missing_replicas(s, names);
-  return m;
+shard_member member_from_report(const std::string& node, const shard_report& report, const node_names& names) {
+  const auto& replica = report.replica;
+  const auto syncs = report.syncs.value_or(log_sync_report());
+  const auto leader = names.find(replica.leader_node);
+  return {.shard = report.shard,
+          .node = node,
+          .role = role_of(replica),
+          .leader = leader == names.end() ? "" : leader->second,
+          .term = replica.term,
+          .revision = replica.revision,
+          .compact_revision = replica.compact_revision,
+          .commit_index = replica.commit_index,
+          .applied_index = replica.applied_index,
+          .last_index = replica.last_index,
+          .snapshot_index = replica.snapshot_index,
+          .database_bytes = replica.database_bytes,
+          .watches = replica.watches,
+          .leases = replica.leases,
+          .waiting = replica.waiting,
+          .syncs = {syncs.count, syncs.p50_ns, syncs.p99_ns, syncs.worst_ns, syncs.entries, syncs.entries_max,
+                    syncs.bytes},
+          .failed = replica.failed,
+          .in_memory = report.in_memory.value_or(false),
+          .scrubbed_at = report.scrubbed_at,
+          .missing = replica.leading ? missing_replicas(replica, names) : std::vector<std::string>()};
 }
 
 } // namespace
 
 std::vector<shard_member> members_of(const json::object& answer) {
+  const auto results = decode_nodes<store_report>(answer);
+  node_names names;
+  for (const auto& node : results) names[node.node] = node.name;
   std::vector<shard_member> out;
-  auto* nodes = api::array_at(answer, {"nodes"});
-  if (!nodes) return out;
-  std::map<std::int64_t, std::string> names;
-  for (auto& n : *nodes) names[api::int_at(n, {"node"})] = api::string_at(n, {"name"});
-  for (auto& n : *nodes) {
-    std::string name(api::string_at(n, {"name"})), error(api::string_at(n, {"error"}));
-    if (const auto code = peer_error_in(n); !error.empty() && code != peer_error::no_store)
-      out.push_back({.node = name, .error = error, .error_code = code});
-    if (auto* shards = api::array_at(n, {"shards"}))
-      for (auto& s : *shards) {
-        out.push_back(read(s, names));
-        out.back().node = name;
-      }
+  for (const auto& node : results) {
+    if (!node.error.empty() && node.error_code != peer_error::no_store)
+      out.push_back({.node = node.name, .error = node.error, .error_code = node.error_code});
+    for (const auto& shard : node.report.shards) out.push_back(member_from_report(node.name, shard, names));
   }
   std::map<std::uint32_t, std::int64_t> committed;
   for (auto& m : out) committed[m.shard] = std::max(committed[m.shard], m.commit_index);

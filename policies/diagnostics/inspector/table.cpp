@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/table.hpp"
+#include "policies/diagnostics/inspector/actor_details.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -200,21 +201,17 @@ std::string slow_actors_text(std::vector<actor_row> rows) {
 }
 
 std::string actor_activity_text(const api::json::object& response) {
-  actor_row whole{.actor = read_actor(api::object_or_empty(response, {"actor"})),
-                  .window_ns = static_cast<std::uint64_t>(api::int_at(response, {"windowNs"}))};
+  const auto details = decode<actor_details>(response);
+  const actor_row whole{.actor = details.actor, .window_ns = details.window_ns};
   if (whole.window_ns == 0) return "This node's version does not support recent timings.\n";
   auto types = type_table(rows_by_type({whole}));
   for (auto& line : types) line.erase(line.begin(), line.begin() + 3); // All rows are of the same actor.
   cells messages{{"AGO", "QUEUE", "HANDLER", "SENDER", "TYPE"}};
-  for (const auto& message : api::list_at(response, {"lastMessages"})) {
-    const auto duration = [&](std::string_view field) {
-      return duration_cell(static_cast<std::uint64_t>(api::int_at(message, {field})));
-    };
-    std::string sender(api::string_at(message, {"senderName"}));
-    if (const auto node = api::string_at(message, {"senderNode"}); !node.empty())
-      sender = fmt::format("{} ({}) on {}", sender, api::int_at(message, {"sender"}), node);
-    messages.push_back({duration("ageNs"), duration("queueNs"), duration("handlerNs"), short_line(sender),
-                        short_line(api::string_at(message, {"type"}))});
+  for (const auto& message : details.last_messages) {
+    auto sender = message.sender_name;
+    if (!message.sender_node.empty()) sender += fmt::format(" ({}) on {}", message.sender, message.sender_node);
+    messages.push_back({duration_cell(message.age_ns), duration_cell(message.queue_ns),
+                        duration_cell(message.handler_ns), short_line(sender), short_line(message.type)});
   }
   return fmt::format("Messages of the last {}:\n{}\nLast messages:\n{}", short_duration(whole.window_ns),
                      rendered(types), rendered(messages));

@@ -87,43 +87,38 @@ aligned_span labels_of_step(const trace_step& step) {
   return out;
 }
 
-/// The longest step gives the row its name.
-api::json::object waterfall_row(step_group steps, std::int64_t origin, bool critical, bool all) {
-  const auto longest = labels_of_step(*std::ranges::max_element(steps, {}, &trace_step::duration_ns));
-  std::vector<trace_interval> sums;
-  std::set<std::string_view> actors{longest.actor_name};
-  api::json::array others, segments;
-  std::int64_t spans = 0;
-  for (const auto& step : steps) {
-    for (const auto& interval : step.intervals) {
-      const auto same = std::ranges::find(sums, interval.category, &trace_interval::category);
-      if (same == sums.end())
-        sums.push_back(interval);
-      else
-        same->duration_ns += interval.duration_ns;
-    }
-    if (!step.span) continue;
-    ++spans;
-    if (actors.insert(step.span->actor_name).second) others.emplace_back(step.span->actor_name);
-  }
-  for (const auto& [category, duration] : sums)
-    segments.push_back(api::json::object{{"category", waterfall_category(category)}, {"durationNs", duration}});
-  return {{"node", longest.node},
-          {"actor", longest.actor_name},
-          {"actorId", longest.actor},
-          {"name", all ? longest.name : readable_step_name(longest.name)},
-          {"detail", longest.detail},
-          {"startNs", steps.front().start_ns - origin},
-          {"durationNs", steps.back().end_ns - steps.front().start_ns},
-          {"critical", critical},
-          {"milestone", longest.milestone && steps.size() == 1},
-          {"failed", longest.failed},
-          {"spans", spans},
-          {"otherActors", std::move(others)},
-          {"segments", std::move(segments)}};
+/// Adds the interval to the entry of its category, which is appended if it is missing.
+void add_category_time(std::vector<category_time>& sums, trace_interval interval) {
+  const auto name = waterfall_category(interval.category);
+  auto same = std::ranges::find(sums, name, &category_time::category);
+  if (same == sums.end()) same = sums.insert(same, {std::string(name)});
+  same->duration_ns += interval.duration_ns;
 }
 
-api::json::array waterfall_rows(const aligned_trace& trace, step_group steps, bool all) {
+waterfall_row row_of_steps(step_group steps, std::int64_t origin, bool critical, bool all) {
+  const auto longest = labels_of_step(*std::ranges::max_element(steps, {}, &trace_step::duration_ns));
+  waterfall_row out{.node = longest.node,
+                    .actor = longest.actor_name,
+                    .actor_id = longest.actor,
+                    .name = all ? longest.name : readable_step_name(longest.name),
+                    .detail = longest.detail,
+                    .start_ns = steps.front().start_ns - origin,
+                    .duration_ns = steps.back().end_ns - steps.front().start_ns,
+                    .critical = critical,
+                    .milestone = longest.milestone && steps.size() == 1,
+                    .failed = longest.failed};
+  std::set<std::string_view> actors{longest.actor_name};
+  for (const auto& step : steps) {
+    for (const auto interval : step.intervals)
+      add_category_time(out.segments, interval);
+    if (!step.span) continue;
+    ++out.spans;
+    if (actors.insert(step.span->actor_name).second) out.other_actors.push_back(step.span->actor_name);
+  }
+  return out;
+}
+
+std::vector<waterfall_row> waterfall_rows(const aligned_trace& trace, step_group steps, bool all) {
   std::set<const aligned_span*> critical;
   for (const auto& step : steps)
     critical.insert(step.span);
@@ -131,105 +126,114 @@ api::json::array waterfall_rows(const aligned_trace& trace, step_group steps, bo
   for (const auto& span : trace.spans)
     if (!critical.contains(&span)) beside.push_back(step_until(span, span.end_ns));
   if (!all) beside = notable_steps(std::move(beside));
-  std::multimap<std::int64_t, api::json::object> by_start;
+  std::vector<waterfall_row> out;
   for (const auto group : all ? group_steps(steps, -1, {}) : fold_steps(steps))
-    by_start.emplace(group.front().start_ns, waterfall_row(group, steps.front().start_ns, true, all));
+    out.push_back(row_of_steps(group, steps.front().start_ns, true, all));
   for (const auto& step : beside)
-    by_start.emplace(step.start_ns, waterfall_row(step_group(&step, 1), steps.front().start_ns, false, all));
-  api::json::array out;
-  for (auto& [start, row] : by_start)
-    out.push_back(std::move(row));
+    out.push_back(row_of_steps(step_group(&step, 1), steps.front().start_ns, false, all));
+  std::ranges::stable_sort(out, {}, &waterfall_row::start_ns);
   return out;
 }
-
-struct time_contributor {
-  std::string node, actor, detail;
-  std::uint64_t actor_id = 0;
-  trace_interval total{};
-};
 
 time_contributor contributor_of(const aligned_trace& trace, const trace_step& step, trace_interval interval) {
   const auto span = labels_of_step(step);
   const auto& parent = span.parent_index ? trace.spans[*span.parent_index] : span;
+  time_contributor out{.category = std::string(waterfall_category(interval.category)),
+                       .duration_ns = interval.duration_ns};
   // Without synchronized clocks, the delays of a link's two directions cannot be told apart.
-  if (interval.category == tracing::category::network && parent.node != span.node)
-    return {.node = fmt::format("{} <-> {}", std::min(parent.node, span.node), std::max(parent.node, span.node)),
-            .total = interval};
+  if (interval.category == tracing::category::network && parent.node != span.node) {
+    out.node = fmt::format("{} <-> {}", std::min(parent.node, span.node), std::max(parent.node, span.node));
+    return out;
+  }
   // The span that starts an outside call may be the one that names it.
   const bool inherits = interval.category == tracing::category::outside && span.detail.empty() &&
                         span.work != tracing::category::outside && !parent.detail.empty() && !parent.milestone;
   const auto& named = inherits ? parent : span;
   const auto name = readable_step_name(named.name);
-  return {span.node, span.actor_name, named.detail.empty() ? name : name + " " + named.detail, span.actor, interval};
+  out.node = span.node;
+  out.actor = span.actor_name;
+  out.actor_id = span.actor;
+  out.detail = named.detail.empty() ? name : name + " " + named.detail;
+  return out;
 }
 
 /// Each outside call is a contributor of its own. The others have the detail of their longest interval.
-api::json::array largest_contributors(const aligned_trace& trace, step_group steps) {
-  const auto duration = [](const time_contributor& each) { return each.total.duration_ns; };
+std::vector<time_contributor> largest_contributors(const aligned_trace& trace, step_group steps) {
   std::vector<time_contributor> parts, sums;
   for (const auto& step : steps)
     for (const auto interval : step.intervals)
       parts.push_back(contributor_of(trace, step, interval));
-  std::ranges::stable_sort(parts, std::greater(), duration);
-  std::map<std::tuple<std::string, std::string, tracing::category, std::string>, std::size_t> indexes;
+  std::ranges::stable_sort(parts, std::greater(), &time_contributor::duration_ns);
+  std::map<std::tuple<std::string, std::string, std::string, std::string>, std::size_t> indexes;
   for (const auto& part : parts) {
-    const auto call = part.total.category == tracing::category::outside ? part.detail : std::string();
+    const auto call = part.category == waterfall_category(tracing::category::outside) ? part.detail : std::string();
     const auto [known, is_new] =
-        indexes.try_emplace(std::tuple(part.node, part.actor, part.total.category, call), sums.size());
+        indexes.try_emplace(std::tuple(part.node, part.actor, part.category, call), sums.size());
     if (is_new)
       sums.push_back(part);
     else
-      sums[known->second].total.duration_ns += part.total.duration_ns;
+      sums[known->second].duration_ns += part.duration_ns;
   }
-  std::ranges::stable_sort(sums, std::greater(), duration);
+  std::ranges::stable_sort(sums, std::greater(), &time_contributor::duration_ns);
   sums.resize(std::min(sums.size(), max_contributors));
-  api::json::array out;
-  for (const auto& each : sums)
-    out.push_back(api::json::object{{"node", each.node},
-                                    {"actor", each.actor},
-                                    {"actorId", each.actor_id},
-                                    {"category", waterfall_category(each.total.category)},
-                                    {"detail", each.detail},
-                                    {"durationNs", each.total.duration_ns}});
+  return sums;
+}
+
+/// Returns an entry for each category, at the index of its enumerator.
+std::vector<category_time> category_totals(step_group steps) {
+  std::vector<category_time> out;
+  for (const auto name : waterfall_categories)
+    out.push_back({std::string(name)});
+  for (const auto& step : steps)
+    for (const auto interval : step.intervals)
+      add_category_time(out, interval);
   return out;
+}
+
+std::string waterfall_title(const aligned_trace& trace, step_group steps) {
+  std::string_view title;
+  for (const auto& step : steps)
+    if (step.span && is_better_title(*step.span, title)) title = step.span->detail;
+  for (const auto& span : trace.spans)
+    if (span.milestone && is_better_title(span, title)) title = span.detail;
+  return std::string(title);
 }
 
 } // namespace
 
-api::json::object waterfall_document(const aligned_trace& trace, bool all) {
+api::json::object category_totals_codec::write(const std::vector<category_time>& totals) {
+  api::json::object out;
+  for (const auto& each : totals)
+    out[each.category] = each.duration_ns;
+  return out;
+}
+
+std::vector<category_time> category_totals_codec::read(const api::json::object& parent, std::string_view key) {
+  std::vector<category_time> out;
+  for (const auto& each : api::object_or_empty(parent, {key}))
+    out.push_back({std::string(each.key()), api::int_at(each.value(), {})});
+  return out;
+}
+
+trace_waterfall build_waterfall(const aligned_trace& trace, bool all) {
   const auto steps = critical_path(trace);
   const auto progress = progress_of_trace(trace);
-  api::json::object categories;
-  for (const auto name : waterfall_categories)
-    categories[name] = 0;
-  std::string_view title;
-  for (const auto& step : steps) {
-    for (const auto& [category, duration] : step.intervals)
-      categories[waterfall_category(category)].as_int64() += duration;
-    if (step.span && is_better_title(*step.span, title)) title = step.span->detail;
-  }
-  for (const auto& span : trace.spans)
-    if (span.milestone && is_better_title(span, title)) title = span.detail;
-  const auto elapsed = steps.empty() ? 0 : steps.back().end_ns - steps.front().start_ns;
-  auto rows = waterfall_rows(trace, steps, all);
-  auto hidden = std::ssize(trace.spans);
-  for (const auto& row : rows)
-    hidden -= api::int_at(row, {"spans"});
-  api::json::array warnings(trace.warnings.begin(), trace.warnings.end());
-  for (const auto& warning : progress.warnings)
-    warnings.emplace_back(warning);
-  return {{"traceId", trace_id_text(trace.id)},
-          {"title", title},
-          {"elapsedNs", elapsed},
-          {"accountedNs", elapsed - api::int_at(categories, {"unknown"})},
-          {"spanCount", trace.spans.size()},
-          {"hiddenSpans", hidden},
-          {"finished", progress.finished},
-          {"pending", api::json::array(progress.pending.begin(), progress.pending.end())},
-          {"warnings", std::move(warnings)},
-          {"categories", categories},
-          {"rows", std::move(rows)},
-          {"contributors", largest_contributors(trace, steps)}};
+  trace_waterfall out{.trace_id = trace_id_text(trace.id),
+                      .title = waterfall_title(trace, steps),
+                      .elapsed_ns = steps.empty() ? 0 : steps.back().end_ns - steps.front().start_ns,
+                      .span_count = std::ssize(trace.spans),
+                      .finished = progress.finished,
+                      .pending = progress.pending,
+                      .warnings = trace.warnings,
+                      .categories = category_totals(steps),
+                      .rows = waterfall_rows(trace, steps, all),
+                      .contributors = largest_contributors(trace, steps)};
+  out.warnings.insert(out.warnings.end(), progress.warnings.begin(), progress.warnings.end());
+  out.accounted_ns = out.elapsed_ns - out.categories[static_cast<std::size_t>(tracing::category::unknown)].duration_ns;
+  out.hidden_spans = out.span_count;
+  for (const auto& row : out.rows)
+    out.hidden_spans -= row.spans;
+  return out;
 }
 
 } // namespace troupe::policies::inspection

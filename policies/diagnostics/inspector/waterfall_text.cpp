@@ -1,5 +1,4 @@
 #include "policies/diagnostics/inspector/waterfall_text.hpp"
-#include "policies/diagnostics/inspector/aligned_trace.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -10,10 +9,7 @@ namespace troupe::policies::inspection {
 
 namespace {
 
-std::string trace_cell(const api::json::value& row, std::string_view key) {
-  const auto value = api::string_at(row, {key});
-  return value.empty() ? "-" : trace_label(value);
-}
+std::string trace_cell(std::string_view value) { return value.empty() ? "-" : trace_label(value); }
 
 std::string trace_duration(std::int64_t ns) { return ns > 0 ? short_duration(static_cast<std::uint64_t>(ns)) : "0"; }
 
@@ -24,43 +20,37 @@ std::size_t scale_to_trace(std::int64_t ns, std::int64_t elapsed, std::size_t sc
   return static_cast<std::size_t>(static_cast<double>(scale) * static_cast<double>(ns) / static_cast<double>(elapsed));
 }
 
-std::string waterfall_bar(const api::json::value& row, std::int64_t elapsed, std::size_t size) {
-  const auto first = std::min(scale_to_trace(api::int_at(row, {"startNs"}), elapsed, size), size - 1);
-  const auto length = std::min(scale_to_trace(api::int_at(row, {"durationNs"}), elapsed, size), size - first);
-  const bool critical = api::bool_at(row, {"critical"});
+std::string waterfall_bar(const waterfall_row& row, std::int64_t elapsed, std::size_t size) {
+  const auto first = std::min(scale_to_trace(row.start_ns, elapsed, size), size - 1);
+  const auto length = std::min(scale_to_trace(row.duration_ns, elapsed, size), size - first);
   std::string out(first, ' ');
-  if (api::bool_at(row, {"milestone"}) && length == 0) return out + "◆";
-  if (length == 0) return out + (critical ? "▏" : "·");
+  if (row.milestone && length == 0) return out + "◆";
+  if (length == 0) return out + (row.critical ? "▏" : "·");
   for (std::size_t i = 0; i < length; ++i)
-    out += critical ? "█" : "░";
+    out += row.critical ? "█" : "░";
   return out;
 }
 
-std::string largest_segment(const api::json::value& row) {
-  const auto& segments = api::list_at(row, {"segments"});
-  const auto* largest = std::ranges::max_element(
-      segments, {}, [](const api::json::value& segment) { return api::int_at(segment, {"durationNs"}); });
-  return segments.empty() ? "-" : trace_cell(*largest, "category");
+std::string largest_segment(const waterfall_row& row) {
+  if (row.segments.empty()) return "-";
+  return trace_cell(std::ranges::max_element(row.segments, {}, &category_time::duration_ns)->category);
 }
 
-std::string waterfall_step_text(const api::json::value& row) {
-  std::string out = api::bool_at(row, {"failed"}) ? "failed: " : "";
-  out += api::string_at(row, {"name"});
-  if (const auto detail = api::string_at(row, {"detail"}); !detail.empty()) out.append(" ").append(detail);
-  const auto others = text::join(api::strings_at(row, {"otherActors"}), ", ");
-  if (const auto spans = api::int_at(row, {"spans"}); spans > 1)
-    out += fmt::format(" (+{}{}{})", spans - 1, others.empty() ? "" : ": ", others);
+std::string waterfall_step_text(const waterfall_row& row) {
+  auto out = row.failed ? "failed: " + row.name : row.name;
+  if (!row.detail.empty()) out.append(" ").append(row.detail);
+  const auto others = text::join(row.other_actors, ", ");
+  if (row.spans > 1) out += fmt::format(" (+{}{}{})", row.spans - 1, others.empty() ? "" : ": ", others);
   return trace_label(out);
 }
 
-std::string waterfall_table(const api::json::array& rows, std::int64_t elapsed, std::size_t columns) {
+std::string waterfall_table(const std::vector<waterfall_row>& rows, std::int64_t elapsed, std::size_t columns) {
   const bool is_narrow = columns > 0 && columns < 120;
   cells table{{"  START", "TIME", "MOSTLY", "", "NODE", "ACTOR", "STEP"}};
   for (const auto& row : rows) {
-    const auto actor = trace_cell(row, "actor");
-    table.push_back({(api::bool_at(row, {"critical"}) ? "* " : "  ") + trace_duration(api::int_at(row, {"startNs"})),
-                     trace_duration(api::int_at(row, {"durationNs"})), largest_segment(row),
-                     waterfall_bar(row, elapsed, is_narrow ? 8 : 14), trace_cell(row, "node"),
+    const auto actor = trace_cell(row.actor);
+    table.push_back({(row.critical ? "* " : "  ") + trace_duration(row.start_ns), trace_duration(row.duration_ns),
+                     largest_segment(row), waterfall_bar(row, elapsed, is_narrow ? 8 : 14), trace_cell(row.node),
                      columns == 0 ? actor : short_name(actor, is_narrow ? 16 : 22), waterfall_step_text(row)});
   }
   if (columns == 0) return rendered(table);
@@ -75,30 +65,29 @@ std::string waterfall_table(const api::json::array& rows, std::int64_t elapsed, 
   return rendered(table);
 }
 
-std::string critical_path_summary(const api::json::object& waterfall, std::int64_t elapsed) {
-  std::multimap<std::int64_t, std::string, std::greater<>> categories;
-  for (const auto& each : api::object_or_empty(waterfall, {"categories"}))
-    if (const auto* ns = each.value().if_int64(); ns && *ns > 0) categories.emplace(*ns, trace_label(each.key()));
-  auto out = fmt::format("Critical path: {}, {}% accounted for\n", trace_duration(elapsed),
-                         scale_to_trace(api::int_at(waterfall, {"accountedNs"}), elapsed, 100));
-  for (const auto& [ns, name] : categories)
-    out += fmt::format("  {} {}", name, trace_duration(ns));
+std::string critical_path_summary(const trace_waterfall& waterfall) {
+  const auto percent = [&](std::int64_t ns) { return scale_to_trace(ns, waterfall.elapsed_ns, 100); };
+  auto categories = waterfall.categories;
+  std::ranges::stable_sort(categories, std::greater(), &category_time::duration_ns);
+  auto out = fmt::format("Critical path: {}, {}% accounted for\n", trace_duration(waterfall.elapsed_ns),
+                         percent(waterfall.accounted_ns));
+  for (const auto& [name, ns] : categories)
+    if (ns > 0) out += fmt::format("  {} {}", trace_label(name), trace_duration(ns));
   cells table{{"TIME", "SHARE", "CATEGORY", "NODE", "ACTOR", "LONGEST STEP"}};
-  for (const auto& each : api::list_at(waterfall, {"contributors"})) {
-    const auto ns = api::int_at(each, {"durationNs"});
-    if (table.size() > 1 && scale_to_trace(ns, elapsed, 100) == 0) break;
-    table.push_back({trace_duration(ns), fmt::format("{}%", scale_to_trace(ns, elapsed, 100)),
-                     trace_cell(each, "category"), trace_cell(each, "node"), trace_cell(each, "actor"),
-                     trace_cell(each, "detail")});
+  for (const auto& each : waterfall.contributors) {
+    if (table.size() > 1 && percent(each.duration_ns) == 0) break;
+    table.push_back({trace_duration(each.duration_ns), fmt::format("{}%", percent(each.duration_ns)),
+                     trace_cell(each.category), trace_cell(each.node), trace_cell(each.actor),
+                     trace_cell(each.detail)});
   }
   return out + "\n\nLargest contributors:\n" + rendered(table);
 }
 
-std::string waterfall_notes(const api::json::array& notes, std::string_view prefix) {
+std::string waterfall_notes(const std::vector<std::string>& notes, std::string_view prefix) {
   constexpr std::size_t max_notes = 10;
   std::string out;
   for (std::size_t i = 0; i < std::min(notes.size(), max_notes); ++i)
-    if (const auto* note = notes[i].if_string()) out += fmt::format("{}: {}\n", prefix, trace_label(*note));
+    out += fmt::format("{}: {}\n", prefix, trace_label(notes[i]));
   if (notes.size() > max_notes) out += fmt::format("{}: {} more; use -o yaml\n", prefix, notes.size() - max_notes);
   return out;
 }
@@ -151,40 +140,35 @@ std::string newest_rows_text(cells table, const rows_by_age& rows, bool all, std
 
 } // namespace
 
-std::string waterfall_text(const api::json::object& waterfall, std::size_t columns) {
-  const auto elapsed = api::int_at(waterfall, {"elapsedNs"}), spans = api::int_at(waterfall, {"spanCount"});
-  const auto& rows = api::list_at(waterfall, {"rows"});
-  const auto id = trace_label(api::string_at(waterfall, {"traceId"}));
-  auto notes = waterfall_notes(api::list_at(waterfall, {"pending"}), "Unfinished");
+std::string waterfall_text(const trace_waterfall& waterfall, std::size_t columns) {
+  auto notes = waterfall_notes(waterfall.pending, "Unfinished");
   if (!notes.empty()) notes += "To find the cause, run: troupe inspect why -A\n";
-  notes += waterfall_notes(api::list_at(waterfall, {"warnings"}), "Warning");
-  if (rows.empty()) return notes;
+  notes += waterfall_notes(waterfall.warnings, "Warning");
+  if (waterfall.rows.empty()) return notes;
+  const auto id = trace_label(waterfall.trace_id);
   auto out = fmt::format(
       "Trace {}: {}\n\n{}\n* critical path  ░ other work  ◆ milestone  (+N) shorter steps in the same row\n", id,
-      trace_label(api::string_at(waterfall, {"title"})), waterfall_table(rows, elapsed, columns));
-  if (spans > std::ssize(rows)) out += fmt::format("All {} spans: troupe inspect request {} --all\n", spans, id);
-  return fmt::format("{}\n{}{}{}", out, critical_path_summary(waterfall, elapsed), notes.empty() ? "" : "\n", notes);
+      trace_label(waterfall.title), waterfall_table(waterfall.rows, waterfall.elapsed_ns, columns));
+  if (waterfall.span_count > std::ssize(waterfall.rows))
+    out += fmt::format("All {} spans: troupe inspect request {} --all\n", waterfall.span_count, id);
+  return fmt::format("{}\n{}{}{}", out, critical_path_summary(waterfall), notes.empty() ? "" : "\n", notes);
 }
 
-std::string recent_requests_text(const api::json::object& response, bool all, std::size_t columns) {
+std::string recent_requests_text(const node_results<requests_report>& results, bool all, std::size_t columns) {
   rows_by_age traces, slow;
-  api::json::array warnings;
-  for (const auto& node : api::list_at(response, {"nodes"})) {
-    const auto name = trace_cell(node, "name");
-    if (const auto reason = api::string_at(node, {"error"}); !reason.empty())
-      warnings.emplace_back(fmt::format("node {}: {}", name, reason));
-    if (const auto dropped = api::int_at(node, {"droppedTraces"}); dropped > 0)
-      warnings.emplace_back(fmt::format("node {} had no room for {} traces since it started", name, dropped));
-    for (const auto& each : api::list_at(node, {"traces"}))
-      traces.emplace(api::int_at(each, {"ageMs"}),
-                     std::vector<std::string>{name, trace_cell(each, "traceId"), trace_cell(each, "title")});
-    for (const auto& each : api::list_at(node, {"slowRequests"}))
-      slow.emplace(api::int_at(each, {"ageMs"}),
-                   std::vector<std::string>{name, trace_duration(api::int_at(each, {"durationNs"})),
-                                            trace_cell(each, "slowest"),
-                                            trace_cell(each, "verb") + " " + trace_cell(each, "path"),
-                                            std::to_string(api::int_at(each, {"code"})), trace_cell(each, "user"),
-                                            trace_cell(each, "traceId")});
+  std::vector<std::string> warnings;
+  for (const auto& node : results) {
+    const auto name = trace_cell(node.name);
+    if (!node.error.empty()) warnings.push_back(fmt::format("node {}: {}", name, node.error));
+    if (const auto dropped = node.report.dropped_traces; dropped > 0)
+      warnings.push_back(fmt::format("node {} had no room for {} traces since it started", name, dropped));
+    for (const auto& each : node.report.traces)
+      traces.emplace(each.age_ms, std::vector<std::string>{name, trace_cell(each.trace_id), trace_cell(each.title)});
+    for (const auto& each : node.report.slow_requests)
+      slow.emplace(each.age_ms, std::vector<std::string>{
+                                    name, trace_duration(each.duration_ns), trace_cell(each.slowest),
+                                    trace_cell(each.verb) + " " + trace_cell(each.path), std::to_string(each.code),
+                                    trace_cell(each.user), trace_cell(each.trace_id)});
   }
   const cells trace_head{{"AGE", "NODE", "TRACE", "REQUEST"}};
   const cells slow_head{{"AGE", "NODE", "TIME", "SLOWEST PART", "REQUEST", "CODE", "USER", "TRACE"}};

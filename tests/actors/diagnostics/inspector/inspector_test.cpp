@@ -1,4 +1,5 @@
-#include "actors/diagnostics/inspector/asked.hpp"
+#include "actors/diagnostics/inspector/http.hpp"
+#include "actors/framework/base/vitals.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "tests/actors/diagnostics/inspector/fixture.hpp"
@@ -146,6 +147,18 @@ TEST_F(inspector_test, an_actor_that_does_not_tell_its_state_is_shown_with_what_
   EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 runs on that node");
 }
 
+TEST_F(inspector_test, the_details_have_every_key_of_the_last_messages) {
+  const auto other = own(sys.spawn(silent));
+  self->send(other, call_atom::value, std::string());
+  run();
+  const auto recorded = last_messages(other.id());
+  ASSERT_FALSE(recorded.empty());
+  auto expected = recorded.front().as_object();
+  auto shown = ask({{"what", "actor"}, {"id", other.id()}}).at("lastMessages").at(0).as_object();
+  expected.at("ageNs") = shown.at("ageNs") = 0;
+  EXPECT_EQ(json::serialize(shown), json::serialize(expected));
+}
+
 TEST_F(inspector_test, the_store_is_told_with_its_term_and_indexes) {
   EXPECT_EQ(api::string_at(ask({{"what", "store"}}), {"error"}), "it has no store");
   start_store();
@@ -206,10 +219,11 @@ struct gathering_test : inspector_test {
   json::array gather(std::string_view node = {}, caf::timespan wait = 0s, const char* what = "store") {
     json::array out;
     bool done = false;
+    const auto query = inspection::decode_query({{"what", what}});
     auto* asker = caf::actor_cast<self_pointer>(one);
     caf::scoped_execution_unit here(&sys); // As if it ran.
     asker->context(&here);
-    start_task(when_gathered(asker->state.gather({{"what", what}}, std::string(node), 0s), [&](json::array all) {
+    start_task(when_gathered(asker->state.gather(query, std::string(node), 0s), [&](json::array all) {
       out = std::move(all);
       done = true;
     }));
@@ -313,7 +327,7 @@ TEST_F(gathering_test, the_request_sets_how_long_a_node_may_work) {
   auto* asker = caf::actor_cast<self_pointer>(one);
   caf::scoped_execution_unit here(&sys);
   asker->context(&here);
-  start_task(when_gathered(asker->state.gather({{"what", "store"}}, "host2", 20s),
+  start_task(when_gathered(asker->state.gather({inspection::store_query()}, "host2", 20s),
                            [&](const json::array&) { ended = sys.clock().now(); }));
   asker->context(nullptr);
   run();

@@ -15,12 +15,12 @@ TEST_F(inspector_test, a_trace_is_listed_and_collected_without_the_spans_of_othe
     tracing::set_detail("create pods/default");
   }
   EXPECT_EQ(ask({{"what", "requests"}}).at("traces").as_array().size(), 2U);
-  const auto reports = ask(trace_question("spanReports", wanted));
-  const auto trace = policies::inspection::align_trace(wanted, api::list_at(reports, {"nodes"}));
+  const auto reports = ask({{"what", "spanReports"}, {"trace", inspection::trace_id_text(wanted)}});
+  const auto trace = align_trace(wanted, inspection::decode_nodes<inspection::collected_spans>(reports));
   ASSERT_EQ(trace.spans.size(), 1U);
   EXPECT_EQ(trace.spans[0].node, "host1");
   EXPECT_EQ(trace.spans[0].detail, "create pods/default");
-  EXPECT_TRUE(ask(trace_question("spans", {})).contains("error"));
+  EXPECT_TRUE(ask({{"what", "spans"}, {"trace", inspection::trace_id_text({})}}).contains("error"));
 }
 
 } // namespace

@@ -15,15 +15,16 @@ constexpr std::string_view flow_reports = R"([
                            {"id": 2, "name": "pod", "kind": "pod", "component": "kubelet"}]},
   {"name": "old", "error": "unsupported"}])";
 
-api::json::object example_flows(std::string_view level) {
-  return join_flows(api::json::parse(flow_reports).as_array(), level);
+flow_graph example_flows(std::string_view level, std::string_view reports = flow_reports) {
+  const auto parsed = api::parse_or_null(reports);
+  return join_flows(decode_results<flow_report>(api::list_at(parsed, {})), level);
 }
 
 TEST(flows, names_remote_senders_and_sums_components) {
-  const auto by_actor = example_flows("actor");
+  const auto by_actor = encode(example_flows("actor"));
   EXPECT_EQ(api::string_at(by_actor.at("flows").at(0), {"from", "actor"}), "kubelet/b");
   EXPECT_EQ(api::string_at(by_actor.at("nodes").at(2), {"error"}), "unsupported");
-  const auto grouped = example_flows("component");
+  const auto grouped = encode(example_flows("component"));
   const auto& found = api::list_at(grouped, {"flows"});
   ASSERT_EQ(found.size(), 2U);
   EXPECT_DOUBLE_EQ(found[0].at("messagesPerSecond").as_double(), 5);
@@ -44,7 +45,7 @@ TEST(flows, names_a_link_once_if_every_measuring_end_finds_it_slow) {
     {"node": "b", "peer": "a", "roundTripNs": 250000000}, {"node": "a", "peer": "b", "roundTripNs": 240000000},
     {"node": "a", "peer": "c", "roundTripNs": 900000000}, {"node": "c", "peer": "a", "roundTripNs": 1000000},
     {"node": "a", "peer": "d", "roundTripNs": 300000000}, {"node": "d", "peer": "a", "roundTripNs": null}]})");
-  EXPECT_EQ(slow_links_text(response.as_object()),
+  EXPECT_EQ(slow_links_text(decode<flow_graph>(response.as_object())),
             "SLOW link a <-> d: round trip 300ms\nSLOW link a <-> b: round trip 240ms\n");
 }
 
@@ -54,8 +55,7 @@ TEST(flows, tolerates_damaged_reports) {
     std::string damaged(flow_reports);
     const auto position = generator() % damaged.size();
     damaged[position] = "-9.ex"[generator() % 5];
-    const auto parsed = api::parse_or_null(damaged);
-    EXPECT_FALSE(flows_text(join_flows(api::list_at(parsed, {}), "actor"), 0).empty()) << seed;
+    EXPECT_FALSE(flows_text(example_flows("actor", damaged), 0).empty()) << seed;
   }
 }
 

@@ -12,26 +12,27 @@ TEST(trace_text, names_a_slow_webhook_and_what_is_missing) {
   b.add("a", "apiserver", 2'000, tracing::category::outside).detail = "policy.example.com";
   b.milestone("pod created", "default/web");
   b.trace.warnings.emplace_back("node b is old");
-  const auto shown = waterfall_text(waterfall_document(b.trace, false), 80);
+  const auto shown = waterfall_text(build_waterfall(b.trace, false), 80);
   EXPECT_THAT(shown, testing::ContainsRegex("99% +outside +a +apiserver +call policy.example.com"));
   for (const auto* part : {"100% accounted for", "Unfinished: pod default/web", "Warning: node b is old"})
     EXPECT_THAT(shown, testing::HasSubstr(part));
-  EXPECT_EQ(waterfall_text(waterfall_document({}, false), 80), "");
+  EXPECT_EQ(waterfall_text(build_waterfall({}, false), 80), "");
 }
 
 TEST(trace_text, lists_the_newest_requests_of_all_nodes_first) {
-  const auto response = api::parse_or_empty(R"({"nodes": [
+  const auto response = decode_nodes<requests_report>(api::parse_or_empty(R"({"nodes": [
     {"name": "a", "slowRequests": [{"ageMs": 9000, "path": "earlier"}]},
-    {"name": "b", "slowRequests": [{"ageMs": 10, "path": "later"}]}, {"name": "c", "error": "old"}]})");
+    {"name": "b", "slowRequests": [{"ageMs": 10, "path": "later"}]}, {"name": "c", "error": "old"}]})"));
   const auto shown = recent_requests_text(response, false, 0);
   EXPECT_LT(shown.find("later"), shown.find("earlier"));
   EXPECT_THAT(shown, testing::HasSubstr("Warning: node c: old"));
 }
 
 TEST(trace_text, slow_requests_fit_the_terminal) {
-  const auto response = api::parse_or_empty(R"({"nodes": [{"name": "host1", "slowRequests": [{"verb": "update",
+  const auto response = decode_nodes<requests_report>(
+      api::parse_or_empty(R"({"nodes": [{"name": "host1", "slowRequests": [{"verb": "update",
     "path": "/apis/apps/v1/namespaces/default/deployments/web", "slowest": "webhook policy.example.com",
-    "user": "system:kube-controller-manager", "traceId": "4bf92f3577b34da6a3ce929d0e0e4736"}]}]})");
+    "user": "system:kube-controller-manager", "traceId": "4bf92f3577b34da6a3ce929d0e0e4736"}]}]})"));
   const auto shown = recent_requests_text(response, false, 80);
   for (const auto& line : text::split(shown, '\n'))
     EXPECT_LE(text::count_characters(line), 80U) << line;

@@ -1,0 +1,26 @@
+#include "policies/diagnostics/inspector/observed_pods.hpp"
+#include "policies/api/pod.hpp"
+#include <algorithm>
+
+namespace troupe::policies::inspection {
+
+observed_pods select_observed_pods(std::vector<corev1::pod> pods) {
+  std::erase_if(pods, [](corev1::pod pod) { return pod.status().pod_ip().empty() && !api::is_terminal(pod); });
+  std::ranges::stable_sort(
+      pods, {}, [](corev1::pod pod) { return std::pair(pod.status().phase() == "Succeeded", api::is_pod_ready(pod)); });
+  const bool truncated = pods.size() > observed_pods_max;
+  if (truncated) pods.resize(observed_pods_max);
+  return {std::move(pods), truncated};
+}
+
+pod_failures_query failures_query_for(const std::vector<corev1::pod>& pods) {
+  pod_failures_query out;
+  for (const auto pod : pods) {
+    auto& ips = api::ensure_array(api::ensure_object(out.pods, {pod.uid()}), "ips");
+    for (const auto each : pod.status().pod_ips())
+      ips.emplace_back(each.ip());
+  }
+  return out;
+}
+
+} // namespace troupe::policies::inspection
