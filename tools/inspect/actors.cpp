@@ -102,7 +102,7 @@ std::vector<inspection::actor_row> top_rows(std::vector<inspection::actor_row> r
 std::string link_findings(api_client& cluster, const inspect_settings& s) {
   const auto response = cluster.get("/troupe/v1/inspect/flows?by=node");
   if (!response) return "Links were not checked. For the reason, run 'troupe inspect flows'.\n";
-  auto graph = inspection::decode<inspection::flow_graph>(*response);
+  auto graph = api::decode_document<inspection::flow_graph>(*response);
   if (!s.node.empty()) select_flows(graph, s.node);
   return slow_links_text(graph);
 }

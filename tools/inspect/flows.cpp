@@ -17,15 +17,15 @@ int show_flows(const inspect_settings& s, std::uint32_t rows) {
   auto result = unwrap(open_inspector(s))->get("/troupe/v1/inspect/flows?by=" + s.group_by);
   if (!result && result.error().code == 404)
     throw command_error("this node's version does not support 'troupe inspect flows'; upgrade it, or use --direct");
-  auto graph = inspection::decode<inspection::flow_graph>(response_of(std::move(result), s));
+  auto graph = api::decode_document<inspection::flow_graph>(response_of(std::move(result), s));
   if (!s.node.empty()) select_flows(graph, s.node);
   if (graph.nodes.empty()) throw command_error(fmt::format("there is no node \"{}\" that you can inspect", s.node));
   if (s.where.format == "table")
     fmt::print("{}", flows_text(graph, rows));
   else if (s.where.format == "jsonl")
-    print_documents(inspection::encode_each(graph.flows), s.where.format);
+    print_documents(api::encode_documents(graph.flows), s.where.format);
   else
-    print_document(encode(graph), s.where.format);
+    print_document(api::encode_document(graph), s.where.format);
   std::size_t missing = 0;
   for (const auto& node : graph.nodes) {
     if (node.error.empty()) continue;

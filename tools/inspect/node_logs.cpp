@@ -36,7 +36,7 @@ std::string node_logs_path(const inspect_settings& s, const node_log_options& op
   if (const auto valid = parse_node_log_query(filters, 0, 0, {}); !valid) throw command_error(valid.error());
   std::vector<std::string> query;
   if (!s.node.empty()) query.push_back("node=" + net::http::percent_encode(s.node));
-  for (const auto& entry : encode(filters))
+  for (const auto& entry : api::encode_document(filters))
     query.push_back(
         fmt::format("{}={}", std::string_view(entry.key()), net::http::percent_encode(entry.value().as_string())));
   return "/troupe/v1/inspect/logs?" + text::join(query, "&");
@@ -55,13 +55,13 @@ std::string node_logs_error(const api_error& cause, const inspect_settings& s) {
 void print_log_batch(const node_log_reader::batch& batch, const std::string& format, bool follow) {
   for (const auto& notice : batch.notices)
     fmt::print(stderr, "{}\n", notice);
-  if (is_document(format) && !follow) return print_documents(encode_each(batch.lines), format);
+  if (is_document(format) && !follow) return print_documents(api::encode_documents(batch.lines), format);
   for (const auto& line : batch.lines) {
     if (format == "yaml") fmt::print("---\n");
     if (format == "table")
       fmt::print("{}\n", policies::inspection::node_log_text(line));
     else
-      print_document(encode(line), format);
+      print_document(api::encode_document(line), format);
   }
   if (std::fflush(stdout) != 0) throw command_error("cannot write to standard output");
 }

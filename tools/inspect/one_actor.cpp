@@ -127,7 +127,7 @@ int drain_actor(const inspect_settings& s) {
     if (!told) return complain(fmt::format("{} ({} messages are in {})", told.error().message, lines, s.out));
     const auto result = inspection::decode_result<inspection::message_report>(*told);
     for (const auto& entry : inspection::merge_messages({result}, std::chrono::system_clock::now()).entries) {
-      fmt::print(out.get(), "{}\n", json::serialize(encode(entry)));
+      fmt::print(out.get(), "{}\n", json::serialize(api::encode_document(entry)));
       ++lines;
     }
     bool over = result.report.over.value_or(false), full = lines >= s.messages_max;

@@ -29,7 +29,7 @@ int show_recording(const inspect_settings& s, const std::string& id) {
   } else {
     for (const auto& node : nodes) {
       if (const auto& recording = node.report.recording)
-        fmt::print("{}\n", rules::recording_text(rules::decode<rules::flight_recording>(*recording), s.actor));
+        fmt::print("{}\n", rules::recording_text(api::decode_document<rules::flight_recording>(*recording), s.actor));
       else
         fmt::print(stderr, "{}: {}\n", policies::kubectl::printable(node.name),
                    policies::kubectl::printable(node.error));

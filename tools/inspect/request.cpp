@@ -37,7 +37,7 @@ std::string waterfall_path(const std::string& id, bool all) {
 /// The waterfall has only warnings, and no trace ID, if it could not be read.
 void print_waterfall(const inspection::trace_waterfall& waterfall, const inspect_settings& s) {
   if (s.where.format == "table") return fmt::print("{}", waterfall_text(waterfall, s.all ? 0 : terminal_columns()));
-  if (!waterfall.trace_id.empty()) return print_document(encode(waterfall), s.where.format);
+  if (!waterfall.trace_id.empty()) return print_document(api::encode_document(waterfall), s.where.format);
   api::json::object warnings;
   warnings["warnings"] = api::json::array(waterfall.warnings.begin(), waterfall.warnings.end());
   print_document(warnings, s.where.format);
@@ -59,7 +59,7 @@ int show_recorded_trace(const inspect_settings& s, const std::string& id) {
                                     "troupe inspect request -- COMMAND",
                                     id));
   const auto response = tracing_response(unwrap(open_inspector(s))->get(waterfall_path(id, s.all)), s);
-  const auto waterfall = inspection::decode<inspection::trace_waterfall>(response);
+  const auto waterfall = api::decode_document<inspection::trace_waterfall>(response);
   print_waterfall(waterfall, s);
   if (waterfall.span_count > 0) return 0;
   throw command_error("no node has this trace; it may have expired. To list traces, run: troupe inspect request");
@@ -138,7 +138,7 @@ inspection::trace_waterfall await_trace(api_client& cluster, const inspect_setti
                                                response.error().message, id));
       return waterfall;
     }
-    waterfall = inspection::decode<inspection::trace_waterfall>(*response);
+    waterfall = api::decode_document<inspection::trace_waterfall>(*response);
     if (waterfall.span_count <= 0 || waterfall.finished) return waterfall;
     if (bench::interrupted() || clock::now() - start >= timeout) break;
     const auto work =

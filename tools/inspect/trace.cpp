@@ -63,7 +63,7 @@ public:
         fmt::print("{}", timeline_entry_text(entry));
       if (has_losses(found)) fmt::print("… {}\n", losses_text(found));
     } else if (format_ == "jsonl") {
-      print_documents(encode_each(found.entries), format_);
+      print_documents(api::encode_documents(found.entries), format_);
     } else {
       total_.entries.insert(total_.entries.end(), found.entries.begin(), found.entries.end());
     }
@@ -71,7 +71,7 @@ public:
   }
 
   void finish() const {
-    if (format_ == "json" || format_ == "yaml") print_documents(encode_each(total_.entries), format_);
+    if (format_ == "json" || format_ == "yaml") print_documents(api::encode_documents(total_.entries), format_);
     if (format_ != "table" && has_losses(total_)) fmt::print(stderr, "{}\n", losses_text(total_));
   }
 

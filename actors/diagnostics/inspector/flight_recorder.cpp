@@ -31,7 +31,7 @@ std::vector<inspection::recording_candidate> recording_candidates(const caf::act
 }
 
 std::vector<inspection::slow_request_report> recorded_requests(environment& env) {
-  auto out = inspection::decode_list<inspection::slow_request_report>(env.steps().slow_requests(env.now()));
+  auto out = api::decode_documents<inspection::slow_request_report>(env.steps().slow_requests(env.now()));
   for (auto& each : out)
     each.resource = each.path.substr(0, each.path.find('/'));
   return out;
@@ -69,7 +69,7 @@ inspection::flight_recording flight_recorder::capture(std::string_view reason, s
                                    .actor = names[culprit],
                                    .slow_requests = recorded_requests(*settings.env)};
   add_recorded_actors(out, std::move(candidates), culprit, [](std::uint64_t id) {
-    return inspection::decode_list<inspection::recent_message>(last_messages(id));
+    return api::decode_documents<inspection::recent_message>(last_messages(id));
   });
   return out;
 }
@@ -85,7 +85,8 @@ bool flight_recorder::save(std::string_view reason, std::uint64_t culprit) {
       std::promise<void> done;
       auto finished = done.get_future().share();
       // The thread is detached, because a hung disk must not keep the process from stopping.
-      std::thread([self = shared_from_this(), content = api::json::serialize(encode(capture(reason, culprit))),
+      std::thread([self = shared_from_this(),
+                   content = api::json::serialize(api::encode_document(capture(reason, culprit))),
                    result = std::move(done)]() mutable {
         self->write(content);
         result.set_value();

@@ -210,8 +210,9 @@ void send_results(const apiserver::http_exchange& x, const node_request& request
   if (!node.empty() && results.empty())
     return reject(x, api::bad_request("there is no node \"" + node + "\" in the cluster"));
   if (const auto* flows = std::get_if<inspection::flows_query>(&request.query.body))
-    return respond(x, 200,
-                   encode(join_flows(inspection::decode_results<inspection::flow_report>(results), flows->level)));
+    return respond(
+        x, 200,
+        api::encode_document(join_flows(inspection::decode_results<inspection::flow_report>(results), flows->level)));
   if (!request.is_for_one_node) return respond(x, 200, inspection::nodes_response(std::move(results)));
   const auto error = inspection::decode_result<inspection::action_report>(results[0]).error;
   if (error.empty()) return respond(x, 200, results[0].get_object());

@@ -133,7 +133,8 @@ task<> inspector_state::query_node(std::uint64_t id, const inspection::inspector
   auto response = co_await pending;
   if (std::holds_alternative<inspection::actors_query>(query.body)) add_components(node.placement, response);
   if (std::holds_alternative<inspection::spans_query>(query.body))
-    response = merged(std::move(response), encode(inspection::query_round_trip{sent_ns, spans->now_ns(), is_local}));
+    response = merged(std::move(response),
+                      api::encode_document(inspection::query_round_trip{sent_ns, spans->now_ns(), is_local}));
   result = std::move(response);
 }
 

@@ -102,16 +102,23 @@ void add_disk_activity(const store::sync_board& board, std::vector<inspection::s
   const auto scrubs = board.scrubs();
   for (auto& report : reports) {
     for (const auto& [shard, counts] : syncs)
-      if (shard == report.shard) report.syncs = inspection::decode<inspection::log_sync_report>(document(counts));
+      if (shard == report.shard) report.syncs = api::decode_document<inspection::log_sync_report>(document(counts));
     if (const auto found = scrubs.find(report.shard); found != scrubs.end())
       report.scrubbed_at = api::format_time(found->second);
   }
 }
 
+json::value store_state(const store::store_status& status) {
+  auto out = api::encode_document(inspection::shard_report{.replica = report_replica(status)});
+  out.erase("shard"); // A member does not report its shard.
+  return out;
+}
+
 json::value links_state(const std::vector<link::link_view>& links) {
   json::array out;
   for (const auto& each : links)
-    out.push_back(encode(inspection::link_state_report{each.node, each.name, each.address, each.up, each.error}));
+    out.push_back(
+        api::encode_document(inspection::link_state_report{each.node, each.name, each.address, each.up, each.error}));
   return out;
 }
 
@@ -204,8 +211,7 @@ task<query_result<inspection::actor_details>> local_actors::describe_actor(std::
   if (found == node.actors.end()) co_return inspection::query_failure(no_such_actor(id));
   inspection::actor_details out{.actor = *found,
                                 .window_ns = node.window_ns,
-                                .last_messages =
-                                    inspection::decode_list<inspection::recent_message>(last_messages(id))};
+                                .last_messages = api::decode_documents<inspection::recent_message>(last_messages(id))};
   for (const auto& actor : node.actors)
     if (actor.parent == id) out.children.push_back({actor.id, actor.shown_name()});
   const auto target = living_actor(self_, id);
@@ -238,7 +244,7 @@ task<error_or<json::value>> local_actors::read_state(caf::actor target, std::str
   try {
     if (kind == "store") {
       const auto status = co_await store_client(self_, target, timeout).status();
-      co_return json::value(encode(report_replica(status)));
+      co_return store_state(status);
     }
     if (kind == "links") {
       const auto all = co_await self_->request(target, timeout, status_atom::value).as<std::vector<link::link_view>>();

@@ -127,13 +127,13 @@ struct inspector_state::query_handlers {
   }
 
   encoded_report operator()(const inspection::trace_query& query) const {
-    return ready_report(encode(state.tracer_.trace(query, whole.user)));
+    return ready_report(api::encode_document(state.tracer_.trace(query, whole.user)));
   }
   encoded_report operator()(const inspection::drain_query& query) const {
-    return ready_report(encode(state.tracer_.drain_actor(query, whole.user)));
+    return ready_report(api::encode_document(state.tracer_.drain_actor(query, whole.user)));
   }
   encoded_report operator()(const inspection::flows_query& /*query*/) const {
-    return ready_report(encode(report_flows(state.local_)));
+    return ready_report(api::encode_document(report_flows(state.local_)));
   }
 
   encoded_report operator()(const inspection::store_query& /*query*/) const {
@@ -159,7 +159,7 @@ struct inspector_state::query_handlers {
     return ready_report(report_steps(state.config_.env, state.peers_, query.objects));
   }
   encoded_report operator()(const inspection::pod_failures_query& query) const {
-    return ready_report(report_pod_failures(*state.self_, query));
+    return ready_report(api::encode_document(report_pod_failures(*state.self_, query)));
   }
 
   encoded_report operator()(const inspection::logs_query& query) const {
@@ -176,7 +176,7 @@ struct inspector_state::query_handlers {
   }
 
   encoded_report operator()(const inspection::requests_query& /*query*/) const {
-    return ready_report(encode(report_requests(state)));
+    return ready_report(api::encode_document(report_requests(state)));
   }
   encoded_report operator()(const inspection::spans_query& query) const {
     return ready_report(encode_result(report_spans(state, query)));

@@ -134,7 +134,8 @@ task<inspection::node_response> observe_pods(inspector_state& state, const apise
   if (visible.empty()) co_return out;
   const auto start = observer.now();
   auto query = state.gather({inspection::failures_query_for(visible)}, "", caf::timespan::zero());
-  const auto nodes = co_await query;
+  const auto results = co_await query;
+  const auto nodes = inspection::decode_results<policies::pod_failures::failure_report>(results);
   const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::abs(observer.now() - start));
   for (const auto pod : visible) {
     auto history = inspection::read_failure_history(pod, nodes, elapsed);
@@ -163,7 +164,8 @@ task<> serve_pod_failures(inspector_state& state, apiserver::http_exchange_ptr x
   reject(*x, error);
 }
 
-json::object report_pod_failures(caf::local_actor& self, const inspection::pod_failures_query& query) {
+policies::pod_failures::failure_report report_pod_failures(caf::local_actor& self,
+                                                           const inspection::pod_failures_query& query) {
   return pod_failures::recorder(self).with_log([&](auto& log, auto now) { return log.report(query.pods, now); });
 }
 

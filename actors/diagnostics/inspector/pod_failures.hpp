@@ -11,6 +11,7 @@ task<policies::inspection::node_response> observe_pods(inspector_state& state, c
 task<> serve_pod_failures(inspector_state& state, apiserver::http_exchange_ptr x, apiserver::user user);
 
 /// Handles the query that `observe_pods` sends to each node.
-[[nodiscard]] json::object report_pod_failures(caf::local_actor& self, const inspection::pod_failures_query& query);
+[[nodiscard]] policies::pod_failures::failure_report report_pod_failures(caf::local_actor& self,
+                                                                         const inspection::pod_failures_query& query);
 
 } // namespace troupe::actors::inspector

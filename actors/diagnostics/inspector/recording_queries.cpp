@@ -77,7 +77,8 @@ task<query_result<inspection::recording_report>> report_recording(inspector_stat
                                                                   inspection::recording_query query) {
   const auto& recorder = state.config().flight;
   if (!recorder) co_return inspection::query_failure(no_flight_recorder);
-  if (query.id.empty() || query.id == "live") co_return inspection::recording_report{encode(recorder->capture("Live"))};
+  if (query.id.empty() || query.id == "live")
+    co_return inspection::recording_report{api::encode_document(recorder->capture("Live"))};
   const auto id = text::parse_integer<std::uint64_t>(query.id).value_or(0);
   if (id == 0) co_return inspection::query_failure("the ID of a recording must be a positive number or \"live\"");
   const auto read = [id](const flight_recorder& source) { return read_recording(source.settings.data_dir, id); };

@@ -46,8 +46,7 @@ inspection::requests_report report_requests(inspector_state& state) {
   inspection::requests_report out{.traces = traces_begun_here(*buffer),
                                   .dropped_traces = buffer->stats().dropped_traces};
   if (const auto& env = state.config().env)
-    out.slow_requests =
-        inspection::decode_list<inspection::slow_request_report>(env->steps().slow_requests(env->now()));
+    out.slow_requests = api::decode_documents<inspection::slow_request_report>(env->steps().slow_requests(env->now()));
   return out;
 }
 
@@ -59,7 +58,7 @@ task<> serve_waterfall(inspector_state& state, apiserver::http_exchange_ptr x, s
   const inspection::inspector_query query{inspection::spans_query{.trace = inspection::trace_id_text(id)}};
   const auto results = co_await state.gather(query, std::move(node), caf::timespan::zero());
   const auto trace = align_trace(id, inspection::decode_results<inspection::collected_spans>(results));
-  respond(*x, 200, encode(build_waterfall(trace, all)));
+  respond(*x, 200, api::encode_document(build_waterfall(trace, all)));
 }
 
 } // namespace troupe::actors::inspector

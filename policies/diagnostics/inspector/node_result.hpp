@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/diagnostics/inspector/document_codec.hpp"
+#include "policies/api/typed_document.hpp"
 #include "policies/framework/peer_error.hpp"
 #include <tl/expected.hpp>
 
@@ -24,7 +24,7 @@ template <class Report> using query_result = tl::expected<Report, query_error>;
 }
 
 template <class Report> [[nodiscard]] api::json::object encode_result(const query_result<Report>& result) {
-  return result ? inspection::encode(*result) : encode_error(result.error());
+  return result ? api::encode_document(*result) : encode_error(result.error());
 }
 
 /// The report of a query that changes something.
@@ -48,7 +48,7 @@ template <class Report> using node_results = std::vector<node_result<Report>>;
 template <class Report> [[nodiscard]] node_result<Report> decode_result(const api::json::value& encoded) {
   return {static_cast<std::uint64_t>(api::int_at(encoded, {"node"})), std::string(api::string_at(encoded, {"name"})),
           std::string(api::string_at(encoded, {"error"})), peer_error_in(encoded),
-          inspection::decode<Report>(api::object_or_empty(encoded, {}))};
+          api::decode_document<Report>(api::object_or_empty(encoded, {}))};
 }
 
 template <class Report> [[nodiscard]] node_results<Report> decode_results(const api::json::array& encoded) {

@@ -16,9 +16,10 @@ observed_pods select_observed_pods(std::vector<corev1::pod> pods) {
 pod_failures_query failures_query_for(const std::vector<corev1::pod>& pods) {
   pod_failures_query out;
   for (const auto pod : pods) {
-    auto& ips = api::ensure_array(api::ensure_object(out.pods, {pod.uid()}), "ips");
+    pod_failures::pod_addresses addresses;
     for (const auto each : pod.status().pod_ips())
-      ips.emplace_back(each.ip());
+      addresses.ips.emplace_back(each.ip());
+    out.pods.emplace_back(pod.uid(), std::move(addresses));
   }
   return out;
 }

@@ -11,7 +11,7 @@ template <class... Bodies>
 inspector_query::body_type decode_query_body(std::string_view kind, const api::json::object& arguments,
                                              std::type_identity<std::variant<unknown_query, Bodies...>> /*types*/) {
   inspector_query::body_type out = unknown_query{std::string(kind)};
-  ((kind == Bodies::kind ? void(out = inspection::decode<Bodies>(arguments)) : void()), ...);
+  ((kind == Bodies::kind ? void(out = api::decode_document<Bodies>(arguments)) : void()), ...);
   return out;
 }
 
@@ -26,7 +26,7 @@ api::json::object encode_query(const inspector_query& query) {
   const auto write_body = [&out]<class Body>(const Body& body) {
     // Released inspectors write the kind of a `url_query` after its arguments, and any other kind before them.
     if constexpr (!is_url_query<Body>) out["what"] = body.kind;
-    Body::fields(body, document_writer{{out}});
+    Body::fields(body, api::document_writer{{out}});
     if constexpr (is_url_query<Body>) out["what"] = body.kind;
   };
   std::visit(write_body, query.body);

@@ -1,5 +1,6 @@
 #pragma once
-#include "policies/diagnostics/inspector/document_codec.hpp"
+#include "policies/api/typed_document.hpp"
+#include "policies/framework/pod_failures/failure_report.hpp"
 #include <variant>
 
 /// The queries that inspectors send to each other. `kind` is the value of the key "what".
@@ -119,7 +120,7 @@ struct log_level_query {
 
 struct pod_failures_query {
   static constexpr std::string_view kind = "podFailures";
-  api::json::object pods{}; ///< The argument of `failure_log::report`
+  api::keyed_documents<pod_failures::pod_addresses> pods{}; ///< By UID
   static void fields(auto& self, auto field) { field("pods", self.pods); }
 };
 

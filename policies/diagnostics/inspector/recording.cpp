@@ -59,10 +59,10 @@ void add_recorded_actors(flight_recording& recording, std::vector<recording_cand
     return std::tuple(each.actor.id == culprit, each.actor.stall.has_value(), each.active_ns);
   });
   recording.omitted_actors = candidates.size();
-  auto bytes = api::json::serialize(encode(recording)).size();
+  auto bytes = api::json::serialize(api::encode_document(recording)).size();
   for (auto& each : candidates) {
     each.actor.last_messages = read_messages(each.actor.id);
-    bytes += api::json::serialize(encode(each.actor)).size() + 1;
+    bytes += api::json::serialize(api::encode_document(each.actor)).size() + 1;
     if (bytes > recording_bytes_max) break;
     recording.actors.push_back(std::move(each.actor));
     --recording.omitted_actors;
@@ -70,7 +70,8 @@ void add_recorded_actors(flight_recording& recording, std::vector<recording_cand
 }
 
 recording_summary summarize_recording(std::uint64_t id, const api::json::object& saved) {
-  auto out = decode<recording_summary>(saved); // A recording has all keys of its summary, except for the ID.
+  auto out =
+      api::decode_document<recording_summary>(saved); // A recording has all keys of its summary, except for the ID.
   out.id = id;
   if (out.reason.empty()) out.reason = "(unreadable)";
   return out;

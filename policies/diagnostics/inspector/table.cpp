@@ -201,7 +201,7 @@ std::string slow_actors_text(std::vector<actor_row> rows) {
 }
 
 std::string actor_activity_text(const api::json::object& response) {
-  const auto details = decode<actor_details>(response);
+  const auto details = api::decode_document<actor_details>(response);
   const actor_row whole{.actor = details.actor, .window_ns = details.window_ns};
   if (whole.window_ns == 0) return "This node's version does not support recent timings.\n";
   auto types = type_table(rows_by_type({whole}));

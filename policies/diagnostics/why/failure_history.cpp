@@ -14,17 +14,21 @@ struct lease_ages {
   std::int64_t assigned = -1, released = 0;
 };
 
-void merge_failure(failure_history& history, const json::value& entry, bool from_own_node, lease_ages lease) {
-  const auto number = api::int_at(entry, {"kind"}), age = api::int_at(entry, {"lastMs"});
-  if (number < 0 || number > static_cast<int>(failure_kind::incoming)) return; // From a later version
-  seen_failure found{static_cast<failure_kind>(number), std::string(api::string_at(entry, {"subject"})),
-                     std::string(api::string_at(entry, {"detail"})), api::int_at(entry, {"count"}),
-                     std::chrono::milliseconds(age)};
+const pod_failures::pod_report& report_of_pod(const pod_failures::failure_report& node, std::string_view uid) {
+  static const pod_failures::pod_report none;
+  const auto found = std::ranges::find_if(node.pods, [uid](const auto& each) { return each.first == uid; });
+  return found == node.pods.end() ? none : found->second;
+}
+
+void merge_failure(failure_history& history, const pod_failures::reported_failure& entry, bool from_own_node,
+                   lease_ages lease) {
+  if (entry.kind < 0 || entry.kind > static_cast<int>(failure_kind::incoming)) return; // From a later version
+  seen_failure found{static_cast<failure_kind>(entry.kind), entry.subject, entry.detail, entry.count,
+                     std::chrono::milliseconds(entry.last_age_ms)};
   if (found.kind == failure_kind::ingress) {
-    if (age >= lease.assigned || age < lease.released) return;
+    if (entry.last_age_ms >= lease.assigned || entry.last_age_ms < lease.released) return;
     // An earlier pod with this address has caused some of the repetitions.
-    if (api::int_at(entry, {"firstMs"}) >= lease.assigned)
-      found.count = api::int_at(entry, {"previousMs"}) < lease.assigned ? 2 : 1;
+    if (entry.first_age_ms >= lease.assigned) found.count = entry.previous_age_ms < lease.assigned ? 2 : 1;
   } else if (found.kind != failure_kind::request && !from_own_node) {
     return;
   }
@@ -46,30 +50,29 @@ void note_failure_check(failure_history& history, std::string_view check,
 
 } // namespace
 
-failure_history read_failure_history(corev1::pod pod, const json::array& nodes, std::chrono::milliseconds elapsed) {
-  const json::value missing;
+failure_history read_failure_history(corev1::pod pod, const node_results<pod_failures::failure_report>& nodes,
+                                     std::chrono::milliseconds elapsed) {
+  const node_result<pod_failures::failure_report> missing;
   const auto* home = &missing;
   for (const auto& node : nodes)
-    if (api::string_at(node, {"name"}) == pod.spec().node_name()) home = &node;
-  const auto& own = api::object_or_empty(*home, {"pods", pod.uid()});
+    if (node.name == pod.spec().node_name()) home = &node;
+  const auto& own = report_of_pod(home->report, pod.uid());
   failure_history out;
   std::string node_error, drop_error;
   for (const auto& node : nodes) {
-    const auto name = api::string_at(node, {"name"});
-    if (api::find(node, {"error"})) node_error = fmt::format("no data from node {}", name);
-    if (const auto error = api::string_at(node, {"dropError"}); !error.empty())
-      drop_error = fmt::format("node {} cannot log them: {}", name, error);
+    if (!node.error.empty()) node_error = fmt::format("no data from node {}", node.name);
+    if (!node.report.drop_error.empty())
+      drop_error = fmt::format("node {} cannot log them: {}", node.name, node.report.drop_error);
     const auto margin = &node == home ? 0 : elapsed.count();
-    const lease_ages lease{api::int_at(own, {"assignedMs"}, -1) - margin,
-                           api::int_at(own, {"releasedMs"}, -margin) + margin};
-    for (const auto& entry : api::list_at(node, {"pods", pod.uid(), "failures"}))
+    const lease_ages lease{own.assigned_age_ms.value_or(-1) - margin, own.released_age_ms.value_or(-margin) + margin};
+    for (const auto& entry : report_of_pod(node.report, pod.uid()).failures)
       merge_failure(out, entry, &node == home, lease);
   }
-  const std::string_view untracked = pod.spec().host_network()    ? "pods on the host's network"
-                                     : own.contains("assignedMs") ? ""
-                                                                  : "pods without data from their node";
+  const std::string_view untracked = pod.spec().host_network() ? "pods on the host's network"
+                                     : own.assigned_age_ms     ? ""
+                                                               : "pods without data from their node";
   note_failure_check(out, lookups_check,
-                     {untracked, api::bool_at(*home, {"servesDNS"}) ? "" : "nodes without the built-in DNS server",
+                     {untracked, home->report.serves_dns ? "" : "nodes without the built-in DNS server",
                       pod.spec().dns_policy().starts_with("ClusterFirst") ? "" : "pods with another resolver"});
   note_failure_check(out, requests_check, {node_error});
   note_failure_check(out, drops_check, {untracked, node_error, drop_error});

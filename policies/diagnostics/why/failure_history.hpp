@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/views/core_v1.hpp"
+#include "policies/diagnostics/inspector/node_result.hpp"
 #include "policies/framework/pod_failures/failure_log.hpp"
 
 namespace troupe::policies::inspection {
@@ -20,9 +21,10 @@ struct failure_history {
   std::vector<std::string> checked{}, not_checked{};
 };
 
-/// Merges the results of `failure_log::report`. Each has the "name" of its node, and may have an "error" instead.
+/// Merges the reports of all nodes.
 /// `elapsed` is the duration of the whole query, by which the ages of two nodes can disagree.
-[[nodiscard]] failure_history read_failure_history(corev1::pod pod, const api::json::array& nodes,
+[[nodiscard]] failure_history read_failure_history(corev1::pod pod,
+                                                   const node_results<pod_failures::failure_report>& nodes,
                                                    std::chrono::milliseconds elapsed);
 
 /// Returns a history in which nothing is checked, for this reason.

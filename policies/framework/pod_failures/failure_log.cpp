@@ -106,14 +106,14 @@ std::string_view search_key(std::string_view name, const std::vector<std::string
 
 std::int64_t age_ms(moment time, moment now) { return (now - time) / std::chrono::milliseconds(1); }
 
-api::json::object failure_document(const failure& entry, moment now) {
-  return {{"kind", static_cast<int>(entry.kind == failure_kind::search ? failure_kind::lookup : entry.kind)},
-          {"subject", entry.subject},
-          {"detail", entry.detail},
-          {"count", entry.count},
-          {"firstMs", age_ms(entry.first, now)},
-          {"previousMs", age_ms(entry.previous, now)},
-          {"lastMs", age_ms(entry.last, now)}};
+reported_failure report_failure(const failure& entry, moment now) {
+  return {.kind = static_cast<int>(entry.kind == failure_kind::search ? failure_kind::lookup : entry.kind),
+          .subject = entry.subject,
+          .detail = entry.detail,
+          .count = entry.count,
+          .first_age_ms = age_ms(entry.first, now),
+          .previous_age_ms = age_ms(entry.previous, now),
+          .last_age_ms = age_ms(entry.last, now)};
 }
 
 } // namespace
@@ -199,29 +199,28 @@ void failure_log::add_drop(const dropped_connection& drop, moment now) {
   by_address_.add(drop.source.to_string(), entry(failure_kind::ingress, drop.destination), now);
 }
 
-api::json::object failure_log::report(const api::json::object& pods, moment now) {
+failure_report failure_log::report(const api::keyed_documents<pod_addresses>& pods, moment now) {
   by_uid_.expire(now);
   by_address_.expire(now);
-  api::json::object results;
-  for (const auto& pod : pods) {
-    const std::string uid(pod.key());
-    api::json::object out;
+  failure_report out{.serves_dns = serves_dns, .drop_error = drop_error};
+  for (const auto& [uid, addresses] : pods) {
+    pod_report pod;
     for (const auto& entry : by_uid_.of(uid))
       if (entry.kind != failure_kind::search ||
           (now - entry.first >= search_timeout && !by_uid_.find(uid, failure_kind::lookup, entry.key)))
-        api::ensure_array(out, "failures").push_back(failure_document(entry, now));
-    for (const auto& ip : api::strings_at(pod.value(), {"ips"})) {
+        pod.failures.push_back(report_failure(entry, now));
+    for (const auto& ip : addresses.ips) {
       const auto address = text::parse_ip(ip).value_or(text::ip_address());
       for (const auto& entry : by_address_.of(address.to_string()))
-        api::ensure_array(out, "failures").push_back(failure_document(entry, now));
+        pod.failures.push_back(report_failure(entry, now));
       const auto lease = leases_.find(address);
       if (lease == leases_.end() || lease->second.uid != uid) continue;
-      out["assignedMs"] = age_ms(lease->second.since, now);
-      if (const auto until = lease->second.until) out["releasedMs"] = age_ms(*until, now);
+      pod.assigned_age_ms = age_ms(lease->second.since, now);
+      if (const auto until = lease->second.until) pod.released_age_ms = age_ms(*until, now);
     }
-    if (!out.empty()) results[uid] = std::move(out);
+    if (!pod.failures.empty() || pod.assigned_age_ms) out.pods.emplace_back(uid, std::move(pod));
   }
-  return {{"pods", std::move(results)}, {"servesDNS", serves_dns}, {"dropError", drop_error}};
+  return out;
 }
 
 } // namespace troupe::policies::pod_failures

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/framework/pod_failures/failure_report.hpp"
 #include "policies/text/ip.hpp"
 #include <chrono>
 #include <cstdint>
@@ -80,8 +81,8 @@ public:
   void add_denial(const std::string& uid, api::json::object attributes, moment now);
   void add_drop(const dropped_connection& drop, moment now);
 
-  /// `pods` maps UIDs to `{"ips": [...]}`. The result has ages instead of times, because the nodes' clocks differ.
-  [[nodiscard]] api::json::object report(const api::json::object& pods, moment now);
+  /// The keys of `pods` are UIDs.
+  [[nodiscard]] failure_report report(const api::keyed_documents<pod_addresses>& pods, moment now);
 
   bool serves_dns = false;  ///< The queries of local pods reach this process with their own source addresses.
   std::string drop_error{}; ///< Why dropped connections are not recorded

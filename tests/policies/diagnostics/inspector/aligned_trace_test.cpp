@@ -20,7 +20,7 @@ api::json::object encoded_spans(std::string_view node, std::int64_t now, const s
   collected_spans report{{.now_ns = now}, {.sent_ns = 5'000, .received_ns = 9'000, .is_local = node == "a"}};
   for (const auto& span : spans)
     report.spans.items.push_back({span, {}, "store\x1b\n", std::nullopt});
-  auto out = encode(report);
+  auto out = api::encode_document(report);
   out["name"] = node;
   return out;
 }
@@ -71,7 +71,7 @@ TEST(trace_alignment, arbitrary_reports_give_ordered_times_and_categories_that_a
       const std::int64_t times[] = {cause, s.caused_ns, s.arrived_ns, s.queued_ns, s.start_ns, s.end_ns};
       EXPECT_TRUE(std::ranges::is_sorted(times));
     }
-    const auto result = encode(build_waterfall(trace, false));
+    const auto result = api::encode_document(build_waterfall(trace, false));
     std::int64_t sum = 0;
     for (const auto& each : result.at("categories").as_object())
       sum += each.value().as_int64();

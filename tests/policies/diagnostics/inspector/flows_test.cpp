@@ -21,10 +21,10 @@ flow_graph example_flows(std::string_view level, std::string_view reports = flow
 }
 
 TEST(flows, names_remote_senders_and_sums_components) {
-  const auto by_actor = encode(example_flows("actor"));
+  const auto by_actor = api::encode_document(example_flows("actor"));
   EXPECT_EQ(api::string_at(by_actor.at("flows").at(0), {"from", "actor"}), "kubelet/b");
   EXPECT_EQ(api::string_at(by_actor.at("nodes").at(2), {"error"}), "unsupported");
-  const auto grouped = encode(example_flows("component"));
+  const auto grouped = api::encode_document(example_flows("component"));
   const auto& found = api::list_at(grouped, {"flows"});
   ASSERT_EQ(found.size(), 2U);
   EXPECT_DOUBLE_EQ(found[0].at("messagesPerSecond").as_double(), 5);
@@ -45,7 +45,7 @@ TEST(flows, names_a_link_once_if_every_measuring_end_finds_it_slow) {
     {"node": "b", "peer": "a", "roundTripNs": 250000000}, {"node": "a", "peer": "b", "roundTripNs": 240000000},
     {"node": "a", "peer": "c", "roundTripNs": 900000000}, {"node": "c", "peer": "a", "roundTripNs": 1000000},
     {"node": "a", "peer": "d", "roundTripNs": 300000000}, {"node": "d", "peer": "a", "roundTripNs": null}]})");
-  EXPECT_EQ(slow_links_text(decode<flow_graph>(response.as_object())),
+  EXPECT_EQ(slow_links_text(api::decode_document<flow_graph>(response.as_object())),
             "SLOW link a <-> d: round trip 300ms\nSLOW link a <-> b: round trip 240ms\n");
 }
 

@@ -70,7 +70,7 @@ TEST(node_logs, rejects_invalid_parameters) {
   for (const auto* name : {"level", "tail", "since", "cursor"}) {
     api::json::object parameters;
     parameters[name] = "-5s";
-    EXPECT_FALSE(parse_node_log_query(decode<logs_query>(parameters), 1, 1, {}).has_value()) << name;
+    EXPECT_FALSE(parse_node_log_query(api::decode_document<logs_query>(parameters), 1, 1, {}).has_value()) << name;
   }
 }
 

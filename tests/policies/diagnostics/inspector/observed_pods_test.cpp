@@ -22,7 +22,7 @@ TEST(observed_pods, a_pod_that_is_not_ready_is_kept_when_the_list_is_truncated) 
   const auto selected = select_observed_pods(pods);
   EXPECT_TRUE(selected.truncated);
   ASSERT_EQ(selected.pods.size(), observed_pods_max);
-  EXPECT_EQ(api::json::serialize(failures_query_for({selected.pods.front()}).pods),
+  EXPECT_EQ(api::json::serialize(api::encode_document(failures_query_for({selected.pods.front()})).at("pods")),
             R"({"failing":{"ips":["10.0.0.2"]}})");
 }
 

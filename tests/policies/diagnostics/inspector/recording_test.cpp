@@ -13,7 +13,7 @@ TEST(flight_recording, a_repeated_fault_is_saved_less_often_than_a_new_one) {
 }
 
 TEST(flight_recording, the_text_has_the_stack_and_no_control_characters) {
-  const auto saved = decode<flight_recording>(api::parse_or_empty(R"({"omittedActors": 3, "actors": [
+  const auto saved = api::decode_document<flight_recording>(api::parse_or_empty(R"({"omittedActors": 3, "actors": [
     {"name": "proxy", "stall": {"stack": ["wait\u001b"]}}, {"name": "dns", "lastMessages": [{"type": "tick"}, 1]}]})"));
   EXPECT_THAT(recording_text(saved, ""), testing::HasSubstr("  at wait^[\n"));
   EXPECT_THAT(recording_text(saved, "dns"), testing::HasSubstr("tick"));
@@ -40,7 +40,8 @@ TEST(flight_recording, the_culprit_and_the_stalled_actors_come_first_and_the_idl
 
 TEST(flight_recording, an_unreadable_file_is_still_listed) {
   EXPECT_EQ(summarize_recording(3, {}).reason, "(unreadable)");
-  const auto summary = summarize_recording(3, encode(flight_recording{.reason = "ActorCrashed", .actor = "dns"}));
+  const auto summary =
+      summarize_recording(3, api::encode_document(flight_recording{.reason = "ActorCrashed", .actor = "dns"}));
   EXPECT_EQ(summary.id, 3U);
   EXPECT_EQ(summary.reason, "ActorCrashed");
   EXPECT_EQ(summary.actor, "dns");

@@ -14,7 +14,8 @@ namespace {
 
 template <class Document> void expect_same_encoding(std::string_view released) {
   const auto parsed = api::json::parse(released).as_object();
-  EXPECT_EQ(api::json::serialize(encode(decode<Document>(parsed))), api::json::serialize(parsed));
+  EXPECT_EQ(api::json::serialize(api::encode_document(api::decode_document<Document>(parsed))),
+            api::json::serialize(parsed));
 }
 
 TEST(released_documents, flows) {
@@ -92,6 +93,12 @@ TEST(released_documents, request_traces) {
       "critical": true, "milestone": false, "failed": false, "spans": 9, "otherActors": [],
       "segments": [{"category": "queue", "durationNs": 10}]}],
     "contributors": [{"node": "a", "actor": "", "actorId": 0, "category": "network", "detail": "", "durationNs": 11}]})");
+}
+
+TEST(released_documents, pod_failures) {
+  expect_same_encoding<pod_failures::failure_report>(R"({"pods": {"b": {"assignedMs": 0}, "a": {"failures": [
+    {"kind": 9, "subject": "s", "detail": "", "count": 1, "firstMs": 2, "previousMs": 3, "lastMs": 4}],
+    "assignedMs": 5, "releasedMs": 0}}, "servesDNS": false, "dropError": ""})");
 }
 
 TEST(released_documents, logs) {

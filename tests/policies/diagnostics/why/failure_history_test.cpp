@@ -14,10 +14,10 @@ struct failure_history_test : testing::Test {
   }
   void drop(int seconds) { remote.add_drop({0x0a000002, 0x0a000102, "80/TCP"}, at(skew + seconds)); }
   failure_history read(api::json::array nodes = {}) {
-    const auto pods = api::parse_or_empty(R"({"client": {"ips": ["10.0.0.2"]}})");
-    nodes.emplace_back(home.report(pods, at(100))).as_object()["name"] = "home";
-    nodes.emplace_back(remote.report(pods, at(skew + 100))).as_object()["name"] = "remote";
-    return read_failure_history(client, nodes, std::chrono::seconds(2));
+    const api::keyed_documents<pod_failures::pod_addresses> pods{{"client", {.ips = {"10.0.0.2"}}}};
+    nodes.emplace_back(api::encode_document(home.report(pods, at(100)))).as_object()["name"] = "home";
+    nodes.emplace_back(api::encode_document(remote.report(pods, at(skew + 100)))).as_object()["name"] = "remote";
+    return read_failure_history(client, decode_results<pod_failures::failure_report>(nodes), std::chrono::seconds(2));
   }
 
   static constexpr int skew = 9000;

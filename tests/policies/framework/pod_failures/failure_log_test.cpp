@@ -22,7 +22,7 @@ struct failure_log_test : testing::Test {
     query(name, name == existing ? "" : "NXDOMAIN");
   }
   std::string subjects(const char* uid = "a", int seconds = 60) {
-    const auto report = log.report({{uid, api::json::object()}}, moment(std::chrono::seconds(seconds)));
+    const auto report = api::encode_document(log.report({{uid, {}}}, moment(std::chrono::seconds(seconds))));
     std::vector<std::string_view> out;
     for (const auto& each : api::list_at(report, {"pods", uid, "failures"}))
       out.push_back(api::string_at(each, {"subject"}));
