@@ -307,7 +307,7 @@ void serve_direct(inspector_state& state, const apiserver::http_exchange_ptr& x,
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={} address={}",
                net::http::percent_encode(user.name), r.method, r.path, r.query.empty() ? "" : "?", r.query, allowed,
                r.peer->address);
-  if (allowed) return route(state, x, user, *path, all_nodes ? std::move(node) : state.config().node_name);
+  if (allowed) return route(state, x, user, *path, all_nodes ? node : state.config().node_name);
   reject(*x, {403, "Forbidden",
               fmt::format("forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate is valid for that "
                           "node only",

@@ -196,7 +196,7 @@ inspector_actor::behavior_type inspector_state::start(const directory::directory
   };
 }
 
-inspector_actor::behavior_type inspector(self_pointer self, directory::directory_actor directory,
+inspector_actor::behavior_type inspector(self_pointer self, const directory::directory_actor& directory,
                                          inspector_config config) {
   return self->state.start(directory, std::move(config));
 }

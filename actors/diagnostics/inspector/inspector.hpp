@@ -197,7 +197,7 @@ private:
 task<json::object> query_all_nodes(inspector_state& state, inspection::inspector_query query);
 
 /// Each process runs one inspector.
-inspector_actor::behavior_type inspector(self_pointer self, directory::directory_actor directory,
+inspector_actor::behavior_type inspector(self_pointer self, const directory::directory_actor& directory,
                                          inspector_config config);
 
 } // namespace troupe::actors::inspector
