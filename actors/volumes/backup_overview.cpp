@@ -3,6 +3,7 @@
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/backup/interface/retirement.hpp"
 #include "policies/framework/health/problems/backup_degraded.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -21,13 +22,11 @@ struct listed_place {
 
 task<> add_unrecorded_damage(const volume_operation& operation, const object_store& place, backup_list& backups) {
   const auto known = destinations_of(operation);
-  const auto names = co_await known.unrecorded_damage();
-  for (auto& each : backups)
-    if (std::ranges::count(names, each.claim.name.empty() ? place.location() + each.id : each.id) > 0)
-      each.set_damaged("the destination could not record the failed check; fix it, and run 'troupe backup verify'");
+  const auto damage = co_await known.unrecorded_damage();
+  damage.apply(backups, place.location());
 }
 
-task<> list_volume_place(const volume_operation& operation, api::object_key scope, operation_report& report,
+task<> list_volume_place(const volume_operation& operation, api::object_key scope, command_report& report,
                          std::vector<listed_place>& places) {
   const auto destination = co_await open_volume_destination(operation, destination_use::read);
   places.push_back({destination.store, destination.list(scope, &report.warnings),
@@ -35,7 +34,7 @@ task<> list_volume_place(const volume_operation& operation, api::object_key scop
 }
 
 task<std::vector<listed_place>> list_places(const volume_operation& operation, api::object_key scope,
-                                            operation_report& report) {
+                                            command_report& report) {
   std::vector<listed_place> places;
   if (scope.ns.empty()) {
     const auto known = destinations_of(operation);
@@ -45,7 +44,7 @@ task<std::vector<listed_place>> list_places(const volume_operation& operation, a
       places.push_back({place, files.list(), [files](const backup_entry& backup) { files.remove(backup); }});
     }
   }
-  co_await report.attempt("", list_volume_place(operation, scope, report, places));
+  co_await attempt_step(report, "", list_volume_place(operation, scope, report, places));
   for (auto& place : places)
     co_await add_unrecorded_damage(operation, *place.store, place.backups);
   co_return places;
@@ -64,7 +63,7 @@ policies::cluster::survived_loss survived_by_volume(const schedule_config& setti
 
 /// A deleted PVC has no row, but its backup may be the only copy of its data.
 void warn_of_damaged_leftovers(std::map<std::string, backup_list> by_uid, const std::vector<local_claim>& claims,
-                               const policies::cluster::backup_lineage& lineage, operation_report& report) {
+                               const policies::cluster::backup_lineage& lineage, command_report& report) {
   for (const auto& each : claims)
     by_uid.erase(std::string(each.claim->uid()));
   for (const auto& each : by_uid)
@@ -74,7 +73,7 @@ void warn_of_damaged_leftovers(std::map<std::string, backup_list> by_uid, const 
 }
 
 task<> report_volume_protection(const volume_operation& operation, policies::cluster::protection_facts facts,
-                                operation_report& report) {
+                                command_report& report) {
   const auto found = co_await find_local_claims(operation.api_client(), "");
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   auto claims = found.claims;
@@ -101,78 +100,45 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
     facts.excluded = each.excluded;
     facts.supported = policies::volumes::is_local(*each.volume);
     if (!facts.backups.empty()) facts.survives = survived_by_volume(operation.settings, *each.volume, nodes);
-    auto row = protection_row(facts, operation.env->now());
     if (const auto last = default_backup(facts.backups, facts.lineage); last && !last->caveat.empty())
       report.warnings.emplace_back(fmt::format("in the last backup of {}, {}", last->claim.text(), last->caveat));
     else if (last && last->bytes == 0 && std::ranges::any_of(facts.backups, &backup_entry::bytes))
       report.warnings.emplace_back("the last backup of " + last->claim.text() + " is empty, but an older one has data");
-    row["kind"] = "Volume";
-    row["namespace"] = each.claim->ns();
-    row["name"] = each.claim->name();
-    if (facts.supported) row["node"] = policies::volumes::node_of(*each.volume);
-    report.items.push_back(std::move(row));
+    policies::cluster::protection_item item{.claim = each.claim->key(), .facts = facts, .now = operation.env->now()};
+    if (facts.supported) item.node = policies::volumes::node_of(*each.volume);
+    report.items.emplace_back(std::move(item));
   }
   report.warnings.insert(report.warnings.end(), found.errors.begin(), found.errors.end());
 }
 
-/// Throws unless `lineage` has backups, and seems to have stopped.
-void check_retirement(const volume_operation& operation, const std::vector<listed_place>& places,
-                      std::string_view lineage, bool forced) {
-  // That cluster may have a longer interval than this one.
-  const auto idle = std::max<api::duration>(2 * operation.settings.interval, std::chrono::hours(24));
-  bool exists = false;
-  for (const auto& place : places)
-    for (const auto& each : backups_of(place.backups, lineage)) {
-      exists = true;
-      if (!forced && operation.env->now() - each.taken < idle)
-        throw command_error(fmt::format("lineage {} took a backup at {}, so its cluster may still be running; if it "
-                                        "no longer exists, add --force",
-                                        lineage, api::format_time(each.taken)));
-    }
-  if (!exists) throw command_error(fmt::format("lineage {:?} has no backups; see 'troupe backup list'", lineage));
-}
-
 /// Returns whether it kept any backup.
 bool retire_backups(const volume_operation& operation, const listed_place& place, std::string_view retired,
-                    std::string_view own, bool keeps_newest, operation_report& report) {
-  const auto backups = backups_of(place.backups, retired);
-  const auto newest = newest_usable(backups).value_or(backup_entry()).id;
-  std::set<std::string> kept;
-  for (const auto& backup : backups) {
-    const auto subject = backup.claim.name.empty() ? "the cluster" : backup.claim.text();
-    if (!is_superseded(backup, place.backups, own)) {
-      kept.insert(
-          fmt::format("kept backups of {}, because this lineage has no newer verified backup of the same object "
-                      "with data and without a warning",
-                      subject));
-    } else if (keeps_newest && backup.id == newest) {
-      kept.insert(fmt::format("kept {}, which has the key of the remaining volume backups", backup.id));
-    } else {
-      operation.progress("deleting backups of " + subject);
-      place.remove(backup);
-      report.items.push_back(describe_backup(backup, *place.store));
-    }
+                    std::string_view own, bool keeps_newest, command_report& report) {
+  const auto plan = plan_retirement(place.backups, retired, own, keeps_newest);
+  for (const auto& backup : plan.deleted) {
+    operation.progress("deleting backups of " + policies::cluster::retirement_subject(backup));
+    place.remove(backup);
+    report.items.emplace_back(backup_item{backup, place.store->location()});
   }
-  report.warnings.insert(report.warnings.end(), kept.begin(), kept.end());
-  return !kept.empty();
+  report.warnings.insert(report.warnings.end(), plan.reasons_to_keep.begin(), plan.reasons_to_keep.end());
+  return !plan.reasons_to_keep.empty();
 }
 
 } // namespace
 
-task<api::json::object> list_backups(volume_operation& operation, api::json::object request) {
+task<command_report> list_backups(volume_operation& operation, policies::cluster::list_request request) {
   const auto known = destinations_of(operation);
   const auto lineage = co_await known.lineage();
-  operation_report report;
-  const auto places = co_await list_places(operation, requested_claims(request), report);
+  command_report report;
+  const auto places = co_await list_places(operation, request.scope, report);
   for (const auto& place : places)
     for (const auto& backup : place.backups)
-      report.items.push_back(describe_backup(backup, *place.store));
-  auto result = report.result();
-  result["lineage"] = lineage.id;
-  co_return result;
+      report.items.emplace_back(backup_item{backup, place.store->location()});
+  report.lineage = lineage.id;
+  co_return report;
 }
 
-task<api::json::object> report_protection(volume_operation& operation, api::json::object) {
+task<command_report> report_protection(volume_operation& operation, policies::cluster::empty_request) {
   const auto& settings = operation.settings;
   const auto known = destinations_of(operation);
   policies::cluster::protection_facts common;
@@ -191,58 +157,63 @@ task<api::json::object> report_protection(volume_operation& operation, api::json
   } catch (const std::runtime_error& error) {
     facts.error = error.what();
   }
-  operation_report report;
-  auto& row = report.items.emplace_back(protection_row(facts, operation.env->now())).as_object();
-  row["kind"] = "Cluster";
-  row["node"] = settings.node_name;
-  co_await report.attempt("", report_volume_protection(operation, common, report));
-  if (std::ranges::any_of(report.items,
-                          [](const auto& each) { return api::string_at(each, {"survives"}) == "unknown"; }))
+  command_report report;
+  report.items.emplace_back(
+      policies::cluster::protection_item{.node = settings.node_name, .facts = facts, .now = operation.env->now()});
+  co_await attempt_step(report, "", report_volume_protection(operation, common, report));
+  const auto has_unknown_disk = [](const auto& each) {
+    const auto& item = std::get<policies::cluster::protection_item>(each);
+    return item.facts.survives == policies::cluster::survived_loss::unknown &&
+           assess_protection(item.facts, item.now).backup;
+  };
+  if (std::ranges::any_of(report.items, has_unknown_disk))
     report.warnings.emplace_back(
         location +
         " may be stored on the same disk as the data, or inside this cluster; check that it survives their loss");
   for (const auto& each : health::problems_of(operation.core->self().system()))
     if (each.reason == health::backup_degraded.reason && each.ongoing)
       report.warnings.emplace_back("the last attempt failed: " + each.cause);
-  auto result = report.result();
-  result["lineage"] = common.lineage.id;
-  result["node"] = settings.node_name;
-  result["destination"] = location;
-  co_return result;
+  report.lineage = common.lineage.id;
+  report.node = settings.node_name;
+  report.destination = location;
+  co_return report;
 }
 
-task<api::json::object> accept_destinations(volume_operation& operation, api::json::object) {
+task<command_report> accept_destinations(volume_operation& operation, policies::cluster::empty_request) {
   const auto known = destinations_of(operation);
-  operation_report report;
+  command_report report;
   const auto opened = co_await known.open_all(destination_use::accept, report.errors);
   for (const auto& place : opened)
-    report.items.emplace_back(api::json::object_kind).as_object()["location"] = place->location();
-  co_return report.result();
+    report.items.emplace_back(policies::cluster::destination_item{place->location()});
+  co_return report;
 }
 
-task<api::json::object> retire_lineage(volume_operation& operation, api::json::object request) {
+task<command_report> retire_lineage(volume_operation& operation, policies::cluster::retire_request request) {
   const auto known = destinations_of(operation);
   const auto own = co_await known.lineage();
-  const auto retired = api::string_at(request, {"lineage"});
+  const auto& retired = request.lineage;
   if (retired == own.id) throw command_error("this is the lineage of this cluster, so it cannot be retired");
-  operation_report report;
+  command_report report;
   const api::object_key everything;
   auto places = co_await list_places(operation, everything, report);
-  if (!report.errors.empty()) co_return report.result();
-  check_retirement(operation, places, retired, api::bool_at(request, {"force"}));
+  if (!report.errors.empty()) co_return report;
+  backup_list all;
+  for (const auto& place : places)
+    all.insert(all.end(), place.backups.begin(), place.backups.end());
+  unwrap(check_retirement(all, retired, operation.settings.interval, request.force, operation.env->now()));
   // Only backups that have just been read completely can replace others.
   const auto started = operation.env->now();
-  const auto verified = co_await verify_backups(operation, api::json::object());
-  std::ranges::copy(api::list_at(verified, {"errors"}), std::back_inserter(report.warnings));
+  const auto verified = co_await verify_backups(operation, policies::cluster::verify_request());
+  std::ranges::copy(verified.errors, std::back_inserter(report.warnings));
   places = co_await list_places(operation, everything, report);
-  if (!report.errors.empty()) co_return report.result();
+  if (!report.errors.empty()) co_return report;
   for (auto& place : places)
     std::erase_if(place.backups, [&](const auto& each) { return each.lineage == own.id && each.verified < started; });
   // The volumes are first, because those that stay need a cluster backup with their key.
   const bool keeps_volumes = retire_backups(operation, places.back(), retired, own.id, false, report);
   for (const auto& place : std::span(places).first(places.size() - 1))
     retire_backups(operation, place, retired, own.id, keeps_volumes, report);
-  co_return report.result();
+  co_return report;
 }
 
 } // namespace troupe::actors::backup

@@ -13,22 +13,25 @@ public:
 
   /// Waits until the node has no other session, runs `work`, and ends the session even if that fails.
   task<> hold(task<> work) const;
-  task<api::json::array> run(std::string kind, api::json::array volumes) override;
+  task<job_results> run(volume_job job) override;
   task<> keep_alive(std::string progress) override;
 
 private:
   task<> acquire() const;
-  task<agent_reply> call(const char* verb, api::json::object arguments, std::string data) const;
-  task<agent_reply> call(const char* verb) const { return call(verb, {}, {}); }
-  task<> serve(api::json::object request);
+  /// Adds the session's ID to the arguments.
+  task<agent_reply> call(const char* verb, policies::cluster::session_arguments arguments = {},
+                         std::string data = {}) const;
+  task<> serve(policies::cluster::restic_request request);
+  /// Throws the error of a job that failed.
+  [[nodiscard]] job_results results_of(const policies::cluster::volume_job_outcome& outcome) const;
   [[nodiscard]] std::chrono::steady_clock::time_point now() const;
   /// Throws a `command_error` if the node has taken too long.
   void check_deadline(std::chrono::steady_clock::time_point since) const;
 
   const volume_operation& operation_;
   object_store& store_;
-  std::string node_, label_, id_, kind_;
-  api::json::array volumes_;
+  std::string node_, label_, id_;
+  volume_job job_;
   bool has_unfinished_job_ = false;
   std::uint64_t transferred_bytes_ = 0;
   std::chrono::steady_clock::time_point job_started_{};
@@ -36,8 +39,8 @@ private:
 
 /// Carries out one request of a job's restic. Returns nothing if the file does not exist, and throws a
 /// `command_error` if the job may not send the request.
-[[nodiscard]] std::optional<std::string> access_repository(object_store& store, std::string_view kind,
-                                                           const api::json::array& volumes,
-                                                           const api::json::object& request, std::string_view body);
+[[nodiscard]] std::optional<std::string> access_repository(object_store& store, const volume_job& job,
+                                                           const policies::cluster::restic_request& request,
+                                                           std::string_view body);
 
 } // namespace troupe::actors::backup

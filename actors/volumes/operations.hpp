@@ -1,32 +1,36 @@
 #pragma once
 #include "actors/volumes/interface/volume_operation.hpp"
+#include "policies/volumes/commands.hpp"
+#include "policies/volumes/volume_schedule.hpp"
 
-// The operations of `troupe backup`, `troupe volume` and the schedule. docs/reference/formats/volume-backups.md has the
-// requests of the commands.
+// The operations of `troupe backup`, `troupe volume` and the schedule.
 namespace troupe::actors::backup {
 
-task<api::json::object> create_backups(volume_operation& operation, api::json::object request);
-task<api::json::object> list_backups(volume_operation& operation, api::json::object request);
-task<api::json::object> report_protection(volume_operation& operation, api::json::object request);
-task<api::json::object> verify_backups(volume_operation& operation, api::json::object request);
-task<api::json::object> accept_destinations(volume_operation& operation, api::json::object request);
-task<api::json::object> retire_lineage(volume_operation& operation, api::json::object request);
+using policies::cluster::command_report;
 
-task<api::json::object> list_volumes(volume_operation& operation, api::json::object request);
-task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request);
-task<api::json::object> restore_volumes(volume_operation& operation, api::json::object request);
+task<command_report> create_backups(volume_operation& operation, policies::cluster::backup_request request);
+task<command_report> list_backups(volume_operation& operation, policies::cluster::list_request request);
+task<command_report> report_protection(volume_operation& operation, policies::cluster::empty_request);
+task<command_report> verify_backups(volume_operation& operation, policies::cluster::verify_request request);
+task<command_report> accept_destinations(volume_operation& operation, policies::cluster::empty_request);
+task<command_report> retire_lineage(volume_operation& operation, policies::cluster::retire_request request);
+
+task<command_report> list_volumes(volume_operation& operation, policies::cluster::list_request request);
+task<command_report> back_up_volumes(volume_operation& operation, policies::cluster::backup_request request);
+task<command_report> restore_volumes(volume_operation& operation, policies::cluster::restore_request request);
 /// Checks that the directory of each local volume exists. It reads neither the files nor the backups.
-task<api::json::object> check_volumes(volume_operation& operation, api::json::object request);
-/// Runs `troupe volume move`. The request has "to", either "from" or "namespace" and "claim", and optionally "force",
-/// "disableEviction" and "timeoutSeconds". The result's "items" has one entry for each volume, with an "error" if its
-/// move did not finish. The operation only copies and decides; the volume controller does the rest, also after a crash.
-task<api::json::object> move_volumes(volume_operation& operation, api::json::object request);
+task<std::vector<policies::cluster::directory_item>> check_volumes(volume_operation& operation,
+                                                                   policies::cluster::empty_request);
+/// Copies and decides. The volume controller does the rest, also after a crash.
+task<std::vector<policies::cluster::move_item>> move_volumes(volume_operation& operation,
+                                                             policies::cluster::move_request request);
 
-/// Prepares the key, and returns the "nodes" on which a backup or a verification is due. It sends no request to them.
-/// It also returns the Unix time of the "oldestBackup" among the selected volumes' newest, and the "quietSeconds" until
-/// more work is due.
-task<api::json::object> plan_volume_backups(volume_operation& operation, api::json::object request);
-/// Does the work that is due on one "node".
-task<api::json::object> back_up_node_volumes(volume_operation& operation, api::json::object request);
+/// Prepares the key, and finds the work that is due. It sends no request to a node.
+task<policies::cluster::volume_backup_plan> plan_volume_backups(volume_operation& operation);
+/// Does the work that is due on one node.
+task<command_report> back_up_node_volumes(volume_operation& operation, std::string node);
+
+/// Runs one part of a command, and adds its error to the report. `subject` starts the message unless it is empty.
+task<> attempt_step(command_report& report, std::string subject, task<> step);
 
 } // namespace troupe::actors::backup

@@ -1,5 +1,6 @@
 #include "actors/backup/interface/cluster_backups.hpp"
 #include "actors/backup/interface/schedule_client.hpp"
+#include "actors/framework/base/completion.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/volumes/node_session.hpp"
@@ -7,7 +8,6 @@
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/framework/health/problems/volume_backup_damaged.hpp"
-#include "policies/volumes/volume_restore.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <set>
@@ -30,22 +30,24 @@ namespace {
 
 /// Runs a round without the schedule's actor, which exists only if there is an interval.
 task<error_or<>> take_unscheduled_backup(const volume_operation& operation) {
-  const auto status = std::make_shared<operation_status>();
+  const reloadable<error_or<>> outcome(error_or<>(failure("it did not finish in time")));
   round_request request;
   request.forced = true;
   request.canceled = destinations_of(operation).canceled;
-  request.done = [status](const policies::cluster::backup_result& result) {
-    status->set("error", api::json::string(result.failure.message));
+  request.done = [outcome](const policies::cluster::backup_result& result) {
+    outcome.set(result.failure.message.empty() ? error_or<>() : error_or<>(failure(result.failure.message)));
   };
-  const auto round =
-      spawn_round(operation.core->self(), operation.env, operation.host_directory, operation.settings, request);
-  constexpr std::chrono::milliseconds step{50};
-  for (auto waited = step; status->get().empty() && waited < requested_backup_timeout; waited += step)
-    co_await wait_for(*operation.core, step);
+  auto& core = *operation.core;
+  const auto round = spawn_round(core.self(), operation.env, operation.host_directory, operation.settings, request);
+  completion<> ended;
+  core.self().set_down_handler([address = round.address(), resume = ended.callback()](caf::down_msg& down) {
+    if (down.source == address) resume();
+  });
+  core.self().monitor(round);
+  core.after("round_timeout", requested_backup_timeout, ended.callback());
+  co_await ended;
   actors::notify(round, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
-  const std::string message(api::string_at(status->get(), {"error"}, "it did not finish in time"));
-  if (!message.empty()) co_return troupe::failure(message);
-  co_return error_or<>();
+  co_return outcome.get();
 }
 
 task<> take_cluster_backup(const volume_operation& operation) {
@@ -74,7 +76,7 @@ bool is_stored_in(const object_store& store, const api::object& volume) {
 /// One command or scheduled round.
 class volume_backup_round {
 public:
-  volume_backup_round(const volume_operation& operation, operation_report& report, bool only_due)
+  volume_backup_round(const volume_operation& operation, command_report& report, bool only_due)
       : operation_(operation), report_(report), only_due_(only_due) {}
 
   /// Checks that the destination is the right one.
@@ -92,11 +94,11 @@ private:
     return !only_due_ || is_backup_due(repository_of(local).backups(), destination.interval, operation_.env->now());
   }
   task<> save(node_session& session, const std::vector<local_claim>& group);
-  task<> maintain_in(node_session& session, const backup_entry& owner, api::json::object volume);
+  task<> maintain_in(node_session& session, const backup_entry& owner, job_target target);
   void report_damage(const volume_repository& repository) const;
 
   const volume_operation& operation_;
-  operation_report& report_;
+  command_report& report_;
   bool only_due_;
   std::set<api::object_ptr> attempted_;
 };
@@ -119,7 +121,7 @@ task<> volume_backup_round::prepare_key() {
 volume_repository volume_backup_round::repository_of(const local_claim& local) const {
   backup_entry owner{.claim = local.claim->key(), .source = std::string(local.claim->uid())};
   owner.lineage = destination.lineage.id;
-  return {destination, std::move(owner), job_volume(*local.volume)};
+  return {destination, std::move(owner), policies::cluster::job_target_of(*local.volume)};
 }
 
 void volume_backup_round::report_damage(const volume_repository& repository) const {
@@ -139,38 +141,31 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
   std::vector<volume_to_save> volumes;
   for (const auto& each : group) {
     const auto current = co_await operation_.find(volumes_path, "", std::string(each.volume->name()));
-    if (!current || policies::volumes::node_of(*current) != policies::volumes::node_of(*each.volume))
-      throw command_error("the volume was moved or deleted while the backup waited; try again");
-    const auto move = policies::volumes::move_of(*current);
-    if (move && move->phase != policies::volumes::volume_move::stage::deleting)
-      throw command_error("the volume is moving; try again afterwards");
+    unwrap(policies::cluster::check_ready_for_backup(*each.volume, current));
     if (is_stored_in(*destination.store, *each.volume))
       throw command_error(
           "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
-    volumes.push_back({repository_of(each), describe_claim(each)});
+    volumes.push_back({repository_of(each), describe_claim(each, group)});
     const api::object_key key = each.claim->key();
-    const bool needed_hook = co_await places.last_backup_needed_hook(key);
-    volumes.back().claim["hook"] = needed_hook;
-    for (const auto& other : group)
-      api::ensure_array(volumes.back().claim, "group").emplace_back(other.claim->name());
+    const auto last = co_await places.last_backup(key);
+    volumes.back().record.needs_hook = last && last->needs_hook;
   }
   co_await save_volumes_together(session, destination, volumes);
   for (const auto& each : volumes) {
     const auto& backup = each.repository.backups().back();
     report_damage(each.repository);
     if (!each.error.empty()) report_.errors.emplace_back(fmt::format("{}: {}", backup.claim.text(), each.error));
-    if (const auto warning = api::string_at(each.result, {"warning"}); !warning.empty())
-      report_.warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), warning));
+    if (!each.snapshot.warning.empty())
+      report_.warnings.emplace_back(fmt::format("{}: {:.300}", backup.claim.text(), each.snapshot.warning));
     if (!backup.caveat.empty()) report_.warnings.emplace_back(backup.claim.text() + ": " + backup.caveat);
     if (backup.bytes == 0 && std::ranges::any_of(each.repository.backups(), &backup_entry::bytes))
       report_.warnings.emplace_back(backup.claim.text() + " is now empty, so its last backup with data is kept");
-    auto item = describe_backup(backup, *destination.store);
-    item["addedBytes"] = api::int_at(each.result, {"addedBytes"});
-    if (!backup.is_damaged()) report_.items.push_back(std::move(item));
+    if (!backup.is_damaged())
+      report_.items.emplace_back(backup_item{backup, destination.store->location(), each.snapshot.added_bytes});
   }
   for (const auto& each : volumes) {
     const auto& backup = each.repository.backups().back();
-    const bool needs_hook = api::bool_at(destination.saved_claim(backup), {"hook"});
+    const bool needs_hook = destination.record_of(backup).value_or(index_record()).needs_hook;
     co_await places.remember_last_backup(*destination.store, backup, needs_hook);
   }
 }
@@ -187,10 +182,10 @@ task<> volume_backup_round::back_up(const local_claim& first, const std::vector<
   co_await session.hold(save(session, group));
 }
 
-task<> volume_backup_round::maintain_in(node_session& session, const backup_entry& owner, api::json::object volume) {
+task<> volume_backup_round::maintain_in(node_session& session, const backup_entry& owner, job_target target) {
   co_await open();
-  const bool has_claim = volume.contains("volume");
-  volume_repository repository(destination, owner, std::move(volume));
+  const bool has_claim = target.has_claim();
+  volume_repository repository(destination, owner, std::move(target));
   if (repository.time_to_maintenance(has_claim).count() > 0) co_return;
   co_await repository.maintain(session, has_claim);
   report_damage(repository);
@@ -202,12 +197,13 @@ task<> volume_backup_round::maintain(const backup_entry& owner, const std::vecto
   if (placement.node != node) co_return;
   const auto files = destination.store;
   node_session session(operation_, *files, node, owner.claim.text());
-  co_await session.hold(maintain_in(session, owner, placement.volume));
+  co_await session.hold(maintain_in(session, owner, placement.target));
 }
 
 /// Returns whether the request selects a volume.
-task<bool> back_up_requested(const volume_operation& operation, api::json::object request, operation_report& report) {
-  const auto scope = requested_claims(request);
+task<bool> back_up_requested(const volume_operation& operation, policies::cluster::backup_request request,
+                             command_report& report) {
+  const auto& scope = request.scope;
   const auto found = co_await find_local_claims(operation.api_client(), scope.ns);
   const bool is_named = !scope.name.empty();
   std::vector<local_claim> wanted, candidates;
@@ -223,15 +219,15 @@ task<bool> back_up_requested(const volume_operation& operation, api::json::objec
       report.warnings.emplace_back(name + " is not backed up; see 'troupe backup status'");
   }
   if (wanted.empty()) co_return !found.errors.empty();
-  volume_backup_round round(operation, report, api::bool_at(request, {"onlyDue"}));
+  volume_backup_round round(operation, report, request.only_due);
   co_await round.open();
   co_await round.prepare_key();
   for (const auto& each : wanted)
-    co_await report.attempt(each.claim->key().text(), round.back_up(each, candidates));
+    co_await attempt_step(report, each.claim->key().text(), round.back_up(each, candidates));
   co_return true;
 }
 
-task<> back_up_cluster(const volume_operation& operation, operation_report& report) {
+task<> back_up_cluster(const volume_operation& operation, command_report& report) {
   operation.progress("backing up the cluster");
   co_await take_cluster_backup(operation);
   const auto places = destinations_of(operation);
@@ -239,94 +235,75 @@ task<> back_up_cluster(const volume_operation& operation, operation_report& repo
   const auto opened = co_await places.open_all(destination_use::read, report.errors);
   for (const auto& place : opened)
     if (const auto newest = newest_usable(backup_series(*place, operation.settings, lineage.id).history()))
-      report.items.push_back(describe_backup(*newest, *place));
+      report.items.emplace_back(backup_item{*newest, place->location()});
 }
 
 } // namespace
 
-task<api::json::object> plan_volume_backups(volume_operation& operation, api::json::object) {
-  const auto found = co_await find_local_claims(operation.api_client(), "");
-  operation_report report;
+task<policies::cluster::volume_backup_plan> plan_volume_backups(volume_operation& operation) {
+  policies::cluster::volume_backup_facts facts{.interval = operation.settings.interval};
+  facts.selection = co_await find_local_claims(operation.api_client(), "");
+  command_report report;
   volume_backup_round round(operation, report, true);
   co_await round.open();
-  if (std::ranges::any_of(found.claims, &local_claim::selected)) co_await round.prepare_key();
+  if (std::ranges::any_of(facts.selection.claims, &local_claim::selected)) co_await round.prepare_key();
   const auto now = operation.env->now();
-  const auto interval = operation.settings.interval;
-  std::set<std::string> due;
-  std::map<std::string, backup_list, std::less<>> histories;
-  auto quiet = std::min<api::duration>(interval, policies::cluster::backup_listing_period);
   const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
   for (const auto& owner : owners) {
     try {
-      const auto placement = co_await place_jobs(operation, round.destination, found.claims, owner);
+      const auto placement = co_await place_jobs(operation, round.destination, facts.selection.claims, owner);
       const volume_repository repository(round.destination, owner);
-      histories[owner.source] = repository.backups();
-      if (placement.node.empty()) continue;
-      const auto remaining = repository.time_to_maintenance(placement.volume.contains("volume"));
-      if (remaining.count() <= 0) due.insert(placement.node);
-      quiet = std::min(quiet, remaining);
+      facts.histories[owner.source] = repository.backups();
+      if (!placement.node.empty())
+        facts.maintenance.push_back({placement.node, repository.time_to_maintenance(placement.target.has_claim())});
     } catch (const std::runtime_error& error) {
-      report.errors.emplace_back(fmt::format("{}: {}", owner.claim.text(), error.what()));
+      facts.errors.push_back(fmt::format("{}: {}", owner.claim.text(), error.what()));
     }
   }
-  auto oldest = now;
-  for (const auto& each : found.claims) {
-    if (!each.selected) continue;
-    const auto& history = histories[std::string(each.claim->uid())];
-    if (is_backup_due(history, interval, now)) due.emplace(policies::volumes::node_of(*each.volume));
-    oldest = std::min(oldest, last_success(history, now).value_or(api::time_point()));
-  }
-  report.errors.insert(report.errors.end(), found.errors.begin(), found.errors.end());
-  quiet = due.empty() && report.errors.empty() ? std::min(quiet, oldest + interval - now) : api::duration();
-  auto result = report.result();
-  result["nodes"] = api::json::array(due.begin(), due.end());
-  result["oldestBackup"] = std::chrono::floor<std::chrono::seconds>(oldest).time_since_epoch().count();
-  result["quietSeconds"] = std::chrono::floor<std::chrono::seconds>(quiet).count();
-  co_return result;
+  co_return plan_backups(facts, now);
 }
 
-task<api::json::object> back_up_node_volumes(volume_operation& operation, api::json::object request) {
-  const std::string node(api::string_at(request, {"node"}));
+task<command_report> back_up_node_volumes(volume_operation& operation, std::string node) {
   const auto found = co_await find_local_claims(operation.api_client(), "");
   std::vector<local_claim> wanted;
   for (const auto& each : found.claims)
     if (each.selected && policies::volumes::node_of(*each.volume) == node) wanted.push_back(each);
-  operation_report report;
+  command_report report;
   volume_backup_round round(operation, report, true);
   co_await round.open();
   if (!wanted.empty()) co_await round.prepare_key();
   for (const auto& each : wanted)
-    co_await report.attempt(each.claim->key().text(), round.back_up(each, wanted));
+    co_await attempt_step(report, each.claim->key().text(), round.back_up(each, wanted));
   const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
   for (const auto& owner : owners)
-    co_await report.attempt(owner.claim.text(), round.maintain(owner, found.claims, node));
-  co_return report.result();
+    co_await attempt_step(report, owner.claim.text(), round.maintain(owner, found.claims, node));
+  co_return report;
 }
 
-task<api::json::object> back_up_volumes(volume_operation& operation, api::json::object request) {
-  operation_report report;
+task<command_report> back_up_volumes(volume_operation& operation, policies::cluster::backup_request request) {
+  command_report report;
   const bool has_volumes = co_await back_up_requested(operation, request, report);
-  if (!has_volumes && !api::bool_at(request, {"onlyDue"}))
+  if (!has_volumes && !request.only_due)
     throw command_error("no volume is selected; annotate a PVC, namespace or StorageClass with troupe.dev/backup=true");
   if (operation.settings.interval.count() == 0)
     report.warnings.emplace_back("scheduled backups are disabled, so run 'troupe backup create' too: volume backups "
                                  "cannot be read without the key in a cluster backup");
-  co_return report.result();
+  co_return report;
 }
 
-task<api::json::object> create_backups(volume_operation& operation, api::json::object request) {
-  if (!requested_claims(request).name.empty()) co_return co_await back_up_volumes(operation, request);
-  operation_report report;
+task<command_report> create_backups(volume_operation& operation, policies::cluster::backup_request request) {
+  if (!request.scope.name.empty()) co_return co_await back_up_volumes(operation, request);
+  command_report report;
   try {
     const bool has_volumes = co_await back_up_requested(operation, request, report);
-    if (const auto ns = requested_claims(request).ns; !has_volumes && !ns.empty())
-      throw command_error(fmt::format("namespace {} has no selected volume", ns));
+    if (!has_volumes && !request.scope.ns.empty())
+      throw command_error(fmt::format("namespace {} has no selected volume", request.scope.ns));
   } catch (const std::runtime_error& error) {
     report.errors.emplace_back(fmt::format("the volume backups failed: {}", error.what()));
   }
   // The cluster is last, so that its backup has the key and the PVC of each volume backup.
-  co_await report.attempt("", back_up_cluster(operation, report));
-  co_return report.result();
+  co_await attempt_step(report, "", back_up_cluster(operation, report));
+  co_return report;
 }
 
 } // namespace troupe::actors::backup

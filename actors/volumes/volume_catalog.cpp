@@ -1,7 +1,6 @@
 #include "actors/volumes/volume_catalog.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/volume_agent.hpp"
-#include "actors/volumes/operations.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/text/base64.hpp"
@@ -22,32 +21,30 @@ api::json::object new_backup_key() {
           {"data", api::json::object{{"key", text::encode_base64(key)}}}};
 }
 
-api::json::object describe_volume(const local_claim& local, const api::json::object& sizes, backup_list backups,
-                                  const policies::cluster::backup_lineage& lineage) {
-  const auto& size = sizes.at(policies::volumes::handle_of(*local.volume));
-  api::json::object row{{"namespace", local.claim->ns()},
-                        {"name", local.claim->name()},
-                        {"volume", local.volume->name()},
-                        {"node", policies::volumes::node_of(*local.volume)},
-                        {"capacityBytes", policies::volumes::capacity_of(*local.volume).value()},
-                        {"scheduled", local.selected},
-                        {"status", "Available"}};
-  if (size.is_string()) {
-    row["status"] = "Unknown";
-    row["message"] = size;
-  } else if (size == -1) {
-    row["status"] = "Missing";
-  } else if (size.is_int64()) {
-    row["bytes"] = size;
-  }
-  if (policies::volumes::is_moving(*local.volume)) row["status"] = "Moving";
+policies::cluster::volume_item describe_volume(const local_claim& local, const directory_sizes& sizes,
+                                               backup_list backups, const policies::cluster::backup_lineage& lineage) {
+  policies::cluster::volume_item item{.claim = local.claim->key(),
+                                      .volume = std::string(local.volume->name()),
+                                      .node = std::string(policies::volumes::node_of(*local.volume)),
+                                      .capacity = policies::volumes::capacity_of(*local.volume).value(),
+                                      .is_scheduled = local.selected,
+                                      .is_moving = policies::volumes::is_moving(*local.volume),
+                                      .size = sizes.at(std::string(policies::volumes::handle_of(*local.volume)))};
   std::erase_if(backups, [&](const auto& each) { return each.source != local.claim->uid() || each.is_damaged(); });
-  if (const auto last = policies::cluster::default_backup(backups, lineage))
-    row["lastBackup"] = api::format_time(last->taken);
-  return row;
+  if (const auto last = policies::cluster::default_backup(backups, lineage)) item.last_backup = last->taken;
+  return item;
 }
 
 } // namespace
+
+task<> attempt_step(command_report& report, std::string subject, task<> step) {
+  try {
+    co_await step;
+  } catch (const std::runtime_error& error) {
+    auto message = subject.empty() ? error.what() : subject + ": " + error.what();
+    if (std::ranges::count(report.errors, message) == 0) report.errors.push_back(std::move(message));
+  }
+}
 
 task<api::object_table> list_table(apiserver::client client, apiserver::resource_path type, std::string ns) {
   const auto reply = co_await client.resource(type).list(ns);
@@ -67,10 +64,6 @@ task<policies::cluster::volume_selection> find_local_claims(apiserver::client cl
     objects.namespaces = co_await list_table(client, namespaces_path, "");
   }
   co_return policies::cluster::select_volumes(objects);
-}
-
-api::object_key requested_claims(const api::json::object& request) {
-  return {std::string(api::string_at(request, {"namespace"})), std::string(api::string_at(request, {"name"}))};
 }
 
 destinations destinations_of(const volume_operation& operation) {
@@ -95,27 +88,19 @@ task<volume_destination> open_volume_destination(const volume_operation& operati
 }
 
 task<> warn_of_other_backups(const volume_operation& operation, const backup_list& index,
-                             std::vector<api::object_key> claims, operation_report& report) {
+                             std::vector<api::object_key> claims, command_report& report) {
   if (claims.empty()) co_return;
   const auto places = destinations_of(operation);
   const auto hosts = co_await places.separate_hosts();
   for (const auto& claim : claims) {
-    const auto missing = co_await places.check_last_backup(claim, index);
-    if (!missing.empty()) report.warnings.emplace_back(missing);
+    const auto last = co_await places.last_backup(claim);
+    if (const auto warning = last ? last->missing_from(index, claim) : std::nullopt)
+      report.warnings.push_back(*warning);
   }
   for (const auto& name : hosts)
     report.warnings.emplace_back(fmt::format("node {0} has not used this backup directory, so it may have newer "
                                              "backups in its own; run 'troupe backup list' on {0}",
                                              name));
-}
-
-api::json::object describe_backup(const backup_entry& backup, const object_store& store) {
-  auto row = policies::cluster::backup_row(backup);
-  if (backup.claim.name.empty())
-    row["location"] = store.location() + backup.id;
-  else
-    row["repository"] = store.location() + policies::cluster::repository_folder(backup);
-  return row;
 }
 
 task<std::string> read_backup_key(const volume_operation& operation) {
@@ -134,58 +119,44 @@ task<std::string> create_backup_key(const volume_operation& operation) {
   co_return co_await read_backup_key(operation);
 }
 
-api::json::object job_volume(const api::object& volume) {
-  const auto claim = corev1::persistent_volume(volume).spec().claim_ref();
-  return {{"namespace", claim.ns()},
-          {"name", claim.name()},
-          {"volume", volume.name()},
-          {"handle", policies::volumes::handle_of(volume)},
-          {"capacity", policies::volumes::capacity_of(volume).value()}};
-}
-
 task<job_placement> place_jobs(const volume_operation& operation, const volume_destination& destination,
                                const std::vector<local_claim>& claims, const backup_entry& backup) {
   const auto local = std::ranges::find(claims, backup.source, [](const auto& each) { return each.claim->uid(); });
-  job_placement placement;
-  placement.volume["handle"] = "verification";
-  std::vector<job_placement> candidates(2, placement);
+  std::vector<job_placement> candidates(2);
   candidates[1].node = operation.settings.node_name;
   if (local == claims.end()) {
-    candidates[0].node = api::string_at(destination.saved_claim(backup), {"node"});
+    candidates[0].node = destination.record_of(backup).value_or(index_record()).node;
   } else {
     candidates[0].node = policies::volumes::node_of(*local->volume);
-    candidates[0].volume = job_volume(*local->volume);
+    candidates[0].target = policies::cluster::job_target_of(*local->volume);
   }
   const directory::client providers(*operation.core, operation.host_directory, std::chrono::minutes(1));
   for (const auto& each : candidates) {
     const auto agent = co_await providers.current(roles::volume_agent_of(each.node));
     if (agent) co_return each;
   }
-  co_return placement;
+  co_return job_placement();
 }
 
-task<> measure_on_node(const volume_operation& operation, std::string node, api::json::object request,
-                       api::json::object& sizes) {
-  const auto handles = api::strings_at(request, {"handles"});
+task<> measure_on_node(const volume_operation& operation, std::string node, policies::cluster::measure_request request,
+                       directory_sizes& sizes) {
   try {
-    auto reply = co_await operation.call(node, "backup/measure", request, "");
-    for (const auto& handle : handles)
-      sizes[handle] = reply.fields[handle];
+    const auto reply = co_await operation.call(node, "backup/measure", request.encode(), "");
+    sizes.merge(decode_sizes(reply.document, request));
   } catch (const command_error& error) {
-    for (const auto& handle : handles)
-      sizes[handle] = error.what();
+    for (const auto& handle : request.handles)
+      sizes[handle] = {.state = policies::cluster::directory_size::status::unknown, .error = error.what()};
   }
 }
 
-task<api::json::object> measure_volumes(const volume_operation& operation, std::vector<local_claim> claims,
-                                        int seconds) {
-  std::map<std::string, api::json::object> requests;
+task<directory_sizes> measure_volumes(const volume_operation& operation, std::vector<local_claim> claims, int seconds) {
+  std::map<std::string, policies::cluster::measure_request> requests;
   for (const auto& each : claims) {
     auto& request = requests[std::string(policies::volumes::node_of(*each.volume))];
-    request["seconds"] = seconds;
-    api::ensure_array(request, "handles").emplace_back(policies::volumes::handle_of(*each.volume));
+    request.seconds = seconds;
+    request.handles.emplace_back(policies::volumes::handle_of(*each.volume));
   }
-  api::json::object sizes;
+  directory_sizes sizes;
   std::vector<task<>> nodes;
   nodes.reserve(requests.size());
   for (const auto& each : requests)
@@ -194,38 +165,37 @@ task<api::json::object> measure_volumes(const volume_operation& operation, std::
   co_return sizes;
 }
 
-task<api::json::object> list_volumes(volume_operation& operation, api::json::object request) {
-  const api::object_key scope{std::string(api::string_at(request, {"namespace"})), ""};
-  api::json::array items, errors, warnings;
+task<command_report> list_volumes(volume_operation& operation, policies::cluster::list_request request) {
+  const api::object_key scope{request.scope.ns, ""};
+  command_report report;
   backup_list backups;
   volume_destination destination;
   try {
     destination = co_await open_volume_destination(operation, destination_use::read);
-    backups = destination.list(scope, &warnings);
+    backups = destination.list(scope, &report.warnings);
     // This list has no column for the lineage, so it leaves out the copies of this cluster.
     std::erase_if(backups, [&](const backup_entry& each) { return !destination.lineage.includes(each.lineage); });
-    if (api::bool_at(request, {"backups"}))
-      for (const auto& backup : backups)
-        items.push_back(describe_backup(backup, *destination.store));
   } catch (const std::runtime_error& error) {
-    errors.emplace_back(fmt::format("cannot list the backups: {}", error.what()));
+    report.errors.push_back(fmt::format("cannot list the backups: {}", error.what()));
   }
-  if (!api::bool_at(request, {"backups"})) {
-    const auto found = co_await find_local_claims(operation.api_client(), scope.ns);
-    const auto sizes = co_await measure_volumes(operation, found.claims, 20);
-    for (auto each : found.claims) {
-      each.selected = each.selected && operation.settings.interval.count() > 0;
-      items.push_back(describe_volume(each, sizes, backups, destination.lineage));
-    }
-    errors.insert(errors.end(), found.errors.begin(), found.errors.end());
-    warnings.insert(warnings.end(), found.warnings.begin(), found.warnings.end());
+  if (request.lists_backups) {
+    for (const auto& backup : backups)
+      report.items.emplace_back(backup_item{backup, destination.store->location()});
+    co_return report;
   }
-  api::json::object result{
-      {"items", std::move(items)}, {"errors", std::move(errors)}, {"warnings", std::move(warnings)}};
-  co_return result;
+  const auto found = co_await find_local_claims(operation.api_client(), scope.ns);
+  const auto sizes = co_await measure_volumes(operation, found.claims, 20);
+  for (auto each : found.claims) {
+    each.selected = each.selected && operation.settings.interval.count() > 0;
+    report.items.emplace_back(describe_volume(each, sizes, backups, destination.lineage));
+  }
+  report.errors.insert(report.errors.end(), found.errors.begin(), found.errors.end());
+  report.warnings.insert(report.warnings.end(), found.warnings.begin(), found.warnings.end());
+  co_return report;
 }
 
-task<api::json::object> check_volumes(volume_operation& operation, api::json::object) {
+task<std::vector<policies::cluster::directory_item>> check_volumes(volume_operation& operation,
+                                                                   policies::cluster::empty_request) {
   const auto before = co_await list_table(operation.api_client(), volumes_path, "");
   std::vector<local_claim> expected;
   for (const auto& volume : before)
@@ -233,21 +203,20 @@ task<api::json::object> check_volumes(volume_operation& operation, api::json::ob
   const auto sizes = co_await measure_volumes(operation, expected, 0);
   // A move or a deletion may have started in the meantime.
   const auto after = co_await list_table(operation.api_client(), volumes_path, "");
-  api::json::array items;
+  std::vector<policies::cluster::directory_item> items;
   for (const auto& each : expected) {
     const auto volume = after.find(each.volume->key());
     const auto node = policies::volumes::node_of(*each.volume);
     if (!volume || !policies::cluster::must_have_directory(*volume) || policies::volumes::node_of(*volume) != node)
       continue;
-    const auto& size = sizes.at(policies::volumes::handle_of(*each.volume));
-    const auto claim = corev1::persistent_volume(*volume).spec().claim_ref();
-    api::json::object row{{"volume", volume->name()}, {"node", node}, {"missing", size == -1}};
-    if (claim) row["claim"] = fmt::format("{}/{}", claim.ns(), claim.name());
-    if (size.is_string()) row["error"] = size;
-    items.push_back(std::move(row));
+    auto& item = items.emplace_back();
+    item.volume = volume->name();
+    item.node = node;
+    item.size = sizes.at(std::string(policies::volumes::handle_of(*each.volume)));
+    if (const auto claim = corev1::persistent_volume(*volume).spec().claim_ref())
+      item.claim = api::object_key{std::string(claim.ns()), std::string(claim.name())};
   }
-  api::json::object result{{"items", std::move(items)}};
-  co_return result;
+  co_return items;
 }
 
 } // namespace troupe::actors::backup

@@ -1,13 +1,14 @@
 #include "actors/volumes/volume_destination.hpp"
 #include "actors/volumes/volume_repository.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/text/digest.hpp"
 #include "policies/volumes/volume_backup.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::backup {
 
-backup_list volume_destination::index(const api::object_key& scope, api::json::array* warnings) const {
+backup_list volume_destination::index(const api::object_key& scope, std::vector<std::string>* warnings) const {
   std::string folder = "index";
   for (const auto& part : {scope.ns, scope.name})
     if (!part.empty()) folder.append("/").append(part);
@@ -25,7 +26,7 @@ backup_list volume_destination::index(const api::object_key& scope, api::json::a
   return backups;
 }
 
-backup_list volume_destination::repositories(const api::object_key& scope, api::json::array* warnings) const {
+backup_list volume_destination::repositories(const api::object_key& scope, std::vector<std::string>* warnings) const {
   auto backups = index(scope, warnings);
   std::ranges::reverse(backups);
   std::set<std::string> seen;
@@ -33,7 +34,7 @@ backup_list volume_destination::repositories(const api::object_key& scope, api::
   return backups;
 }
 
-backup_list volume_destination::list(const api::object_key& scope, api::json::array* warnings) const {
+backup_list volume_destination::list(const api::object_key& scope, std::vector<std::string>* warnings) const {
   backup_list backups;
   for (const auto& each : repositories(scope, warnings)) {
     try {
@@ -49,10 +50,8 @@ backup_list volume_destination::list(const api::object_key& scope, api::json::ar
   return backups;
 }
 
-api::json::object volume_destination::saved_claim(const backup_entry& backup) const {
-  auto saved = api::parse_or_empty(store->read(index_file(backup), 0, 0).value_or(""));
-  if (!saved.contains("spec")) saved.clear();
-  return saved;
+std::optional<index_record> volume_destination::record_of(const backup_entry& backup) const {
+  return index_record::decode(store->read(index_file(backup), 0, 0).value_or(""));
 }
 
 std::string volume_destination::key_hash() const { return key.empty() ? "" : text::sha256_hex(key).substr(0, 16); }
@@ -64,6 +63,7 @@ void volume_destination::require_key() const {
 }
 
 void volume_destination::remove_repository(const backup_entry& backup) const {
+  invariant(backup.lineage != lineage.id, "a cluster never deletes a repository of its own lineage");
   // The index is last, so that a second attempt finds what an interrupted one has left.
   // The data is first, because its owner cannot recreate a repository that has data but no config.
   for (const auto* part : {"data/", ""})

@@ -1,107 +1,232 @@
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
+#include "policies/volumes/move_coordinator.hpp"
 #include "policies/volumes/move_group.hpp"
+#include "policies/volumes/move_messages.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
-
-// The annotation `local.troupe.dev/move` of each PersistentVolume records the phase. A copy named `.move-ID-NAME` is
-// hidden: no release mounts it. At most one copy is visible at any time. The API server runs the first two phases, and
-// the volume controller runs the others:
-// - Copying: Relays changes into a hidden copy on the target, until a pass is short or stops shrinking.
-// - Stopping: Blocks scheduling through the node affinity, and evicts the pods. The source hides its copy once it is
-//   unmounted. The last pass follows.
-// - Activating: Makes the copy on the volume's node visible, and unblocks scheduling.
-// - Deleting: Deletes the other copy.
-//
-// One conditional update of the first volume enters `Activating`. A commit also changes the node, and a rollback does
-// not. The other volumes follow that one. The controller rolls back a move that was not renewed for 75 seconds.
 
 namespace troupe::actors::backup {
 
 namespace {
 
-constexpr std::chrono::milliseconds move_poll_interval{100};
+using policies::cluster::move_coordinator;
+using policies::cluster::move_step;
+using policies::cluster::transfer_request;
+using policies::cluster::transfer_response;
+
+constexpr std::chrono::milliseconds move_retry_interval{100};
 constexpr std::chrono::seconds move_renewal_interval{10}, move_progress_interval{2};
 
-/// Moves the volumes of one `move_group`.
+policies::volumes::volume_move new_move_record(const policies::cluster::move_group& group, const api::object& target,
+                                               std::uint64_t random) {
+  policies::volumes::volume_move record{.id = fmt::format("{:016x}", random),
+                                        .from = std::string(policies::volumes::node_of(*group.volumes.front())),
+                                        .to = std::string(target.name())};
+  for (const auto& volume : group.volumes)
+    record.volumes.emplace_back(volume->name());
+  return record;
+}
+
+/// Performs the steps of a `move_coordinator` for the volumes of one `move_group`.
 class group_mover {
 public:
-  group_mover(volume_operation& operation, const api::json::object& request, policies::cluster::move_group group,
-              api::object_ptr target)
-      : operation_(operation), group_(std::move(group)), target_(std::move(target)),
-        timeout_(std::clamp<std::int64_t>(api::int_at(request, {"timeoutSeconds"}, 300), 1, 86'400)),
-        evicts_(!api::bool_at(request, {"disableEviction"})) {
-    record_.id = fmt::format("{:016x}", operation.env->random()());
-    record_.from = policies::volumes::node_of(*group_.volumes.front());
-    record_.to = target_->name();
-    for (const auto& volume : group_.volumes)
-      record_.volumes.emplace_back(volume->name());
+  group_mover(volume_operation& operation, const policies::cluster::move_request& request,
+              policies::cluster::move_group group, const api::object_ptr& target)
+      : operation_(operation), group_(std::move(group)),
+        move_(new_move_record(group_, *target, operation.env->random()()), target), timeout_(request.timeout),
+        evicts_(request.evicts) {
     const auto claim = corev1::persistent_volume(*group_.volumes.front()).spec().claim_ref();
     namespace_ = claim.ns();
-    title_ = claim ? fmt::format("{}/{}", claim.ns(), claim.name()) : record_.volumes.front();
+    title_ = claim ? fmt::format("{}/{}", claim.ns(), claim.name()) : move_.record().volumes.front();
   }
 
-  task<error_or<>> move_all() {
-    error_or<> committed;
-    try {
-      co_await prepare();
-      co_await begin();
-      co_await copy_while_running();
-      co_await stop_writers();
-      co_await copy_all("copying the last changes");
-      co_await store(record_.volumes.front(), write::commit);
-    } catch (const std::runtime_error& thrown) {
-      committed = troupe::failure(thrown.what());
+  task<error_or<>> run() {
+    while (move_.step() != move_step::done) {
+      try {
+        const auto started = now();
+        co_await perform_step();
+        while (!move_.awaited().empty()) {
+          co_await pause(started, move_.awaited());
+          co_await perform_step();
+        }
+      } catch (const std::runtime_error& error) {
+        move_.failed(error.what());
+      }
     }
-    if (!std::exchange(undecided_, false)) co_return committed;
-    const std::string cause = committed ? "" : committed.error().message();
-    try {
-      const bool moved = co_await finish();
-      if (moved) co_return error_or<>();
-      co_return troupe::failure(fmt::format("{}. The data stays on node {}", cause, record_.from));
-    } catch (const std::runtime_error& thrown) {
-      co_return troupe::failure(fmt::format("{}{}{}. The cluster ends the move by itself; see the PVC's events", cause,
-                                            committed ? "" : "; ", thrown.what()));
-    }
+    co_return move_.outcome();
   }
 
 private:
-  using stage = policies::volumes::volume_move::stage;
   using instant = std::chrono::steady_clock::time_point;
-  enum class write : std::uint8_t { begin, renew, commit, roll_back };
+  using volume_edit = move_coordinator::volume_update (move_coordinator::*)(const api::object&) const;
 
   [[nodiscard]] instant now() const { return operation_.core->self().clock().now(); }
+  [[nodiscard]] const std::string& source() const { return move_.record().from; }
+  [[nodiscard]] const std::string& target() const { return move_.record().to; }
+  [[nodiscard]] const std::string& current_volume() const { return move_.record().volumes[move_.position()]; }
   void report(std::string_view text) const { operation_.progress(fmt::format("{}: {}", title_, text)); }
 
-  [[nodiscard]] api::json::object arguments(const api::object& volume) const {
-    return {{"id", record_.id},
-            {"handle", policies::volumes::handle_of(volume)},
-            {"volume", volume.name()},
-            {"capacity", policies::volumes::capacity_of(volume).value()}};
+  task<> perform_step() {
+    switch (move_.step()) {
+    case move_step::prepare:
+      return prepare();
+    case move_step::record_move:
+    case move_step::block_scheduling:
+    case move_step::commit:
+    case move_step::roll_back:
+      return write_volume();
+    case move_step::await_controller:
+    case move_step::read_outcome:
+    case move_step::await_cleanup:
+      return read_volume();
+    case move_step::open_transfers:
+      return open_transfers();
+    case move_step::copy_live:
+    case move_step::copy_final:
+      return copy_volumes();
+    case move_step::hide_source:
+      return hide_source();
+    case move_step::release_nodes:
+      return release_nodes();
+    case move_step::done:
+      break;
+    }
+    invariant_failed("a finished move has no step");
   }
 
-  /// Returns the state of this move in a volume.
-  [[nodiscard]] std::optional<policies::volumes::volume_move> state_in(const api::object_ptr& volume) const {
-    const auto state = volume ? policies::volumes::move_of(*volume) : std::nullopt;
-    return state && state->id == record_.id ? state : std::nullopt;
+  task<> prepare() {
+    for (const auto& volume : group_.volumes) {
+      auto request = request_for(*volume);
+      const auto size = co_await call(source(), "move/measure", request);
+      estimated_bytes_ += size.bytes;
+      is_estimate_complete_ = is_estimate_complete_ && size.is_complete;
+      request.bytes = size.bytes;
+      co_await call(target(), "move/prepare", request);
+    }
+    co_await await_evictions(true);
+    renewed_ = now();
+    move_.completed();
   }
 
-  /// Each write is conditional, so a commit and a rollback cannot both succeed.
-  task<> store(std::string name, write kind) {
+  task<> write_volume() {
+    if (move_.step() == move_step::block_scheduling) report("stopping its pods");
+    co_await store(current_volume(), &move_coordinator::update);
+    move_.completed();
+  }
+
+  task<> read_volume() {
+    // A scheduler that lags may have bound another pod to the source, where it cannot start.
+    if (move_.has_moved()) co_await evict_pods(false);
+    const auto volume = co_await operation_.find(volumes_path, "", current_volume());
+    move_.observed(volume);
+  }
+
+  task<> open_transfers() {
+    for (const auto& volume : group_.volumes) {
+      const auto request = request_for(*volume);
+      co_await call(source(), "move/send", request);
+      co_await call(target(), "move/receive", request);
+    }
+    move_.completed();
+  }
+
+  /// One pass over all volumes. The source reads a chunk while the target writes the previous one.
+  task<> copy_volumes() {
+    const auto activity = copy_activity();
+    report(activity);
+    const auto started = now();
+    auto reported = started;
+    std::size_t sent_bytes = 0;
+    for (const auto& volume : group_.volumes) {
+      const auto request = request_for(*volume);
+      transfer_response read, written;
+      std::string chunk;
+      for (bool is_last = false; !is_last;) {
+        is_last = read.is_done;
+        sent_bytes += chunk.size();
+        if (now() - started > policies::cluster::volume_transfer_timeout(sent_bytes))
+          throw command_error(fmt::format("timed out copying from node {} to node {}", source(), target()));
+        std::vector<task<>> both;
+        if (!chunk.empty()) both.push_back(write_chunk(request, std::exchange(chunk, {}), written));
+        if (!is_last) both.push_back(read_chunk(request, chunk, read));
+        co_await when_all(std::move(both));
+        co_await renew();
+        if (now() - reported < move_progress_interval) continue;
+        reported = now();
+        report(fmt::format("{}: {} MiB sent, {} files read", activity, sent_bytes >> 20, read.files));
+      }
+      if (!written.is_done) throw command_error("the target did not confirm the copy");
+    }
+    move_.copied(std::chrono::duration_cast<api::duration>(now() - started));
+  }
+
+  task<> hide_source() {
+    co_await await_evictions(false);
+    const auto request = request_for(*group_.volumes[move_.position()]);
+    const auto response = co_await call(source(), "move/hide", request);
+    move_.source_responded(response.is_hidden);
+  }
+
+  task<> release_nodes() {
+    report(move_.has_moved() ? "switching nodes and deleting the source" : "rolling back");
+    // From now on, a PodDisruptionBudget must not keep a pod on a node that has no data.
+    evicts_ = false;
+    const bool source_responded = co_await release(source());
+    const bool target_responded = co_await release(target());
+    move_.released(source_responded && target_responded);
+  }
+
+  [[nodiscard]] transfer_request request_for(const api::object& volume) const {
+    return {.move_id = move_.record().id,
+            .handle = std::string(policies::volumes::handle_of(volume)),
+            .volume = std::string(volume.name()),
+            .capacity = policies::volumes::capacity_of(volume).value()};
+  }
+
+  task<transfer_response> call(std::string node, const char* verb, transfer_request request) const {
+    const auto reply = co_await operation_.call(node, verb, request.encode(), "");
+    co_return transfer_response::decode(reply.document);
+  }
+
+  task<> read_chunk(transfer_request request, std::string& chunk, transfer_response& response) const {
+    auto reply = co_await operation_.call(source(), "move/read", request.encode(), "");
+    response = transfer_response::decode(reply.document);
+    chunk = std::move(reply.data);
+  }
+
+  task<> write_chunk(transfer_request request, std::string chunk, transfer_response& response) const {
+    const auto reply = co_await operation_.call(target(), "move/write", request.encode(), std::move(chunk));
+    response = transfer_response::decode(reply.document);
+  }
+
+  [[nodiscard]] std::string copy_activity() const {
+    if (move_.step() == move_step::copy_final) return "copying the last changes";
+    if (!move_.is_first_pass()) return "copying changes";
+    return fmt::format("copying {}{} MiB to node {}", is_estimate_complete_ ? "" : "more than ", estimated_bytes_ >> 20,
+                       target());
+  }
+
+  /// Returns false if the node did not respond. It then releases the move after a timeout.
+  task<bool> release(std::string node) const {
+    const auto request = request_for(*group_.volumes.front());
+    try {
+      co_await call(node, "move/end", request);
+      co_return true;
+    } catch (const std::runtime_error&) {
+      co_return false;
+    }
+  }
+
+  /// Each write is conditional, and a conflict repeats the decision with the current volume.
+  task<> store(std::string name, volume_edit edit) const {
     for (int attempts_left = 20;; --attempts_left) {
       const auto volume = co_await operation_.find(volumes_path, "", name);
       if (!volume) throw command_error(fmt::format("the volume {} was deleted", name));
-      const auto state = state_in(volume);
-      const bool allowed = kind == write::begin ? !policies::volumes::is_moving(*volume) : state && !state->decided();
-      if (!allowed && kind == write::roll_back) co_return;
-      if (!allowed || (kind != write::roll_back && policies::volumes::node_of(*volume) != record_.from))
-        throw command_error("the move timed out, or another operation changed the volume");
-      api::json::object body(volume->body(), api::json::storage_ptr());
-      if (kind == write::roll_back) record_.phase = stage::activating;
-      policies::volumes::set_move(body, record_);
-      if (kind == write::commit) policies::volumes::commit_move(body, record_, *target_);
-      const auto reply = co_await operation_.api_client().resource(volumes_path).update(std::move(body));
+      auto body = unwrap(std::invoke(edit, move_, *volume));
+      if (!body) co_return;
+      const auto reply = co_await operation_.api_client().resource(volumes_path).update(std::move(*body));
       if (reply->ok()) co_return;
       if (reply->code != 409 || attempts_left == 0)
         throw command_error(fmt::format("update the volume {}: {}", name, reply->message()));
@@ -109,19 +234,27 @@ private:
   }
 
   task<> renew() {
-    if (!undecided_ || now() - renewed_ < move_renewal_interval) co_return;
+    if (!move_.holds_lease() || now() - renewed_ < move_renewal_interval) co_return;
     renewed_ = now();
-    co_await store(record_.volumes.front(), write::renew);
-    const auto request = arguments(*group_.volumes.front());
-    co_await operation_.call(record_.from, "move/renew", request, "");
-    co_await operation_.call(record_.to, "move/renew", request, "");
+    co_await store(move_.record().volumes.front(), &move_coordinator::renewal);
+    const auto request = request_for(*group_.volumes.front());
+    co_await call(source(), "move/renew", request);
+    co_await call(target(), "move/renew", request);
   }
 
   task<> pause(instant since, std::string awaited) {
     if (now() - since > timeout_) throw command_error("timed out waiting for " + awaited);
     if (now() - since > move_progress_interval) report("waiting for " + awaited);
     co_await renew();
-    co_await wait_for(*operation_.core, move_poll_interval);
+    co_await wait_for(*operation_.core, move_retry_interval);
+  }
+
+  task<> await_evictions(bool dry_run) {
+    for (const auto since = now();;) {
+      const auto awaited = co_await evict_pods(dry_run);
+      if (awaited.empty()) co_return;
+      co_await pause(since, awaited);
+    }
   }
 
   /// Returns what to wait for, or an empty string if the pods are gone or, in a dry run, may be evicted.
@@ -129,7 +262,7 @@ private:
     const auto pods = co_await list_table(operation_.api_client(), pods_path, namespace_);
     std::string awaited;
     for (const auto& pod : pods) {
-      if (corev1::pod(*pod).spec().node_name() != record_.from || !group_.is_used_by(*pod)) continue;
+      if (corev1::pod(*pod).spec().node_name() != source() || !group_.is_used_by(*pod)) continue;
       if (!dry_run && awaited.empty()) awaited = fmt::format("pod {} to stop", pod->name());
       if (pod->deleting() || (dry_run && !evicts_)) continue;
       const auto call = removal_of(*pod, dry_run);
@@ -153,150 +286,11 @@ private:
                                           {"deleteOptions", std::move(options)}});
   }
 
-  task<> await_evictions(bool dry_run) {
-    for (const auto since = now();;) {
-      const auto awaited = co_await evict_pods(dry_run);
-      if (awaited.empty()) co_return;
-      co_await pause(since, awaited);
-    }
-  }
-
-  /// Finds the usual obstacles before anything changes.
-  task<> prepare() {
-    for (const auto& volume : group_.volumes) {
-      auto request = arguments(*volume);
-      const auto size = co_await operation_.call(record_.from, "move/measure", request, "");
-      // The limit keeps a false size from overflowing the sum.
-      const auto bytes = std::clamp<std::int64_t>(api::int_at(size.fields, {"bytes"}), 0, std::int64_t{1} << 48);
-      estimated_bytes_ += bytes;
-      is_estimate_complete_ = is_estimate_complete_ && api::bool_at(size.fields, {"complete"});
-      request["bytes"] = bytes;
-      co_await operation_.call(record_.to, "move/prepare", request, "");
-    }
-    co_await await_evictions(true);
-  }
-
-  task<> begin() {
-    undecided_ = true;
-    renewed_ = now();
-    for (const auto& name : record_.volumes)
-      co_await store(name, write::begin);
-    // The deadline shows that a controller would clean up after a crash.
-    for (const auto since = now();;) {
-      const auto first = co_await operation_.find(volumes_path, "", record_.volumes.front());
-      if (state_in(first).value_or(record_).deadline != 0) break;
-      co_await pause(since, "the volume controller, which must run a release that can move volumes");
-    }
-    for (const auto& volume : group_.volumes) {
-      const auto request = arguments(*volume);
-      co_await operation_.call(record_.from, "move/send", request, "");
-      co_await operation_.call(record_.to, "move/receive", request, "");
-    }
-  }
-
-  task<> exchange(std::string node, const char* verb, api::json::object request, std::string data, agent_reply& reply) {
-    reply = co_await operation_.call(node, verb, std::move(request), std::move(data));
-  }
-
-  /// One pass over all volumes. The source reads a chunk while the target writes the previous one.
-  task<> copy_all(std::string activity) {
-    report(activity);
-    const auto started = now();
-    auto reported = started;
-    std::size_t sent_bytes = 0;
-    for (const auto& volume : group_.volumes) {
-      const auto request = arguments(*volume);
-      agent_reply read, written;
-      for (bool last = false; !last;) {
-        last = api::bool_at(read.fields, {"done"});
-        sent_bytes += read.data.size();
-        if (now() - started > policies::cluster::volume_transfer_timeout(sent_bytes))
-          throw command_error(fmt::format("timed out copying from node {} to node {}", record_.from, record_.to));
-        std::vector<task<>> both;
-        if (!read.data.empty())
-          both.push_back(exchange(record_.to, "move/write", request, std::exchange(read.data, {}), written));
-        if (!last) both.push_back(exchange(record_.from, "move/read", request, "", read));
-        co_await when_all(std::move(both));
-        co_await renew();
-        if (now() - reported < move_progress_interval) continue;
-        reported = now();
-        report(fmt::format("{}: {} MiB sent, {} files read", activity, sent_bytes >> 20,
-                           api::int_at(read.fields, {"files"})));
-      }
-      if (!api::bool_at(written.fields, {"done"})) throw command_error("the target did not confirm the copy");
-    }
-  }
-
-  task<> copy_while_running() {
-    auto activity = fmt::format("copying {}{} MiB to node {}", is_estimate_complete_ ? "" : "more than ",
-                                estimated_bytes_ >> 20, record_.to);
-    for (std::vector<api::duration> passes; policies::cluster::needs_another_pass(passes);) {
-      const auto start = now();
-      co_await copy_all(activity);
-      passes.push_back(std::chrono::duration_cast<api::duration>(now() - start));
-      activity = "copying changes";
-    }
-  }
-
-  task<> stop_writers() {
-    report("stopping its pods");
-    record_.phase = stage::stopping;
-    for (const auto& name : record_.volumes)
-      co_await store(name, write::renew);
-    // Only the node knows that the containers have stopped: a pod can be deleted by force.
-    for (const auto& volume : group_.volumes)
-      for (const auto since = now();;) {
-        co_await await_evictions(false);
-        const auto request = arguments(*volume);
-        const auto reply = co_await operation_.call(record_.from, "move/hide", request, "");
-        if (api::bool_at(reply.fields, {"hidden"})) break;
-        co_await pause(since, "the source node to unmount the volume");
-      }
-  }
-
-  /// Returns false if the node did not respond. It then releases the move after a timeout.
-  task<bool> release(std::string node) {
-    const auto request = arguments(*group_.volumes.front());
-    try {
-      co_await operation_.call(node, "move/end", request, "");
-      co_return true;
-    } catch (const std::runtime_error&) {
-      co_return false;
-    }
-  }
-
-  /// Rolls back unless the commit succeeded, and waits for the controller. Returns whether the volumes have moved.
-  task<bool> finish() {
-    co_await store(record_.volumes.front(), write::roll_back);
-    const auto first = co_await operation_.find(volumes_path, "", record_.volumes.front());
-    const bool moved = first && policies::volumes::node_of(*first) == record_.to;
-    report(moved ? "switching nodes and deleting the source" : "rolling back");
-    const bool source_responds = co_await release(record_.from);
-    const bool target_responds = co_await release(record_.to);
-    if (!moved && !(source_responds && target_responds)) co_return false;
-    // A scheduler that lags may have bound another pod to the source, where it cannot start.
-    evicts_ = false;
-    const auto since = now();
-    for (const auto& name : record_.volumes)
-      for (;;) {
-        if (moved) co_await evict_pods(false);
-        const auto volume = co_await operation_.find(volumes_path, "", name);
-        const auto state = state_in(volume);
-        if (!state) break;
-        const bool deleting = state->phase == stage::deleting;
-        const auto awaited = fmt::format("node {} to {} its copy", deleting == moved ? record_.from : record_.to,
-                                         deleting ? "delete" : "activate");
-        co_await pause(since, awaited);
-      }
-    co_return moved;
-  }
-
   volume_operation& operation_;
   policies::cluster::move_group group_;
-  api::object_ptr target_;
+  move_coordinator move_;
   std::chrono::seconds timeout_;
-  bool evicts_, undecided_ = false, is_estimate_complete_ = true;
-  policies::volumes::volume_move record_;
+  bool evicts_, is_estimate_complete_ = true;
   std::string namespace_, title_;
   std::int64_t estimated_bytes_ = 0;
   instant renewed_{};
@@ -310,9 +304,9 @@ task<api::object_ptr> node_for_move(const volume_operation& operation, std::stri
 }
 
 /// Returns the names of the PersistentVolumes that a request selects.
-task<std::set<std::string>> select_for_move(const volume_operation& operation, api::json::object request) {
-  const std::string from(api::string_at(request, {"from"})), ns(api::string_at(request, {"namespace"})),
-      name(api::string_at(request, {"claim"}));
+task<std::set<std::string>> select_for_move(const volume_operation& operation,
+                                            policies::cluster::move_request request) {
+  const auto &from = request.from, &ns = request.claim.ns, &name = request.claim.name;
   if (from.empty() == name.empty()) throw command_error("name either a PVC or, with --from, a node");
   std::string bound;
   if (from.empty()) {
@@ -333,28 +327,26 @@ task<std::set<std::string>> select_for_move(const volume_operation& operation, a
   co_return names;
 }
 
-api::json::object move_result(const api::object& volume, const std::string& to, const error_or<>& moved) {
+policies::cluster::move_item move_result(const api::object& volume, const std::string& to, const error_or<>& moved) {
   const auto claim = corev1::persistent_volume(volume).spec().claim_ref();
-  api::json::object item{{"namespace", claim.ns()},
-                         {"claim", claim.name()},
-                         {"volume", volume.name()},
-                         {"from", policies::volumes::node_of(volume)},
-                         {"to", to}};
-  if (!moved) item["error"] = moved.error().message();
-  return item;
+  return {.claim = {std::string(claim.ns()), std::string(claim.name())},
+          .volume = std::string(volume.name()),
+          .from = std::string(policies::volumes::node_of(volume)),
+          .to = to,
+          .moved = moved};
 }
 
 } // namespace
 
-task<api::json::object> move_volumes(volume_operation& operation, api::json::object request) {
-  const std::string to(api::string_at(request, {"to"}));
+task<std::vector<policies::cluster::move_item>> move_volumes(volume_operation& operation,
+                                                             policies::cluster::move_request request) {
+  const auto& to = request.to;
   co_await node_for_move(operation, to);
   auto pending = co_await select_for_move(operation, request);
-  api::json::object result;
-  auto& items = api::ensure_array(result, "items");
+  std::vector<policies::cluster::move_item> items;
   while (!pending.empty()) {
     policies::cluster::move_inputs inputs;
-    inputs.force = api::bool_at(request, {"force"});
+    inputs.force = request.force;
     inputs.target = co_await node_for_move(operation, to);
     auto listed = co_await list_table(operation.api_client(), volumes_path, "");
     inputs.volumes.assign(listed.begin(), listed.end());
@@ -372,13 +364,13 @@ task<api::json::object> move_volumes(volume_operation& operation, api::json::obj
     inputs.pods.clear();
     auto moved = group.movable;
     group_mover mover(operation, request, group, inputs.target);
-    if (moved) moved = co_await mover.move_all();
+    if (moved) moved = co_await mover.run();
     for (const auto& volume : group.volumes) {
       pending.erase(std::string(volume->name()));
       items.push_back(move_result(*volume, to, moved));
     }
   }
-  co_return result;
+  co_return items;
 }
 
 } // namespace troupe::actors::backup

@@ -20,7 +20,7 @@ struct volume_restorer {
   task<> extract(api::object_ptr volume) const;
   task<> run_job(node_session& session, api::object_ptr volume) const;
   task<> look_for_data(std::string handle, std::string expected_node);
-  task<std::string> look_for_former_volume(const api::json::object& saved);
+  task<std::string> look_for_former_volume(const index_record& saved);
   task<> into_bound_claim(api::object_ptr claim, api::object_ptr volume);
   task<bool> has_node_returned(api::object_ptr volume) const;
   task<> change_node(bool has_returned) const;
@@ -33,7 +33,7 @@ struct volume_restorer {
 
   const volume_operation& operation;
   const volume_destination& source;
-  operation_report& report;
+  command_report& report;
   backup_list& restored;
   backup_entry backup{}; ///< Has only the PVC if there is no backup
   std::string target{}, node{};
@@ -52,20 +52,21 @@ void volume_restorer::require_backup() const {
 }
 
 task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) const {
-  volume_repository repository(source, backup, job_volume(*volume));
-  api::json::array volumes;
-  volumes.emplace_back(repository.restore_job(backup)).as_object()["overwrite"] = overwrite;
+  volume_repository repository(source, backup, policies::cluster::job_target_of(*volume));
+  volume_job job{volume_job_kind::restore, {repository.restore_job(backup)}};
+  job.volumes.front().overwrites = overwrite;
   std::string failure;
   try {
-    const auto results = co_await session.run("restore", volumes);
-    if (!results.empty() && api::bool_at(results[0], {"staleMount"}))
+    const auto results = co_await session.run(job);
+    if (results.has_stale_mount.value_or(false))
       report.warnings.emplace_back(
           fmt::format("a pod still uses the former directory of {}/{}; delete the pod", backup.claim.ns, target));
     co_return;
   } catch (const unreadable_backup& error) {
     failure = error.what();
   }
-  if (!backup.is_damaged()) co_await report.attempt(backup.claim.text(), repository.verify(session, scrub_scope::all));
+  if (!backup.is_damaged())
+    co_await attempt_step(report, backup.claim.text(), repository.verify(session, scrub_scope::all));
   throw command_error(
       fmt::format("{}; if backup {} is damaged, an older one may work with --backup", failure, backup.id));
 }
@@ -73,7 +74,8 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
 task<> volume_restorer::extract(api::object_ptr volume) const {
   if (reuses_data) co_return;
   require_backup();
-  for (const auto& each : backup_caveats(backup, source.saved_claim(backup), source.index({backup.claim.ns, ""})))
+  const auto saved = source.record_of(backup).value_or(index_record());
+  for (const auto& each : backup_caveats(backup, saved, source.index({backup.claim.ns, ""})))
     report.warnings.emplace_back(each);
   node_session session(operation, *source.store, node, fmt::format("{}/{}", backup.claim.ns, target));
   co_await session.hold(run_job(session, volume));
@@ -83,9 +85,8 @@ task<> volume_restorer::extract(api::object_ptr volume) const {
 task<> volume_restorer::look_for_data(std::string handle, std::string expected_node) {
   if (is_chosen || target != backup.claim.name) co_return;
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
-  api::json::object request;
-  api::ensure_array(request, "handles").emplace_back(handle);
-  std::map<std::string, api::json::object> sizes;
+  const policies::cluster::measure_request request{{handle}};
+  std::map<std::string, directory_sizes> sizes;
   std::vector<task<>> searches;
   for (const auto& each : nodes) {
     const std::string name(each->name());
@@ -94,13 +95,13 @@ task<> volume_restorer::look_for_data(std::string handle, std::string expected_n
   co_await when_all(std::move(searches));
   std::vector<std::string> holders;
   for (const auto& [name, found] : sizes)
-    if (const auto& size = found.at(handle); !size.is_string() && size != -1) holders.push_back(name);
+    if (found.at(handle).is_present()) holders.push_back(name);
   // The volume is not lost if its own node has the directory, or may have it.
-  if (sizes.contains(expected_node) && sizes[expected_node].at(handle) != -1) co_return;
+  if (sizes.contains(expected_node) && !sizes[expected_node].at(handle).is_missing()) co_return;
   for (const auto& [name, found] : sizes)
-    if (const auto* error = found.at(handle).if_string())
+    if (const auto& size = found.at(handle); size.is_unknown())
       report.warnings.emplace_back(
-          fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, error->c_str()));
+          fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, size.error));
   if (overwrite) std::erase(holders, node);
   using policies::cluster::node_choice;
   const auto choice = replaces_node ? node_choice::for_all_claims : node_choice::for_one_claim;
@@ -110,11 +111,11 @@ task<> volume_restorer::look_for_data(std::string handle, std::string expected_n
 }
 
 /// Returns the name of the volume that the PVC had.
-task<std::string> volume_restorer::look_for_former_volume(const api::json::object& saved) {
-  std::string name(api::string_at(saved, {"spec", "volumeName"}));
+task<std::string> volume_restorer::look_for_former_volume(const index_record& saved) {
+  std::string name(saved.volume_name());
   if (name.empty() || target != backup.claim.name) co_return name;
   const auto former = co_await operation.find(volumes_path, "", name);
-  const std::string handle(api::string_at(saved, {"handle"}, name));
+  const std::string handle(saved.handle.empty() ? name : saved.handle);
   if (!former)
     co_await look_for_data(handle, "");
   else if (policies::cluster::must_have_directory(*former) &&
@@ -145,10 +146,10 @@ task<bool> volume_restorer::has_node_returned(api::object_ptr volume) const {
   const std::string former(policies::volumes::node_of(*volume)), handle(policies::volumes::handle_of(*volume));
   const auto rejoined = co_await operation.find(nodes_path, "", former);
   if (!rejoined) co_return false;
-  api::json::object request, sizes;
-  api::ensure_array(request, "handles").emplace_back(handle);
+  const policies::cluster::measure_request request{{handle}};
+  directory_sizes sizes;
   co_await measure_on_node(operation, former, request, sizes);
-  co_return sizes.at(handle) != -1;
+  co_return !sizes.at(handle).is_missing();
 }
 
 /// Deletes the volume's pods on its former node. If that node returns, they would not be replaced.
@@ -227,15 +228,15 @@ task<> volume_restorer::wait_until_bound(std::string volume) const {
 
 task<> volume_restorer::into_new_volume(api::object_ptr claim) {
   require_backup();
-  const auto saved = source.saved_claim(backup);
-  if (saved.empty()) throw command_error(source.store->location() + index_file(backup) + " is missing or damaged");
+  const auto record = source.record_of(backup);
+  if (!record) throw command_error(source.store->location() + index_file(backup) + " is missing or damaged");
+  const auto& saved = *record;
   const auto former = co_await look_for_former_volume(saved);
-  if (node.empty()) node = api::string_at(saved, {"node"});
+  if (node.empty()) node = saved.node;
   const auto destination = co_await find_node();
   const auto space = co_await operation.find(namespaces_path, "", backup.claim.ns);
   if (!space) throw command_error(fmt::format("run 'kubectl create namespace {}' first", backup.claim.ns));
-  const std::string class_name(claim ? policies::volumes::class_of(*claim)
-                                     : api::string_at(saved, {"spec", "storageClassName"}));
+  const std::string class_name(claim ? policies::volumes::class_of(*claim) : saved.class_name());
   const auto type = co_await find_class(class_name);
   auto name = reuses_data ? former : fmt::format("restored-{:016x}", operation.env->random()());
   if (!claim) {
@@ -249,8 +250,8 @@ task<> volume_restorer::into_new_volume(api::object_ptr claim) {
   if (name.find_first_of("/.") != std::string::npos) throw command_error("the PVC's volumeName is not supported");
   auto body = policies::volumes::directory_volume(*claim, *type, *destination, name);
   const auto spec = corev1::persistent_volume_editor(body).spec();
-  if (reuses_data) spec.csi().set_volume_handle(api::string_at(saved, {"handle"}, former));
-  if (target == backup.claim.name && api::string_at(saved, {"reclaimPolicy"}) == "Retain") {
+  if (reuses_data) spec.csi().set_volume_handle(saved.handle.empty() ? former : saved.handle);
+  if (target == backup.claim.name && saved.reclaim_policy == "Retain") {
     spec.set_persistent_volume_reclaim_policy("Retain");
     api::erase_at(body, {"metadata", "finalizers"});
   }
@@ -277,22 +278,20 @@ task<> volume_restorer::finish(bool has_returned) const {
   if (relocated) co_await change_node(has_returned);
   spdlog::info("volume_backup: restored pvc={}/{} id={} node={}", backup.claim.ns, target,
                reuses_data ? "none" : backup.id, node);
-  api::json::object item{{"namespace", backup.claim.ns}, {"reused", true}};
-  if (!reuses_data) item = describe_backup(restored.emplace_back(backup), *source.store);
-  item["name"] = target;
-  item["node"] = node;
-  report.items.push_back(std::move(item));
+  policies::cluster::restored_item item{{backup.claim.ns, target}, node};
+  if (!reuses_data) item.source = backup_item{restored.emplace_back(backup), source.store->location()};
+  report.items.emplace_back(std::move(item));
 }
 
 /// The volumes of one pod must stay on one node, even if their former node returns between two of them.
 task<> restore_together(std::vector<volume_restorer> group) {
   for (auto& each : group)
-    co_await each.report.attempt(each.backup.claim.text(), each.stage());
+    co_await attempt_step(each.report, each.backup.claim.text(), each.stage());
   bool has_returned = false;
   for (const auto& each : group)
     if (!has_returned) has_returned = co_await each.has_node_returned(each.relocated);
   for (const auto& each : group)
-    if (each.is_staged) co_await each.report.attempt(each.backup.claim.text(), each.finish(has_returned));
+    if (each.is_staged) co_await attempt_step(each.report, each.backup.claim.text(), each.finish(has_returned));
 }
 
 /// `common` has the node that replaces removed ones.
@@ -308,26 +307,26 @@ task<> restore_missing_volumes(const volume_restorer& common, const backup_list&
   std::map<std::pair<std::string, api::time_point>, std::vector<volume_restorer>> groups;
   for (const auto& each : found.claims) {
     const auto claim = *named.insert(each.claim->key()).first;
-    const auto& size = sizes.at(policies::volumes::handle_of(*each.volume));
+    const auto& size = sizes.at(std::string(policies::volumes::handle_of(*each.volume)));
     const bool has_node = nodes.find({"", std::string(policies::volumes::node_of(*each.volume))}) != nullptr;
-    if (has_node && size.is_string())
-      common.report.errors.emplace_back(fmt::format("{}: {}", claim.text(), size.as_string().c_str()));
+    if (has_node && size.is_unknown())
+      common.report.errors.emplace_back(fmt::format("{}: {}", claim.text(), size.error));
 
     auto history = index;
     std::erase_if(history, [&](const backup_entry& backup) { return backup.source != each.claim->uid(); });
     auto restorer = common;
     restorer.backup = default_backup(history, common.source.lineage).value_or(backup_entry{claim});
-    if (size == 0 && restorer.backup.bytes > 0)
+    if (size.bytes == 0 && restorer.backup.bytes > 0)
       common.report.warnings.emplace_back(
           claim.text() + " is empty, but its backup has data; to get that data, restore the PVC by name");
-    if (has_node && size != -1) continue;
+    if (has_node && !size.is_missing()) continue;
     restorer.target = claim.name;
     if (has_node) restorer.node.clear();
     restorer.replaces_node = !has_node;
     groups[{claim.ns, restorer.backup.taken}].push_back(restorer);
   }
   for (const auto& group : groups)
-    co_await common.report.attempt("", restore_together(group.second));
+    co_await attempt_step(common.report, "", restore_together(group.second));
   for (const auto& each : index)
     if (std::ranges::count(common.source.lineage.ancestors, each.lineage) > 0 && named.insert(each.claim).second)
       common.report.warnings.emplace_back(each.claim.text() + " has a backup but no volume; if it was created after "
@@ -335,7 +334,7 @@ task<> restore_missing_volumes(const volume_restorer& common, const backup_list&
 }
 
 /// A copy of the destination may lack the hidden marker, and that must not prevent a recovery.
-task<volume_destination> open_restore_source(const volume_operation& operation, operation_report& report) {
+task<volume_destination> open_restore_source(const volume_operation& operation, command_report& report) {
   std::string problem;
   try {
     co_return co_await open_volume_destination(operation, destination_use::read);
@@ -348,37 +347,28 @@ task<volume_destination> open_restore_source(const volume_operation& operation, 
   co_return source;
 }
 
-backup_entry choose_volume_backup(const volume_destination& source, backup_list backups, const api::object_key& claim,
-                                  std::string_view wanted) {
-  std::erase_if(backups, [&](const backup_entry& each) {
-    return each.claim != claim || (!wanted.empty() && wanted != each.id && wanted != api::format_time(each.taken));
-  });
-  if (wanted.empty()) return default_backup_by_name(backups, source.lineage).value_or(backup_entry{claim});
-  if (backups.empty())
-    throw command_error(
-        fmt::format("{} has no such backup of {}; see 'troupe backup list'", source.store->location(), claim.text()));
-  return default_backup(backups, source.lineage).value_or(backups.back());
-}
-
 } // namespace
 
-task<api::json::object> restore_volumes(volume_operation& operation, api::json::object request) {
-  const auto claim = requested_claims(request);
-  operation_report report;
+task<command_report> restore_volumes(volume_operation& operation, policies::cluster::restore_request request) {
+  const auto& claim = request.scope;
+  command_report report;
   const auto source = co_await open_restore_source(operation, report);
   const auto index = source.list({claim.ns, ""}, &report.warnings);
 
   backup_list restored;
   volume_restorer restorer{operation, source, report, restored};
-  restorer.node = api::string_at(request, {"node"});
+  restorer.node = request.node;
   if (claim.name.empty()) {
     co_await restore_missing_volumes(restorer, index, claim.ns);
   } else {
-    const auto wanted = api::string_at(request, {"backup"}), to = api::string_at(request, {"to"});
-    restorer.backup = choose_volume_backup(source, index, claim, wanted);
-    restorer.target = to.empty() ? claim.name : to;
-    restorer.overwrite = api::bool_at(request, {"overwrite"});
-    restorer.is_chosen = !wanted.empty();
+    const auto chosen = choose_backup(index, claim, request.backup, source.lineage);
+    if (!chosen)
+      throw command_error(
+          fmt::format("{} has no such backup of {}; see 'troupe backup list'", source.store->location(), claim.text()));
+    restorer.backup = *chosen;
+    restorer.target = request.target_claim.empty() ? claim.name : request.target_claim;
+    restorer.overwrite = request.overwrites;
+    restorer.is_chosen = !request.backup.empty();
     co_await restorer.stage();
     const bool has_returned = co_await restorer.has_node_returned(restorer.relocated);
     co_await restorer.finish(has_returned);
@@ -390,10 +380,10 @@ task<api::json::object> restore_volumes(volume_operation& operation, api::json::
   std::vector<api::object_key> claims;
   for (const auto& each : restored)
     claims.push_back(each.claim);
-  if (!restorer.is_chosen) co_await report.attempt("", warn_of_other_backups(operation, index, claims, report));
+  if (!restorer.is_chosen) co_await attempt_step(report, "", warn_of_other_backups(operation, index, claims, report));
   for (const auto& warning : restore_warnings(index, restored, restorer.is_chosen, operation.env->now()))
     report.warnings.emplace_back(warning);
-  co_return report.result();
+  co_return report;
 }
 
 } // namespace troupe::actors::backup

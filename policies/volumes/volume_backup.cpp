@@ -2,10 +2,8 @@
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/api/storage/pod_claim.hpp"
 #include "policies/api/views/core_v1.hpp"
-#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <array>
 #include <fmt/format.h>
 
 namespace troupe::policies::cluster {
@@ -14,21 +12,6 @@ namespace {
 
 std::string_view backup_choice_of(const api::object_ptr& object) {
   return object ? volumes::annotation(*object, "troupe.dev/backup") : std::string_view();
-}
-
-bool is_hex_id(std::string_view id, std::size_t size) {
-  return id.size() == size && std::ranges::all_of(id, text::is_hex);
-}
-
-bool read_byte_range(std::string_view range, repository_access& access) {
-  if (range.empty()) return true;
-  if (text::take_until(range, '=') != "bytes") return false;
-  const auto first = text::parse_integer<std::uint32_t>(text::take_until(range, '-'));
-  const auto last = text::parse_integer<std::uint32_t>(range);
-  if (!first || (!range.empty() && last < first)) return false;
-  access.offset = *first;
-  if (last) access.length = *last - access.offset + 1;
-  return true;
 }
 
 } // namespace
@@ -94,6 +77,24 @@ std::vector<local_claim> consistency_group(const local_claim& first, std::vector
   return group;
 }
 
+job_target job_target_of(const api::object& volume) {
+  const auto claim = corev1::persistent_volume(volume).spec().claim_ref();
+  return {.ns = std::string(claim.ns()),
+          .claim = std::string(claim.name()),
+          .volume = std::string(volume.name()),
+          .handle = std::string(volumes::handle_of(volume)),
+          .capacity = volumes::capacity_of(volume).value()};
+}
+
+error_or<> check_ready_for_backup(const api::object& planned, const api::object_ptr& current) {
+  if (!current || volumes::node_of(*current) != volumes::node_of(planned))
+    return failure("the volume was moved or deleted while the backup waited; try again");
+  const auto move = volumes::move_of(*current);
+  if (move && move->phase != volumes::volume_move::stage::deleting)
+    return failure("the volume is moving; try again afterwards");
+  return {};
+}
+
 std::string index_file(const backup_entry& backup) {
   return fmt::format("index/{}/{}_{}_{}_{}{}.json", backup.claim.text(), backup.taken.time_since_epoch().count(),
                      backup.source, backup.id, backup.bytes, backup.name_suffix());
@@ -112,7 +113,8 @@ std::optional<backup_entry> parse_index_file(std::string_view file) {
   // These become the names of directories.
   for (const auto& part : {backup.claim.ns, backup.claim.name, backup.source})
     if (part.empty() || part.starts_with('.')) return std::nullopt;
-  if (!is_hex_id(backup.id, 8) || backup.taken < api::time_point() || index_file(backup) != file) return std::nullopt;
+  const bool is_snapshot_id = backup.id.size() == 8 && std::ranges::all_of(backup.id, text::is_hex);
+  if (!is_snapshot_id || backup.taken < api::time_point() || index_file(backup) != file) return std::nullopt;
   return backup;
 }
 
@@ -132,7 +134,6 @@ void volume_backup_queue::set_due(const std::vector<std::string>& nodes) {
 }
 
 std::optional<std::string> volume_backup_queue::start_next(api::duration now, std::size_t running_max) {
-  constexpr std::chrono::minutes next_node_delay{1};
   if (waiting_.empty() || running_.size() >= running_max) return std::nullopt;
   for (const auto& each : running_)
     if (now - each.second < next_node_delay) return std::nullopt;
@@ -147,62 +148,6 @@ api::duration volume_transfer_timeout(std::uint64_t transferred_bytes) {
   // 1 MiB already fails the timeout of a single request.
   const std::chrono::minutes extension(static_cast<std::int64_t>(transferred_bytes >> 20));
   return std::min<std::chrono::minutes>(std::chrono::hours(24) + extension, std::chrono::days(30));
-}
-
-std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,
-                                                         std::string_view range) {
-  using action = repository_access::action;
-  constexpr std::array<std::string_view, 5> types{"data", "index", "keys", "locks", "snapshots"};
-  const auto number = text::parse_integer<std::size_t>(text::take_until(path, '/'));
-  if (!number) return std::nullopt;
-  repository_access access{.repository = *number, .file = std::string(path)};
-  if (method == "POST" && path.empty()) return access;
-  const auto type = text::take_until(path, '/');
-  if (access.file != "config") {
-    if (std::ranges::find(types, type) == types.end()) return std::nullopt;
-    if (method == "GET" && path.empty()) return repository_access{action::list, *number, fmt::format("{}/", type)};
-    if (!is_hex_id(path, 64)) return std::nullopt;
-    access.sha256 = path;
-    if (type == "data") access.file = fmt::format("data/{}/{}", path.substr(0, 2), path);
-  }
-  if ((method == "GET" || method == "HEAD") && read_byte_range(range, access))
-    access.verb = action::read;
-  else if (method == "POST")
-    access.verb = action::write;
-  else if (method == "DELETE" && (type == "data" || type == "index" || type == "locks"))
-    access.verb = action::remove;
-  else
-    return std::nullopt;
-  return access;
-}
-
-bool job_may_access(std::string_view kind, const repository_access& access) {
-  using action = repository_access::action;
-  if (access.verb == action::read || access.verb == action::list) return true;
-  if (kind != "backup" && kind != "prune") return false;
-  // restic can rebuild its index from the data.
-  return access.verb != action::remove || kind == "prune" || access.file.starts_with("locks/") ||
-         access.file.starts_with("index/");
-}
-
-api::json::object backup_notes(const api::json::object& previous, const api::json::value& result) {
-  const bool had_hook = api::bool_at(previous, {"hook"});
-  auto caveat = text::valid_utf8(api::string_at(result, {"caveat"}).substr(0, 500));
-  if (had_hook && !api::find(result, {"hook"}))
-    caveat = "the pre hook was skipped, because no running pod has one; if none is needed, set the pod's "
-             "troupe.dev/backup-pre-hook to an empty value";
-
-  const auto before = [&](std::string_view key) { return api::int_at(previous, {"origin", key}); };
-  const auto now = [&](std::string_view key) { return api::int_at(result, {"origin", key}, before(key)); };
-  // A restore or a move creates a directory. One that existed all along was hidden by a mount.
-  const bool is_uncovered = now("mountPathLength") < before("mountPathLength") && now("created") != before("created") &&
-                            now("created") < before("seen");
-  if (is_uncovered)
-    caveat = "the volume's disk was not mounted, so the data may be outdated; mount it, or recreate the directory";
-  api::json::object origin;
-  for (const auto* key : {"mountPathLength", "created", "seen"})
-    origin[key] = is_uncovered ? before(key) : now(key);
-  return {{"hook", api::bool_at(result, {"hook"}, had_hook)}, {"caveat", caveat}, {"origin", origin}};
 }
 
 } // namespace troupe::policies::cluster

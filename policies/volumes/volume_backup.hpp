@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/backup/interface/backup_history.hpp"
+#include "policies/volumes/interface/backup_job.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -39,6 +40,13 @@ struct volume_selection {
 [[nodiscard]] std::vector<local_claim> consistency_group(const local_claim& first, std::vector<local_claim> candidates,
                                                          const api::object_table& pods);
 
+/// Describes a volume to a node's backup agent.
+[[nodiscard]] job_target job_target_of(const api::object& volume);
+
+/// Fails if the volume must not be backed up now. `planned` is the volume when the backup was requested, and `current`
+/// is null if it was deleted since.
+[[nodiscard]] error_or<> check_ready_for_backup(const api::object& planned, const api::object_ptr& current);
+
 /// The name of a backup's file in the index has all its fields, so one listing finds all backups.
 [[nodiscard]] std::string index_file(const backup_entry& backup);
 [[nodiscard]] std::optional<backup_entry> parse_index_file(std::string_view file);
@@ -53,12 +61,16 @@ struct volume_selection {
 /// the next node starts. All times are readings of a steady clock.
 class volume_backup_queue {
 public:
+  /// How long a running node delays the next one.
+  static constexpr std::chrono::minutes next_node_delay{1};
+
   /// Nodes that already wait keep their place, and running nodes are not added.
   void set_due(const std::vector<std::string>& nodes);
   /// Returns the node whose backup must start now, if there is one.
   [[nodiscard]] std::optional<std::string> start_next(api::duration now, std::size_t running_max);
   void finish(const std::string& name) { running_.erase(name); }
-  [[nodiscard]] api::duration started_at(const std::string& name) const { return running_.at(name); }
+  /// When each running node started
+  [[nodiscard]] const std::map<std::string, api::duration>& running() const { return running_; }
 
 private:
   std::vector<std::string> waiting_;
@@ -67,25 +79,5 @@ private:
 
 /// How long a job of a node, or one pass of a move, may take. The caller must count the bytes itself.
 [[nodiscard]] api::duration volume_transfer_timeout(std::uint64_t transferred_bytes);
-
-/// A request of restic's REST protocol, which comes from a node and is not trusted.
-struct repository_access {
-  enum class action : std::uint8_t { create, list, read, write, remove };
-  action verb{};
-  std::size_t repository{};
-  std::string file{};               ///< Relative to the repository, in the layout of restic's directory and S3 backends
-  std::string sha256{};             ///< Of the file's content. Empty for "config".
-  std::uint64_t offset{}, length{}; ///< A length of 0 means the rest.
-};
-
-/// `path` starts with the repository's number. Returns nothing for a request that restic does not need.
-[[nodiscard]] std::optional<repository_access> parse_repository_access(std::string_view method, std::string_view path,
-                                                                       std::string_view range);
-/// Whether a job of this kind may send the request. Only "backup" and "prune" may change the repository.
-[[nodiscard]] bool job_may_access(std::string_view kind, const repository_access& access);
-
-/// Returns what a backup's index file records besides the PVC: `hook`, `caveat` and `origin`. It compares the node's
-/// `result` with the `previous` index file, to notice a skipped hook or a disk that is no longer mounted.
-[[nodiscard]] api::json::object backup_notes(const api::json::object& previous, const api::json::value& result);
 
 } // namespace troupe::policies::cluster

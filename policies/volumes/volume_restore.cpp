@@ -34,33 +34,31 @@ void add_alternatives(std::vector<std::string>& warnings, const backup_list& ind
 
 } // namespace
 
-api::json::object describe_claim(const local_claim& local) {
-  const auto reclaim = corev1::persistent_volume(*local.volume).spec().persistent_volume_reclaim_policy();
-  return {{"node", volumes::node_of(*local.volume)},
-          {"handle", volumes::handle_of(*local.volume)},
-          {"reclaimPolicy", reclaim},
-          {"labels", local.claim->labels()},
-          {"annotations", local.claim->annotations()},
-          {"selected", volumes::annotation(*local.claim, "troupe.dev/backup")},
-          {"scheduled", local.selected},
-          {"spec", local.claim->spec()}};
+std::optional<backup_entry> choose_backup(backup_list index, const api::object_key& claim, std::string_view wanted,
+                                          const backup_lineage& lineage) {
+  std::erase_if(index, [&](const backup_entry& each) {
+    return each.claim != claim || (!wanted.empty() && wanted != each.id && wanted != api::format_time(each.taken));
+  });
+  if (wanted.empty()) return default_backup_by_name(index, lineage).value_or(backup_entry{claim});
+  if (index.empty()) return std::nullopt;
+  return default_backup(index, lineage).value_or(index.back());
 }
 
-api::json::object restored_claim(const api::json::object& saved, const restore_target& target) {
+api::json::object restored_claim(const index_record& saved, const restore_target& target) {
   api::json::object body{{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}};
-  body["spec"] = api::object_or_empty(saved, {"spec"});
+  body["spec"] = saved.spec;
   if (!target.is_copy) {
-    api::set_at(body, {"metadata", "labels"}, api::object_or_empty(saved, {"labels"}));
+    api::set_at(body, {"metadata", "labels"}, saved.labels);
     auto& annotations = api::ensure_object(body, {"metadata", "annotations"});
-    for (const auto& each : api::object_or_empty(saved, {"annotations"}))
+    for (const auto& each : saved.annotations)
       if (!is_binding_annotation(each.key())) annotations[each.key()] = each.value();
     if (auto* node = annotations.if_contains("volume.kubernetes.io/selected-node")) *node = target.node;
   }
   const corev1::persistent_volume_claim_editor claim(body);
   claim.metadata().set_namespace(target.claim.ns).set_name(target.claim.name);
-  auto selected = api::string_at(saved, {"selected"});
+  std::string_view selected = saved.selection;
   // A recreated namespace has lost the annotation that selected the volume.
-  if (api::bool_at(saved, {"scheduled"}) && !target.inherits_selection) selected = "true";
+  if (saved.is_scheduled && !target.inherits_selection) selected = "true";
   if (!selected.empty()) claim.metadata().set_in_annotations("troupe.dev/backup", selected);
   claim.spec().set_volume_name(target.volume);
   return body;
@@ -95,12 +93,12 @@ error_or<existing_data> choose_existing_data(const backup_entry& backup, const s
   return tl::unexpected(std::move(message));
 }
 
-std::vector<std::string> backup_caveats(const backup_entry& backup, const api::json::object& saved,
+std::vector<std::string> backup_caveats(const backup_entry& backup, const index_record& saved,
                                         const backup_list& index) {
   std::vector<std::string> warnings;
-  if (const auto caveat = api::string_at(saved, {"caveat"}); !caveat.empty())
-    warnings.push_back(fmt::format("in this backup of {}, {}", backup.claim.text(), caveat));
-  for (const auto& name : api::strings_at(saved, {"group"}))
+  if (!saved.caveat.empty())
+    warnings.push_back(fmt::format("in this backup of {}, {}", backup.claim.text(), saved.caveat));
+  for (const auto& name : saved.group)
     if (std::ranges::none_of(index,
                              [&](const auto& each) { return each.claim.name == name && each.taken == backup.taken; }))
       warnings.push_back(fmt::format("{} was saved together with {}, whose matching backup no longer exists",

@@ -1,12 +1,14 @@
 #pragma once
 #include "policies/text/error.hpp"
-#include "policies/volumes/volume_backup.hpp"
+#include "policies/volumes/index_record.hpp"
 
 /// Which data a restore of a volume uses, and the objects that it creates.
 namespace troupe::policies::cluster {
 
-/// Returns the content of a backup's file in the index.
-[[nodiscard]] api::json::object describe_claim(const local_claim& local);
+/// Returns the backup of a PVC name with the `wanted` ID or time, or the default if that is empty. Without any backup,
+/// the default has only the PVC.
+[[nodiscard]] std::optional<backup_entry> choose_backup(backup_list index, const api::object_key& claim,
+                                                        std::string_view wanted, const backup_lineage& lineage);
 
 struct restore_target {
   api::object_key claim{};
@@ -17,7 +19,7 @@ struct restore_target {
 };
 /// Returns the PVC that `describe_claim` saved, without its binding and its owners, which would get it deleted. A copy
 /// gets no labels or annotations that tie it to a workload.
-[[nodiscard]] api::json::object restored_claim(const api::json::object& saved, const restore_target& target);
+[[nodiscard]] api::json::object restored_claim(const index_record& saved, const restore_target& target);
 
 /// Whether the user named a node for one PVC, or as the replacement of a removed node for all its volumes.
 enum class node_choice : std::uint8_t { for_one_claim, for_all_claims };
@@ -32,7 +34,7 @@ struct existing_data {
                                                            std::string_view chosen_node, node_choice choice);
 
 /// Returns the warnings that follow from `saved`, the backup's file in the index.
-[[nodiscard]] std::vector<std::string> backup_caveats(const backup_entry& backup, const api::json::object& saved,
+[[nodiscard]] std::vector<std::string> backup_caveats(const backup_entry& backup, const index_record& saved,
                                                       const backup_list& index);
 
 /// Returns why the `restored` backups may not be the intended ones.

@@ -3,9 +3,9 @@
 import os
 import pathlib
 
-from harness import expect, expect_equal, expect_in, pod, wait_for
+from harness import Skipped, expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
-from long_tests import long_only
+from long_tests import long_only, needs_previous_release, previous_is_first_release
 from volume_backups import WRITER, Lab
 
 RUNS = "hosts"
@@ -221,3 +221,29 @@ def test_a_restart_during_the_pre_hook_stays_in_the_list(c):
         lab.k.ready("writer")
         lab.volume("backup", "a")
         expect_equal(["message" in row for row in lab.volume("list", "--backups")], [True, False])
+
+
+@needs_previous_release("volume_backup.a_volume_is_restored_into_a_new_pvc_on_another_node")
+def test_jobs_run_between_hosts_of_different_releases(c):
+    if previous_is_first_release(c):
+        raise Skipped("the previous release cannot back up volumes")
+    for old in ("server", "worker"):
+        with Hosts(2) as hosts:
+            lab = Lab(c, hosts)
+            lab.fleet.programs[hosts[0] if old == "server" else hosts[1]] = c.previous
+            lab.start(claims="a")
+            lab.volume("backup", "a")
+            lab.volume("restore", "a", "--to", "copy")
+            restored = (lab.path("copy") / "log").read_text()
+            expect(restored and (lab.path("a") / "log").read_text().startswith(restored), f"the data, with an old {old}")
+
+            lab.annotate(pre_hook="until rm /a/go; do usleep 50000; done", hook_timeout="5m")
+            running = lab.begin("backup", "a")
+            running.says("running the pre hook", 120)
+            waiting = lab.begin("backup", "copy")
+            waiting.says("waiting for another backup", 120)
+            (lab.path("a") / "go").touch()
+            expect_equal((running.wait(180), waiting.wait(180)), (0, 0))
+            lab.fleet.of(hosts[0], "backup", "verify", "--restore")
+            lab.volume("move", "copy", "--to", hosts[0].name)
+            expect_equal((lab.path("copy") / "log").read_text(), restored)

@@ -1,7 +1,10 @@
 #include "actors/backup/interface/cluster_backups.hpp"
 #include "actors/backup/interface/destination.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "policies/backup/interface/backup_schedule.hpp"
+#include "policies/backup/interface/backup_records.hpp"
+#include "policies/backup/interface/cluster_series.hpp"
+#include "policies/backup/interface/retention.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -24,14 +27,7 @@ backup_list cluster_backups::list(std::string_view node) const {
     if (!parsed || (!node.empty() && parsed->source != node)) continue;
     auto& backup = backups.emplace_back(*parsed);
     backup.bytes = static_cast<std::int64_t>(size);
-    const auto check = api::parse_or_empty(place_.read(record_file(backup), 0, 0).value_or(""));
-    backup.verified = api::parse_time(api::string_at(check, {"time"}));
-    if (!backup.verified) continue;
-    backup.health = backup_health::verified;
-    if (api::int_at(check, {"bytes"}) != backup.bytes) backup.set_damaged("its size has changed");
-    backup.key_revision = api::int_at(check, {"keyRevision"});
-    backup.failed_drill = api::bool_at(check, {"failedDrill"});
-    if (check.contains("problem")) backup.set_damaged(std::string(api::string_at(check, {"problem"})));
+    policies::cluster::apply_verification(place_.read(record_file(backup), 0, 0).value_or(""), backup);
   }
   policies::cluster::sort_backups(backups);
   return backups;
@@ -65,15 +61,9 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
 }
 
 void cluster_backups::record(const backup_entry& backup) const {
-  api::json::object check{{"time", api::format_micro_time(backup.verified.value())},
-                          {"bytes", backup.bytes},
-                          {"keyRevision", backup.key_revision}};
-  if (backup.is_damaged()) {
-    check["problem"] = backup.problem;
-    check["failedDrill"] = backup.failed_drill;
-    place_.remove(record_file(backup)); // The earlier result must not remain if the destination is full.
-  }
-  place_.write(record_file(backup), api::json::serialize(check));
+  // The earlier result must not remain if the destination is full.
+  if (backup.is_damaged()) place_.remove(record_file(backup));
+  place_.write(record_file(backup), policies::cluster::encode_verification(backup));
 }
 
 void cluster_backups::remove(const backup_entry& backup) const {
@@ -97,7 +87,11 @@ void backup_series::expire(api::time_point now) {
   // A backup that was never read may have the last copy of a key.
   for (auto& each : history_)
     if (!each.verified) all_.verify(each, now);
-  for (const auto& backup : policies::cluster::expired_backups(history_, config_.retention)) {
+  const auto expired = policies::cluster::backups_to_delete(history_, lineage_, config_.retention);
+  const auto newest = policies::cluster::newest_usable(history_);
+  invariant(expired.empty() || !newest || newest->verified == now,
+            "retention deletes cluster backups only after it has read the newest usable one");
+  for (const auto& backup : expired) {
     all_.remove(backup);
     std::erase_if(history_, [&](const backup_entry& each) { return each.id == backup.id; });
   }
@@ -109,33 +103,19 @@ void backup_series::maintain(api::time_point now) {
     const auto partial = name.ends_with(".part") ? names.parse(name.substr(0, name.rfind('.'))) : std::nullopt;
     if (partial && partial->source == config_.node_name && partial->lineage == lineage_) place_.remove(name);
   }
-  // The backup that has waited longest is next, and among equals the newest.
-  const auto waits_since = [&](const backup_entry& each) {
-    return each.verified <= now ? each.verified.value_or(api::time_point()) : api::time_point();
-  };
-  const auto due = std::ranges::min_element(history_.rbegin(), history_.rend(), {}, waits_since);
-  const bool verifies = due != history_.rend() && now - waits_since(*due) >= config_.interval;
-  if (verifies) all_.verify(*due, now);
+  if (const auto due = policies::cluster::next_to_verify(history_, config_.interval, now))
+    all_.verify(history_[*due], now);
   expire(now);
   for (const auto& each : history_)
     if (each.verified == now) all_.record(each);
 }
 
 backup_entry backup_series::next(api::time_point taken) const {
-  backup_entry backup{.taken = std::chrono::floor<std::chrono::seconds>(taken), .source = config_.node_name};
-  backup.lineage = lineage_;
-  backup.sequence = backup.taken.time_since_epoch().count();
   const backup_names names(config_.cluster_id);
-  for (const auto& file : place_.list_top_level(names.prefix())) {
-    const auto other = names.parse(file.first);
-    if (!other || other->lineage != lineage_) continue;
-    // Hosts take their backups at about the same time, and the order of those does not matter.
-    const api::time_point position{api::duration(other->sequence)};
-    if (other->source == backup.source || policies::cluster::is_from_the_future(position, taken))
-      backup.sequence = std::max(backup.sequence, other->sequence + 1);
-  }
-  backup.id = names.name_of(backup);
-  return backup;
+  backup_list existing;
+  for (const auto& file : place_.list_top_level(names.prefix()))
+    if (auto backup = names.parse(file.first)) existing.push_back(std::move(*backup));
+  return policies::cluster::next_cluster_backup(names, existing, config_.node_name, lineage_, taken);
 }
 
 void backup_series::add(backup_entry backup, api::time_point now) {
@@ -161,9 +141,7 @@ void backup_series::upload(remote_archive& bucket, const backup_series& local, b
   } catch (const std::runtime_error&) {
     failure = std::current_exception(); // Credentials that cannot delete can still upload.
   }
-  const auto newest = policies::cluster::newest_usable(local.history());
-  const auto uploaded = policies::cluster::newest_usable(history_);
-  if (newest && (is_new || !uploaded || uploaded->sequence < newest->sequence)) {
+  if (const auto newest = policies::cluster::backup_to_upload(local.history(), history_, is_new)) {
     // The bucket has higher numbers if the directory was replaced after the clock had been ahead.
     auto copy = *newest;
     if (is_new) copy.sequence = std::max(copy.sequence, next(copy.taken).sequence);

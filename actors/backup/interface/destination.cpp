@@ -122,7 +122,7 @@ task<std::shared_ptr<archive>> destinations::open_primary(destination_use use) c
 }
 
 task<std::vector<std::shared_ptr<archive>>> destinations::open_all(destination_use use,
-                                                                   api::json::array& errors) const {
+                                                                   std::vector<std::string>& errors) const {
   std::vector<task<std::shared_ptr<archive>>> steps;
   steps.push_back(open_directory(use));
   if (config.open_remote) steps.push_back(open_primary(use));
@@ -159,42 +159,23 @@ task<std::vector<std::string>> destinations::separate_hosts() const {
 
 task<> destinations::remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup,
                                           bool needs_hook) const {
-  const api::json::object record{{"sequence", backup.sequence},
-                                 {"time", api::format_time(backup.taken)},
-                                 {"location", place.location()},
-                                 {"hook", needs_hook}};
-  return write_backup_record(*this, last_backup_key(backup.claim), api::json::serialize(record));
+  const policies::cluster::last_backup_record record{backup.sequence, api::format_time(backup.taken), place.location(),
+                                                     needs_hook};
+  return write_backup_record(*this, last_backup_key(backup.claim), record.encode());
 }
 
-task<bool> destinations::last_backup_needed_hook(api::object_key claim) const {
+task<std::optional<policies::cluster::last_backup_record>> destinations::last_backup(api::object_key claim) const {
   const auto encoded = co_await read_backup_record(*this, last_backup_key(claim));
-  const bool needed = api::bool_at(api::parse_or_empty(encoded), {"hook"});
-  co_return needed;
+  co_return policies::cluster::last_backup_record::decode(encoded);
 }
 
-task<std::string> destinations::check_last_backup(api::object_key claim,
-                                                  const policies::cluster::backup_list& index) const {
-  const auto encoded = co_await read_backup_record(*this, last_backup_key(claim));
-  const auto last = api::parse_or_empty(encoded);
-  const auto sequence = api::int_at(last, {"sequence"});
-  const auto is_as_new = [&](const auto& each) { return each.sequence >= sequence && each.claim == claim; };
-  if (last.empty() || std::ranges::any_of(index, is_as_new)) co_return "";
-  co_return fmt::format("the last backup of {} went to {} at {}, but is not in this destination", claim.text(),
-                        api::string_at(last, {"location"}), api::string_at(last, {"time"}));
-}
-
-task<std::vector<std::string>> destinations::unrecorded_damage() const {
+task<policies::cluster::unrecorded_damage> destinations::unrecorded_damage() const {
   const auto encoded = co_await read_backup_record(*this, unrecorded_damage_key);
-  const auto record = api::parse_or_empty(encoded);
-  auto backups = api::strings_at(record, {"backups"});
-  co_return backups;
+  co_return policies::cluster::unrecorded_damage::decode(encoded);
 }
 
-task<> destinations::set_unrecorded_damage(const std::vector<std::string>& backups) const {
-  constexpr std::ptrdiff_t backups_max = 1000;
-  api::json::object record;
-  record["backups"] = api::json::array(backups.end() - std::min(std::ssize(backups), backups_max), backups.end());
-  return write_backup_record(*this, unrecorded_damage_key, api::json::serialize(record));
+task<> destinations::set_unrecorded_damage(const policies::cluster::unrecorded_damage& damage) const {
+  return write_backup_record(*this, unrecorded_damage_key, damage.encode());
 }
 
 } // namespace troupe::actors::backup

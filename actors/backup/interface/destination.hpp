@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/backup/interface/settings.hpp"
+#include "policies/backup/interface/backup_records.hpp"
 
 namespace troupe::actors::backup {
 
@@ -36,21 +37,16 @@ struct destinations {
   /// Opens the bucket if there is one, and otherwise the directory.
   task<std::shared_ptr<archive>> open_primary(destination_use use) const;
   /// Adds the error of each one that cannot be opened to `errors`.
-  task<std::vector<std::shared_ptr<archive>>> open_all(destination_use use, api::json::array& errors) const;
+  task<std::vector<std::shared_ptr<archive>>> open_all(destination_use use, std::vector<std::string>& errors) const;
 
   /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
   task<std::vector<std::string>> separate_hosts() const;
-  /// The store remembers the last backup of each PVC name, which shows if a destination was changed or rolled back.
+  // The store keeps these records, because a new or failing destination cannot.
+  task<std::optional<policies::cluster::last_backup_record>> last_backup(api::object_key claim) const;
   task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup,
                               bool needs_hook) const;
-  /// A new or damaged destination cannot tell this.
-  task<bool> last_backup_needed_hook(api::object_key claim) const;
-  /// Returns a warning if `index` has neither that backup nor a later one of the PVC.
-  task<std::string> check_last_backup(api::object_key claim, const policies::cluster::backup_list& index) const;
-  /// The store also lists the damaged backups that a read-only destination could not record: a cluster backup by its
-  /// location, and a volume backup by its ID.
-  task<std::vector<std::string>> unrecorded_damage() const;
-  task<> set_unrecorded_damage(const std::vector<std::string>& backups) const;
+  task<policies::cluster::unrecorded_damage> unrecorded_damage() const;
+  task<> set_unrecorded_damage(const policies::cluster::unrecorded_damage& damage) const;
 
   actor_core& core;
   environment& env;

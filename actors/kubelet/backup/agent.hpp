@@ -3,14 +3,20 @@
 
 namespace troupe::actors::kubelet {
 
-/// Serves the operations "backup/...". One caller at a time has a session, which it names with the argument "id".
-///   measure   Needs no session. Maps "handles" to bytes, to -1 if missing, to an error, or to null after "seconds".
-///   open      Starts the session, or returns "busy".
-///   run       Starts a job of a "kind" (backup, restore, prune, check or drill) for "volumes".
-///   next      Waits briefly. Returns restic's next "request", the "progress", or "done" with "results" or an "error".
-///   read      Returns the body of that request from an "offset".
-///   respond   Appends bytes to the response, and sends it if there is a "status".
-///   close     Cancels the job and ends the session. The same happens if the caller exits or stays silent.
+/// Serves the requests "backup/...", whose documents are in `policies/volumes/interface/backup_job.hpp`. One caller at
+/// a time has a session.
+///
+/// | Request | Effect |
+/// |---|---|
+/// | measure | Returns the sizes of volumes. It needs no session. |
+/// | open | Starts the session, or responds that the node is busy. A caller that `waits` gets the next free turn. |
+/// | run | Starts a job. |
+/// | next | Returns the job's status as soon as restic has a request, or the job has progressed or ended. |
+/// | read | Returns a part of that request's body. |
+/// | respond | Appends bytes to the response, and sends it if there is a status code. |
+/// | close | Cancels the job and ends the session. The same happens if the caller exits or stays silent. |
+///
+/// A request that waits gets a response within 30 seconds, so the caller can tell a slow job from a lost node.
 [[nodiscard]] volume_agent_actor spawn_backup_agent(caf::local_actor& parent, const volume_agent_config& config);
 
 /// Whether an earlier process left a job unfinished. A new agent cleans up after it.

@@ -16,6 +16,7 @@
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include <fmt/format.h>
+#include <mutex>
 
 namespace troupe::actors::kubelet {
 
@@ -100,41 +101,44 @@ task<> clean_up_backup_job(backup_job& job) {
   job.problems().record(health::volume_cleanup_failed, "", text::valid_utf8(done.error().message()));
 }
 
-task<api::json::array> dispatch_backup_job(backup_job& job, std::string kind, api::json::array volumes) {
-  if ((kind == "restore" || kind == "check" || kind == "drill") && volumes.size() != 1)
-    throw command_error(fmt::format("a {} job needs exactly one volume", kind));
-  api::json::array results;
-  if (kind == "backup")
-    results = co_await save_volumes(job, volumes);
-  else if (kind == "restore")
-    results = co_await restore_volume(job, volumes);
-  else if (kind == "prune")
-    prune_repositories(job, volumes);
-  else if (kind == "check")
-    results.emplace_back(check_repository(job, volumes.front()));
-  else if (kind == "drill")
-    results.emplace_back(drill_restore(job, volumes.front()));
-  else if (kind != "cleanup")
-    throw command_error(fmt::format("this release does not support the job kind {:?}; upgrade the node", kind));
+task<policies::cluster::job_results> dispatch_backup_job(backup_job& job, policies::cluster::volume_job request) {
+  using enum policies::cluster::volume_job_kind;
+  policies::cluster::job_results results;
+  switch (request.kind) {
+  case backup:
+    results.snapshots = co_await save_volumes(job, request.volumes);
+    break;
+  case restore:
+    results.has_stale_mount = co_await restore_volume(job, request.volumes.at(0));
+    break;
+  case prune:
+    prune_repositories(job, request.volumes);
+    break;
+  case check:
+    results.repository_error = check_repository(job, request.volumes.at(0));
+    break;
+  case drill:
+    results.repository_error = drill_restore(job, request.volumes.at(0));
+    break;
+  case cleanup:
+    break; // Every job begins with that.
+  }
   co_return results;
 }
 
-task<> run_backup_job(backup_job_self* self, api::json::object request) {
+task<> run_backup_job(backup_job_self* self, policies::cluster::volume_job request) {
   auto& job = *self->state.job;
-  const std::string kind(api::string_at(request, {"kind"}));
-  const auto volumes = api::list_at(request, {"volumes"});
   const std::lock_guard only_job(backup_job_mutex);
   bool is_loaded = false;
   try {
     job.load_journal();
     is_loaded = true;
     co_await clean_up_backup_job(job);
-    auto results = co_await dispatch_backup_job(job, kind, volumes);
-    const std::lock_guard guard(job.channel->mutex);
-    job.channel->status["results"] = std::move(results);
+    auto results = co_await dispatch_backup_job(job, request);
+    job.channel->report_outcome({.results = std::move(results)});
   } catch (const std::runtime_error& error) {
-    if (dynamic_cast<const restic_failure*>(&error)) job.channel->report("cause", "repository");
-    job.channel->report("error", text::valid_utf8(error.what()));
+    job.channel->report_outcome({.error = text::valid_utf8(error.what()),
+                                 .is_repository_error = dynamic_cast<const restic_failure*>(&error) != nullptr});
     if (!is_loaded) job.problems().record(health::volume_cleanup_unreadable, "", error.what());
   }
   if (is_loaded) co_await clean_up_backup_job(job);
@@ -143,19 +147,17 @@ task<> run_backup_job(backup_job_self* self, api::json::object request) {
 
 backup_job_actor::behavior_type backup_job_behavior(backup_job_self* self, const volume_agent_config& config,
                                                     const std::shared_ptr<backup_channel>& channel,
-                                                    const api::json::object& request) {
-  const std::string kind(api::string_at(request, {"kind"}));
-  tell_state(self, [kind] { return api::json::object{{"kind", kind}}; });
+                                                    const policies::cluster::volume_job& request) {
+  tell_state(self, [kind = request.kind] { return api::json::object{{"kind", policies::cluster::name_of(kind)}}; });
   self->state.job = std::make_unique<backup_job>(self->core(), config, channel);
   self->defer("run", [self, request] { start_task(run_backup_job(self, request)); });
   return {[self](cancel_atom) { self->state.job->interrupt_wait(); }};
 }
 
-bool uses_any_claim(corev1::pod pod, const api::json::array& volumes) {
-  for (const auto& each : volumes)
-    if (policies::volumes::volume_for_claim(pod, api::string_at(each, {"namespace"}), api::string_at(each, {"name"})))
-      return true;
-  return false;
+bool uses_any_claim(corev1::pod pod, const job_volumes& volumes) {
+  return std::ranges::any_of(volumes, [&](const job_volume& each) {
+    return static_cast<bool>(policies::volumes::volume_for_claim(pod, each.target.ns, each.target.claim));
+  });
 }
 
 } // namespace
@@ -164,7 +166,7 @@ runtime::client backup_job::cri() const {
   return {core_, config.node->config.runtime, config.node->config.runtime_timeout};
 }
 
-task<pod_list> backup_job::pods_using(api::json::array volumes) const {
+task<pod_list> backup_job::pods_using(job_volumes volumes) const {
   const auto active =
       co_await send_request(core_, config.parent, config.node->config.call_timeout, synced_pods_atom::value);
   pod_list users;
@@ -210,11 +212,11 @@ task<error_or<>> backup_job::run_hook(backup_hook hook, caf::timespan grace) {
 }
 
 task<> backup_job::run_pre_hook(backup_hook hook) {
-  journal_["preHookContainer"] = hook.container;
+  journal_.pre_hook_container = hook.container;
   save_journal();
   const auto result = co_await run_hook(hook, caf::timespan(0));
   channel->throw_if_canceled();
-  journal_.erase("preHookContainer");
+  journal_.pre_hook_container.clear();
   save_journal();
   unwrap(result);
 }
@@ -234,74 +236,66 @@ task<> backup_job::outlast_pre_hook(backup_hook post) {
   channel->throw_if_canceled();
 }
 
-std::string backup_job::path_of(const api::json::value& volume) const {
-  return volume_path(config.home, api::string_at(volume, {"handle"}));
+std::string backup_job::path_of(const job_volume& volume) const {
+  return volume_path(config.home, volume.target.handle);
 }
 
 void backup_job::save_journal() const {
-  if (journal_.empty()) return unwrap(net::owned::directory(config.home).remove(backup_journal_name));
-  unwrap(storage::files::replace(std::filesystem::path(config.home) / backup_journal_name,
-                                 api::json::serialize(journal_), storage::files::durability::power_failure,
-                                 {.parent_mode = 0700}));
+  if (journal_.is_empty()) return unwrap(net::owned::directory(config.home).remove(backup_journal_name));
+  unwrap(storage::files::replace(std::filesystem::path(config.home) / backup_journal_name, journal_.encode(),
+                                 storage::files::durability::power_failure, {.parent_mode = 0700}));
 }
 
 void backup_job::load_journal() {
   const std::string path = std::filesystem::path(config.home) / backup_journal_name;
   if (!std::filesystem::exists(path)) return;
-  journal_ = api::parse_or_empty(unwrap(net::user_files::read_text(path)));
-  if (journal_.empty()) throw command_error(path + " is damaged; delete it and the .backup-* directories");
+  auto saved = policies::cluster::job_journal::decode(unwrap(net::user_files::read_text(path)));
+  if (!saved) throw command_error(path + " is damaged; delete it and the .backup-* directories");
+  journal_ = std::move(*saved);
 }
 
 std::string backup_job::create_scratch_directory(const std::string& volume) {
   // The name is unique, because the restic of a killed node can outlive it for a moment.
   const auto name = fmt::format("{}{:016x}", backup_scratch_prefix, config.node->env->random()());
   std::string path = std::filesystem::path(volume).replace_filename(name);
-  api::ensure_array(journal_, "directories").emplace_back(path);
+  journal_.directories.push_back(path);
   save_journal();
   unwrap(net::owned::make_directories(path, 0700));
   return path;
 }
 
 void backup_job::thaw_later(const std::string& freezer) {
-  api::ensure_array(journal_, "freezers").emplace_back(freezer);
+  journal_.freezers.push_back(freezer);
   save_journal();
 }
 
 void backup_job::run_later(const backup_hook& hook) {
-  api::ensure_array(journal_, "hooks")
-      .push_back(api::json::object{{"label", hook.label},
-                                   {"container", hook.container},
-                                   {"command", api::json::array(hook.command.begin(), hook.command.end())},
-                                   {"timeoutMs", hook.timeout.count()}});
+  journal_.post_hooks.push_back(hook);
   save_journal();
 }
 
 task<error_or<>> backup_job::resume_pods() {
-  for (const auto& freezer : api::strings_at(journal_, {"freezers"}))
+  for (const auto& freezer : journal_.freezers)
     cgroup_freeze::thaw(freezer);
-  journal_.erase("freezers");
+  journal_.freezers.clear();
   error_or<> done;
-  const auto hooks = api::list_at(journal_, {"hooks"});
-  for (const auto& saved : hooks) {
-    const backup_hook hook{std::string(api::string_at(saved, {"label"})),
-                           std::string(api::string_at(saved, {"container"})), api::strings_at(saved, {"command"}),
-                           std::chrono::milliseconds(api::int_at(saved, {"timeoutMs"}))};
+  for (const auto& hook : journal_.post_hooks) {
     // If the node is stopping, this throws, and the hook stays in the journal for the next start.
     co_await cri().status();
-    if (hook.container == api::string_at(journal_, {"preHookContainer"}) && !last_hooks_.contains(hook.container))
+    if (hook.container == journal_.pre_hook_container && !last_hooks_.contains(hook.container))
       co_await outlast_pre_hook(hook);
     const auto result = co_await run_hook(hook, canceled_hook_grace);
     if (result) continue;
     if (result.error().code() == error_code::canceled) co_await cri().status();
     done = result;
   }
-  journal_.erase("hooks");
-  journal_.erase("preHookContainer");
+  journal_.post_hooks.clear();
+  journal_.pre_hook_container.clear();
   co_return done;
 }
 
 void backup_job::remove_scratch_directories() {
-  for (const auto& saved : api::strings_at(journal_, {"directories"})) {
+  for (const auto& saved : journal_.directories) {
     const std::filesystem::path path(saved);
     const std::string name = path.filename();
     if (!name.starts_with(backup_scratch_prefix)) throw command_error(saved + " is not a directory of a backup");
@@ -309,12 +303,12 @@ void backup_job::remove_scratch_directories() {
     unwrap(parent.unmount(name));
     unwrap(parent.remove(name));
   }
-  journal_.erase("directories");
+  journal_.directories.clear();
   save_journal();
 }
 
 backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
-                                  std::shared_ptr<backup_channel> channel, api::json::object request) {
+                                  std::shared_ptr<backup_channel> channel, policies::cluster::volume_job request) {
   return spawn_blocking(parent, *config.node->env, backup_job_behavior, config, std::move(channel), std::move(request));
 }
 

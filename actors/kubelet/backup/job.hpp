@@ -1,23 +1,15 @@
 #pragma once
-#include "actors/framework/base/memory.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/kubelet/backup/channel.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/volumes/volume_agents.hpp"
-#include "net/http/message.hpp"
-#include "net/http/responder.hpp"
-#include "policies/api/json.hpp"
-#include "policies/framework/command_error.hpp"
-#include <atomic>
-#include <deque>
-#include <mutex>
+#include "policies/volumes/interface/job_journal.hpp"
 
 namespace troupe::actors::kubelet {
 
-struct backup_hook {
-  std::string label{}, container{}; ///< A name for errors, and the container's ID
-  std::vector<std::string> command{};
-  std::chrono::milliseconds timeout{};
-};
+using backup_hook = policies::cluster::backup_hook;
+using job_volume = policies::cluster::job_volume;
+using job_volumes = std::vector<job_volume>;
 
 /// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
 using backup_hook_actor = caf::typed_actor<
@@ -28,32 +20,6 @@ using backup_hook_actor = caf::typed_actor<
 /// `previous` may be null.
 [[nodiscard]] backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
                                                   backup_hook_actor previous);
-
-inline constexpr const char* backup_memory_owner = "volume_backup";
-/// The control plane stores no larger file.
-inline constexpr std::size_t repository_file_bytes_max = std::size_t{64} << 20;
-
-struct repository_request {
-  net::http::request request{};
-  net::http::responder responder{};
-  memory_account memory{};
-};
-
-/// Connects the thread of a backup job and restic's HTTP server with the agent.
-struct backup_channel {
-  void report(std::string_view field, std::string_view value) {
-    const std::lock_guard guard(mutex);
-    status[field] = value;
-  }
-  void throw_if_canceled() const {
-    if (canceled) throw command_error("the operation was canceled");
-  }
-
-  std::atomic<bool> canceled{false};
-  std::mutex mutex; ///< Guards the members below
-  api::json::object status;
-  std::deque<repository_request> requests; ///< At most one for each of restic's connections
-};
 
 /// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
 inline constexpr const char* backup_journal_name = ".backup-journal";
@@ -69,7 +35,7 @@ public:
       : config(std::move(node)), channel(std::move(to_agent)), core_(core) {}
 
   /// The active pods that use one of the volumes of a request.
-  task<pod_list> pods_using(api::json::array volumes) const;
+  task<pod_list> pods_using(job_volumes volumes) const;
   [[nodiscard]] runtime::client cri() const;
   [[nodiscard]] health::reporter problems() const { return health::reporter(core_.self()); }
   [[nodiscard]] probe_pauses::instant steady_now() const { return core_.self().clock().now(); }
@@ -77,7 +43,7 @@ public:
   void interrupt_wait();
   /// Stops waiting for the hook if the job is canceled.
   task<> run_pre_hook(backup_hook hook);
-  [[nodiscard]] std::string path_of(const api::json::value& volume) const;
+  [[nodiscard]] std::string path_of(const job_volume& volume) const;
 
   // These three write the journal first.
   /// Creates a private directory on the same file system as `volume`.
@@ -110,19 +76,21 @@ private:
   std::map<std::string, backup_hook_actor> last_hooks_; ///< By container ID
   std::optional<probe_pauses::instant> canceled_at_;
   std::function<void()> on_cancel_;
-  api::json::object journal_;
+  policies::cluster::job_journal journal_;
 };
 
 /// Returns one result for each volume.
-task<api::json::array> save_volumes(backup_job& job, api::json::array volumes);
-task<api::json::array> restore_volume(backup_job& job, api::json::array volumes);
-/// These two return {"error": restic's message}, which is empty on success. They throw if the node has a problem.
-[[nodiscard]] api::json::object check_repository(backup_job& job, const api::json::value& volume);
-[[nodiscard]] api::json::object drill_restore(backup_job& job, const api::json::value& volume);
-void prune_repositories(backup_job& job, const api::json::array& volumes);
+task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& job, job_volumes volumes);
+/// Returns whether a pod still uses the former directory.
+task<bool> restore_volume(backup_job& job, job_volume volume);
+/// These two return restic's error, which is empty on success. They throw if the node has a problem.
+[[nodiscard]] std::string check_repository(backup_job& job, const job_volume& volume);
+[[nodiscard]] std::string drill_restore(backup_job& job, const job_volume& volume);
+void prune_repositories(backup_job& job, const job_volumes& volumes);
 
 /// Starts an actor that cleans up after an earlier job, runs the request, cleans up again and exits.
 [[nodiscard]] backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
-                                                std::shared_ptr<backup_channel> channel, api::json::object request);
+                                                std::shared_ptr<backup_channel> channel,
+                                                policies::cluster::volume_job request);
 
 } // namespace troupe::actors::kubelet

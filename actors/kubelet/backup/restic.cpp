@@ -18,7 +18,7 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-[[noreturn]] void throw_restic_error(const std::string& outcome, const policies::node::restic_output& output,
+[[noreturn]] void throw_restic_error(const std::string& outcome, const policies::cluster::restic_output& output,
                                      bool crashed) {
   const auto message = fmt::format("restic {}: {}", outcome, text::escape_controls(output.messages));
   if (crashed || output.has_host_error) throw command_error(message);
@@ -27,7 +27,7 @@ namespace {
 
 } // namespace
 
-restic_runner::restic_runner(const backup_job& job, std::size_t repository, const api::json::value& volume,
+restic_runner::restic_runner(const backup_job& job, std::size_t repository, const job_volume& volume,
                              std::string directory)
     : channel_(job.channel), disk_(job.config.disk), directory_(std::move(directory)) {
   if (net::process::find_program("restic").empty())
@@ -52,13 +52,11 @@ restic_runner::restic_runner(const backup_job& job, std::size_t repository, cons
     request.path.replace(0, secret.size(), fmt::format("{}/", repository));
     const memory_account account(backup_memory_owner);
     account.set(request.body.capacity(), 1);
-    const std::lock_guard guard(to->mutex);
-    std::erase_if(to->requests, [](const repository_request& each) { return each.responder.closed(); });
-    to->requests.push_back({std::move(request), std::move(responder), account});
+    to->forward({std::move(request), std::move(responder), account});
   };
   server_ = unwrap(net::http::server::start(std::move(config), enqueue));
   environment_ = {fmt::format("RESTIC_REPOSITORY=rest:http://127.0.0.1:{}{}", server_->port(), secret),
-                  fmt::format("RESTIC_PASSWORD={}", api::string_at(volume, {"password"})),
+                  fmt::format("RESTIC_PASSWORD={}", volume.password),
                   "RESTIC_CACHE_DIR=" + directory_ + "/cache",
                   "TMPDIR=" + directory_,
                   "RESTIC_PACK_SIZE=8",
@@ -73,13 +71,13 @@ void restic_runner::check_can_continue(restic_reserve reserve) const {
   if (reserve == restic_reserve::volume) disk_.require_free_space(directory_);
 }
 
-policies::node::restic_output restic_runner::read_output(int descriptor, std::string_view verb,
-                                                         restic_reserve reserve) const {
+policies::cluster::restic_output restic_runner::read_output(int descriptor, std::string_view verb,
+                                                            restic_reserve reserve) const {
   constexpr int check_interval_ms = 10;
   // restic retries for minutes, but the proxy has no transient errors. A backup or a repair can succeed without the
   // file.
   const bool needs_all_files = verb == "check" || verb == "restore" || verb == "stats" || verb == "prune";
-  policies::node::restic_output output;
+  policies::cluster::restic_output output;
   std::string line;
   std::array<char, 4096> buffer{};
   for (;;) {
@@ -96,7 +94,7 @@ policies::node::restic_output restic_runner::read_output(int descriptor, std::st
       else if (line.size() < buffer.size())
         line += each;
     }
-    if (!output.progress.empty()) channel_->report("progress", output.progress);
+    if (!output.progress.empty()) channel_->report_progress(output.progress);
   }
   output.read_line(line);
   return output;
@@ -111,7 +109,8 @@ bool restic_runner::accepts(text::command_line arguments) const {
   }
 }
 
-api::json::object restic_runner::run(const text::command_line& arguments, restic_reserve reserve) const {
+policies::cluster::restic_summary restic_runner::run(const text::command_line& arguments,
+                                                     restic_reserve reserve) const {
   check_can_continue(reserve);
   const auto& verb = arguments.words().at(0);
   text::command_line command{"restic", "--option=rest.connections=2", "--json"};
@@ -128,7 +127,7 @@ api::json::object restic_runner::run(const text::command_line& arguments, restic
   if (const auto set = runtime::files::put(fmt::format("/proc/{}/oom_score_adj", child.pid), "1000"); !set)
     spdlog::info("volume_backup: oom_score_unchanged error={:?}", set.error());
 
-  policies::node::restic_output result;
+  policies::cluster::restic_output result;
   try {
     result = read_output(output.number(), verb, reserve);
   } catch (const std::exception&) {

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/kubelet/backup/job.hpp"
 #include "net/http/server.hpp"
-#include "policies/kubelet/volumes/backup_rules.hpp"
 #include "policies/text/command_line.hpp"
+#include "policies/volumes/interface/restic_output.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -21,23 +21,23 @@ enum class restic_reserve : std::uint8_t {
 };
 
 /// Runs restic on one repository. restic uses its REST protocol on a loopback port, and the control plane fetches the
-/// requests from the channel. All calls block, and throw a `command_error`.
+/// requests from the agent. All calls block, and throw a `command_error`.
 class restic_runner {
 public:
   /// `directory` is restic's working directory, and gets its cache and temporary files.
-  restic_runner(const backup_job& job, std::size_t repository, const api::json::value& volume, std::string directory);
+  restic_runner(const backup_job& job, std::size_t repository, const job_volume& volume, std::string directory);
 
-  /// Returns the summary of a backup. The result of `rebuild-index` has "damaged" if files were missing or truncated.
   /// Throws a `disk_space_error` when the disk reaches the reserve.
-  api::json::object run(const text::command_line& arguments, restic_reserve reserve = restic_reserve::eviction) const;
+  policies::cluster::restic_summary run(const text::command_line& arguments,
+                                        restic_reserve reserve = restic_reserve::eviction) const;
   /// Whether the installed version has this command with these flags.
   [[nodiscard]] bool accepts(text::command_line arguments) const;
 
 private:
   void check_can_continue(restic_reserve reserve) const;
   /// Reads until restic closes its output. If this throws, restic is still running.
-  [[nodiscard]] policies::node::restic_output read_output(int descriptor, std::string_view verb,
-                                                          restic_reserve reserve) const;
+  [[nodiscard]] policies::cluster::restic_output read_output(int descriptor, std::string_view verb,
+                                                             restic_reserve reserve) const;
 
   std::shared_ptr<backup_channel> channel_;
   disk_guard disk_;

@@ -16,11 +16,12 @@ namespace troupe::actors::kubelet {
 namespace {
 
 /// Returns whether there is a directory to replace. A pod that waits for a missing directory is no obstacle.
-task<bool> check_restore_target(const backup_job& job, const api::json::array& volumes) {
-  const auto path = job.path_of(volumes.at(0));
+task<bool> check_restore_target(const backup_job& job, const job_volume& volume) {
+  const auto path = job.path_of(volume);
   if (!std::filesystem::exists(path)) co_return false;
-  if (!api::bool_at(volumes.at(0), {"overwrite"}) && !std::filesystem::is_empty(path))
+  if (!volume.overwrites && !std::filesystem::is_empty(path))
     throw command_error("the volume has data; use --to NAME to restore into a new PVC, or --overwrite to replace it");
+  const job_volumes volumes{volume};
   const auto pods = co_await job.pods_using(volumes);
   if (!pods.empty())
     throw command_error(fmt::format("pod {} uses the volume; stop it first, for example by scaling its workload to 0",
@@ -29,27 +30,26 @@ task<bool> check_restore_target(const backup_job& job, const api::json::array& v
 }
 
 /// The volume does not have to exist.
-std::string create_scratch_beside(backup_job& job, const api::json::value& volume) {
-  prepare_volume_home(job.config.home, api::string_at(volume, {"handle"}));
+std::string create_scratch_beside(backup_job& job, const job_volume& volume) {
+  prepare_volume_home(job.config.home, volume.target.handle);
   return job.create_scratch_directory(job.path_of(volume));
 }
 
 /// restic allocates a whole file at once, so the checks during a restore can come too late.
-void require_space_for_snapshot(const backup_job& job, const restic_runner& restic, const api::json::value& volume,
+void require_space_for_snapshot(const backup_job& job, const restic_runner& restic, const job_volume& volume,
                                 const std::string& directory, bool sparse) {
   try {
-    job.config.disk.require_free_space(directory, api::int_at(volume, {"bytes"}));
+    job.config.disk.require_free_space(directory, volume.bytes);
   } catch (const disk_space_error&) {
     if (!sparse) throw;
     // The backup's size includes holes. The size of its unique data is a lower bound.
-    const auto sizes = restic.run({"stats", "--no-lock", "--mode=raw-data", api::string_at(volume, {"snapshot"})});
-    const auto bytes = std::max(api::int_at(sizes, {"total_size"}), api::int_at(sizes, {"total_uncompressed_size"}));
-    job.config.disk.require_free_space(directory, bytes);
+    const auto sizes = restic.run({"stats", "--no-lock", "--mode=raw-data", volume.snapshot});
+    job.config.disk.require_free_space(directory, sizes.unique_bytes);
   }
 }
 
 /// Extracts the snapshot to `scratch`/data, and verifies it. Returns whether restic has restored the holes.
-bool extract_snapshot(const backup_job& job, const api::json::value& volume, const std::filesystem::path& scratch) {
+bool extract_snapshot(const backup_job& job, const job_volume& volume, const std::filesystem::path& scratch) {
   const restic_runner restic(job, 0, volume, scratch);
   const bool sparse = restic.accepts({"restore", "--sparse"});
   require_space_for_snapshot(job, restic, volume, scratch.parent_path(), sparse);
@@ -58,10 +58,10 @@ bool extract_snapshot(const backup_job& job, const api::json::value& volume, con
   if (::mount(scratch.c_str(), scratch.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
       ::mount(nullptr, scratch.c_str(), nullptr, confined, nullptr) != 0)
     throw command_error(fmt::format("mount {}: {}", scratch.string(), std::strerror(errno)));
-  job.channel->report("progress", fmt::format("restoring {} MiB", api::int_at(volume, {"bytes"}) >> 20));
+  job.channel->report_progress(fmt::format("restoring {} MiB", volume.bytes >> 20));
   text::command_line command{"restore", "--no-lock", "--verify", "--target=."};
   if (sparse) command.add({"--sparse"});
-  command.add({api::string_at(volume, {"snapshot"})});
+  command.add({volume.snapshot});
   restic.run(command, restic_reserve::volume);
   unwrap(net::owned::directory(scratch.parent_path()).unmount(scratch.filename().string()));
   if (!std::filesystem::is_directory(std::filesystem::symlink_status(scratch / "data")))
@@ -70,8 +70,7 @@ bool extract_snapshot(const backup_job& job, const api::json::value& volume, con
 }
 
 /// Creates the volume in `scratch`/data, with its quota, and syncs it.
-void stage_restored_volume(const backup_job& job, const api::json::value& volume,
-                           const std::filesystem::path& scratch) {
+void stage_restored_volume(const backup_job& job, const job_volume& volume, const std::filesystem::path& scratch) {
   const std::string data = scratch / "data";
   unwrap(net::owned::make_directories(data, 0700));
   limit_directory(data, 0); // Only new files join a quota. Its limit applies once the holes are back.
@@ -80,38 +79,36 @@ void stage_restored_volume(const backup_job& job, const api::json::value& volume
   const bool sparse = extract_snapshot(job, volume, scratch);
   if (!sparse) punch_zero_blocks(data);
   job.config.disk.require_free_space(scratch.parent_path());
-  limit_directory(data, api::int_at(volume, {"capacity"}));
+  limit_directory(data, volume.target.capacity);
   if (::syncfs(disk.number()) != 0) throw command_error(fmt::format("sync {}: {}", data, std::strerror(errno)));
 }
 
-api::json::object restic_verification_result(const std::function<void()>& verify) {
+std::string restic_verification_result(const std::function<void()>& verify) {
   std::string message;
   try {
     verify();
   } catch (const restic_failure& failure) {
     message = text::valid_utf8(failure.what());
   }
-  return api::json::object{{"error", message}};
+  return message;
 }
 
 } // namespace
 
-task<api::json::array> restore_volume(backup_job& job, api::json::array volumes) {
-  co_await check_restore_target(job, volumes);
-  const auto path = job.path_of(volumes.at(0));
-  const auto scratch = create_scratch_beside(job, volumes.at(0));
-  stage_restored_volume(job, volumes.at(0), scratch);
-  const bool replaces = co_await check_restore_target(job, volumes);
+task<bool> restore_volume(backup_job& job, job_volume volume) {
+  co_await check_restore_target(job, volume);
+  const auto path = job.path_of(volume);
+  const auto scratch = create_scratch_beside(job, volume);
+  stage_restored_volume(job, volume, scratch);
+  const bool replaces = co_await check_restore_target(job, volume);
   job.channel->throw_if_canceled();
-  const auto name = api::string_at(volumes.at(0), {"volume"});
-  api::json::array results;
-  results.emplace_back(api::json::object_kind).as_object()["staleMount"] = is_volume_mounted(name);
-  install_volume(scratch + "/data", path, name, replaces);
-  co_return results;
+  const bool has_stale_mount = is_volume_mounted(volume.target.volume);
+  install_volume(scratch + "/data", path, volume.target.volume, replaces);
+  co_return has_stale_mount;
 }
 
-api::json::object check_repository(backup_job& job, const api::json::value& volume) {
-  job.channel->report("progress", "checking the repository");
+std::string check_repository(backup_job& job, const job_volume& volume) {
+  job.channel->report_progress("checking the repository");
   const restic_runner restic(job, 0, volume, create_scratch_beside(job, volume));
   return restic_verification_result([&] {
     try {
@@ -123,7 +120,7 @@ api::json::object check_repository(backup_job& job, const api::json::value& volu
   });
 }
 
-api::json::object drill_restore(backup_job& job, const api::json::value& volume) {
+std::string drill_restore(backup_job& job, const job_volume& volume) {
   const auto scratch = create_scratch_beside(job, volume);
   return restic_verification_result([&] { extract_snapshot(job, volume, scratch); });
 }

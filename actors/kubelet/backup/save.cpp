@@ -24,7 +24,7 @@ struct staged_volume {
   restic_runner restic;
   std::uintmax_t free_bytes_min = 0;
   std::string warning{};
-  api::json::object origin{};
+  policies::cluster::volume_origin origin{};
 };
 
 struct volume_writer {
@@ -41,7 +41,7 @@ struct volume_writer {
 };
 
 /// Returns the pods that use the volumes and have a running container.
-task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, const api::json::array& volumes) {
+task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, const job_volumes& volumes) {
   const auto pods = co_await job.pods_using(volumes);
   const auto existing = co_await job.cri().list();
   std::vector<volume_writer> writers;
@@ -84,14 +84,13 @@ std::string replaced_sub_path(const volume_writer& writer, const std::string& di
 
 /// A pod keeps its mount if a directory is replaced, so the backup would miss the pod's data. This fails for a whole
 /// volume. For a subPath it returns a caveat, because the rest of the volume still needs its backup.
-std::string check_pod_mounts(const backup_job& job, const api::json::array& volumes,
+std::string check_pod_mounts(const backup_job& job, const job_volumes& volumes,
                              const std::vector<volume_writer>& writers) {
   const auto points = net::owned::mount_points("");
   std::string caveat;
   for (const auto& volume : volumes)
     for (const auto& writer : writers) {
-      const auto suffix =
-          fmt::format("/{}/volumes/troupe~local/{}/mount", writer.uid, api::string_at(volume, {"volume"}));
+      const auto suffix = fmt::format("/{}/volumes/troupe~local/{}/mount", writer.uid, volume.target.volume);
       for (const auto& point : points) {
         if (!point.ends_with(suffix)) continue;
         std::error_code error;
@@ -118,7 +117,7 @@ void update_staged_copies(const backup_job& job, std::vector<staged_volume>& sta
       const auto now = std::chrono::steady_clock::now();
       if (now < next_check) return true;
       next_check = now + std::chrono::milliseconds(10);
-      job.channel->report("progress", fmt::format("copying, {} MiB", totals.copied_bytes >> 20));
+      job.channel->report_progress(fmt::format("copying, {} MiB", totals.copied_bytes >> 20));
       job.config.disk.require_eviction_reserve(volume.scratch);
       is_full = std::filesystem::space(volume.scratch).available < volume.free_bytes_min;
       return !is_full && !job.channel->canceled && (!freeze || freeze->is_frozen());
@@ -169,31 +168,28 @@ task<> copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged,
 
 /// restic does not upload data that its index lists, so a lost file would also ruin all later backups. Returns a
 /// warning if files were lost.
-std::string repair_repository(const backup_job& job, const restic_runner& restic, const api::json::value& volume) {
-  if (api::bool_at(volume, {"create"}) || !api::bool_at(volume, {"repair"}, true)) return {};
+std::string repair_repository(const backup_job& job, const restic_runner& restic, const job_volume& volume) {
+  if (!volume.repairs_index) return {};
   text::command_line command{"repair", "index"};
   if (!restic.accepts(command)) command = {"rebuild-index"};
-  if (!restic.run(command).contains("damaged")) return {};
+  if (!restic.run(command).found_damage) return {};
   std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
   job.problems().record(health::volume_backup_data_lost,
-                        fmt::format("persistentvolumeclaims/{}/{}", api::string_at(volume, {"namespace"}),
-                                    api::string_at(volume, {"name"})),
-                        warning);
+                        fmt::format("persistentvolumeclaims/{}/{}", volume.target.ns, volume.target.claim), warning);
   return warning;
 }
 
-/// See `policies::cluster::backup_notes`.
-api::json::object origin_of_volume(const backup_job& job, const std::string& path) {
+policies::cluster::volume_origin origin_of_volume(const backup_job& job, const std::string& path) {
   struct statx status{};
   net::owned::require_call(::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME | STATX_CTIME, &status) == 0, "stat", path);
   const auto created = (status.stx_mask & STATX_BTIME) != 0 ? status.stx_btime : status.stx_ctime;
   const auto now = job.config.node->env->now().time_since_epoch();
-  return {{"mountPathLength", net::owned::mount_of(std::filesystem::canonical(path)).mount_point.size()},
-          {"created", created.tv_sec * 1'000'000 + created.tv_nsec / 1'000},
-          {"seen", std::chrono::duration_cast<std::chrono::microseconds>(now).count()}};
+  return {.mount_path_length = std::ssize(net::owned::mount_of(std::filesystem::canonical(path)).mount_point),
+          .created = (created.tv_sec * 1'000'000) + (created.tv_nsec / 1'000),
+          .seen = std::chrono::duration_cast<std::chrono::microseconds>(now).count()};
 }
 
-std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::array& volumes) {
+std::vector<staged_volume> prepare_staging(backup_job& job, const job_volumes& volumes) {
   std::vector<staged_volume> staged;
   const auto memory_bytes = copy_memory_bytes(*job.config.node->env) / std::max<std::size_t>(volumes.size(), 1);
   for (const auto& volume : volumes) {
@@ -202,8 +198,8 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
       throw command_error(path + " does not exist; run 'troupe backup restore --all'");
     const auto scratch = job.create_scratch_directory(path);
     restic_runner restic(job, staged.size(), volume, scratch);
-    if (api::bool_at(volume, {"create"})) restic.run({"init"});
-    if (api::bool_at(volume, {"locked"})) restic.run({"unlock"}); // It removes only stale locks.
+    if (volume.creates_repository) restic.run({"init"});
+    if (volume.is_locked) restic.run({"unlock"}); // It removes only stale locks.
     auto warning = repair_repository(job, restic, volume);
     staged.push_back({scratch, net::owned::tree_copy(path, scratch + "/data", memory_bytes), std::move(restic),
                       std::filesystem::space(scratch).available / 2, std::move(warning), origin_of_volume(job, path)});
@@ -211,28 +207,28 @@ std::vector<staged_volume> prepare_staging(backup_job& job, const api::json::arr
   return staged;
 }
 
-api::json::array upload_staged_copies(const backup_job& job, const std::vector<staged_volume>& staged,
-                                      const std::string& caveat) {
-  api::json::array results;
-  job.channel->report("progress", "saving");
+std::vector<policies::cluster::saved_snapshot>
+upload_staged_copies(const backup_job& job, const std::vector<staged_volume>& staged, const std::string& caveat) {
+  std::vector<policies::cluster::saved_snapshot> results;
+  job.channel->report_progress("saving");
   for (const auto& volume : staged) {
     // A copy has new inodes, and modification times alone do not show every change. restic therefore reads all files.
     const auto summary = volume.restic.run({"backup", "--force", "--host=troupe", "data"});
-    results.push_back(api::json::object{{"snapshot", api::string_at(summary, {"snapshot_id"})},
-                                        {"bytes", api::int_at(summary, {"total_bytes_processed"})},
-                                        {"warning", volume.warning},
-                                        {"caveat", caveat},
-                                        {"origin", volume.origin},
-                                        {"addedBytes", api::int_at(summary, {"data_added"})}});
+    results.push_back({.id = summary.snapshot,
+                       .bytes = summary.processed_bytes,
+                       .added_bytes = summary.added_bytes,
+                       .warning = volume.warning,
+                       .caveat = caveat,
+                       .origin = volume.origin});
   }
   return results;
 }
 
-void prune_repository(const restic_runner& restic, const api::json::value& volume) {
+void prune_repository(const restic_runner& restic, const job_volume& volume) {
   const text::command_line unlock{"unlock", "--no-cache"};
-  if (api::bool_at(volume, {"locked"})) restic.run(unlock, restic_reserve::none);
+  if (volume.is_locked) restic.run(unlock, restic_reserve::none);
   text::command_line command{"prune"};
-  if (!api::bool_at(volume, {"repack"}, true)) command.add({"--max-repack-size=0"});
+  if (!volume.repacks) command.add({"--max-repack-size=0"});
   try {
     restic.run(command);
   } catch (const disk_space_error&) {
@@ -244,7 +240,7 @@ void prune_repository(const restic_runner& restic, const api::json::value& volum
 
 } // namespace
 
-task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
+task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& job, job_volumes volumes) {
   auto staged = prepare_staging(job, volumes);
   update_staged_copies(job, staged, net::owned::copy_mode::live, nullptr);
   const auto writers = co_await find_volume_writers(job, volumes);
@@ -257,7 +253,7 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
     if (!writer.rules.post_hook.empty()) job.run_later(writer.hook("post", writer.rules.post_hook));
     if (writer.rules.pre_hook.empty()) continue;
     const auto hook = writer.hook("pre", writer.rules.pre_hook);
-    job.channel->report("progress", "running " + hook.label);
+    job.channel->report_progress("running " + hook.label);
     co_await job.run_pre_hook(hook);
   }
   co_await copy_while_frozen(job, staged, writers);
@@ -281,14 +277,14 @@ task<api::json::array> save_volumes(backup_job& job, api::json::array volumes) {
   });
   if (has_hook || waives_hook)
     for (auto& each : results)
-      each.as_object()["hook"] = has_hook;
+      each.has_hook = has_hook;
   co_return results;
 }
 
-void prune_repositories(backup_job& job, const api::json::array& volumes) {
-  job.channel->report("progress", "deleting expired backups");
+void prune_repositories(backup_job& job, const job_volumes& volumes) {
+  job.channel->report_progress("deleting expired backups");
   for (std::size_t i = 0; i < volumes.size(); ++i) {
-    if (!api::bool_at(volumes[i], {"prune"})) continue;
+    if (volumes[i].is_skipped) continue;
     const auto scratch = job.create_scratch_directory(job.path_of(volumes[i]));
     prune_repository(restic_runner(job, i, volumes[i], scratch), volumes[i]);
   }

@@ -4,7 +4,6 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/volume_agent.hpp"
-#include "policies/api/untrusted_json.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::backup {
@@ -13,49 +12,79 @@ namespace {
 
 constexpr std::chrono::minutes operation_request_timeout{1};
 
+/// Each step of an operation has its own timeout.
+constexpr std::chrono::years operation_response_timeout{1};
+constexpr const char* operation_interrupted = "the operation was interrupted";
+
 struct operation_state {
   static inline const char* name = "volume_operation";
+  /// This also runs if the actor is canceled or throws.
   ~operation_state() {
-    if (!context.status) return;
-    if (!has_ended) context.status->set("error", "the operation was interrupted");
-    context.status->set("done", true);
+    if (context.status) context.status->finish(failure(operation_interrupted));
+    ended.deliver();
   }
 
   volume_operation context;
-  bool has_ended = false;
+  response_promise<void> ended;
 };
+using operation_self = stateful<operation_state, operation_actor::base>;
 
-task<> run_operation(stateful<operation_state, task_actor::base>* self, operation_body body,
-                     api::json::object request) {
+task<> run_operation(operation_self* self, operation_body body) {
   auto& context = self->state.context;
   try {
     const directory::client providers(*context.core, context.host_directory, operation_request_timeout);
     context.server = co_await providers.find(roles::api_server);
-    auto result = co_await body(context, std::move(request));
-    context.status->set("result", std::move(result));
+    co_await body(context);
+    context.status->finish({});
   } catch (const std::runtime_error& error) {
-    context.status->set("error", error.what());
+    context.status->finish(failure(error.what()));
   }
-  self->state.has_ended = true;
-  context.status->set("done", true);
   self->quit();
 }
 
-task_actor::behavior_type operation_actor(stateful<operation_state, task_actor::base>* self, volume_operation context,
-                                          operation_body body, const api::json::object& request) {
+operation_actor::behavior_type operation_behavior(operation_self* self, volume_operation context,
+                                                  const operation_body& body) {
   context.core = &self->core();
   self->state.context = std::move(context);
-  tell_state(self, [self] { return self->state.context.status->get(); });
-  self->defer("run", [=] { start_task(run_operation(self, body, request)); });
-  return no_messages();
+  tell_state(self, [self] { return self->state.context.status->get().encode(); });
+  return {[self, body](run_atom) -> caf::result<void> {
+    const auto promise = self->state.ended = self->make_promise<void>();
+    start_task(run_operation(self, body));
+    return promise;
+  }};
 }
 
 } // namespace
 
-void operation_status::set(std::string_view field, api::json::value value) {
-  auto next = fields_.get();
-  next[field] = std::move(value);
-  fields_.set(std::move(next));
+api::json::object operation_snapshot::encode() const {
+  api::json::object document;
+  if (progress) document["progress"] = *progress;
+  if (!outcome) return document;
+  if (!*outcome)
+    document["error"] = outcome->error().message();
+  else if (response)
+    document["result"] = *response;
+  document["done"] = true;
+  return document;
+}
+
+void operation_status::set_progress(std::string text) {
+  auto next = get();
+  next.progress = std::move(text);
+  snapshot_.set(std::move(next));
+}
+
+void operation_status::set_response(api::json::object response) {
+  auto next = get();
+  next.response = std::move(response);
+  snapshot_.set(std::move(next));
+}
+
+void operation_status::finish(error_or<> outcome) {
+  auto next = get();
+  if (next.outcome) return;
+  next.outcome = std::move(outcome);
+  snapshot_.set(std::move(next));
 }
 
 apiserver::client volume_operation::api_client() const {
@@ -75,41 +104,37 @@ task<api::object_ptr> volume_operation::create(apiserver::resource_path type, ap
   co_return reply->object;
 }
 
-task<agent_reply> volume_operation::call(std::string node, std::string operation, api::json::object arguments,
+task<agent_reply> volume_operation::call(std::string node, std::string operation, std::string arguments,
                                          std::string data) const {
   const directory::client providers(*core, host_directory, operation_request_timeout);
   const auto agent = co_await providers.current(roles::volume_agent_of(node));
   if (!agent) throw command_error(fmt::format("node {} is not connected", node));
   const kubelet::volume_agent_client client(*core, agent, operation_request_timeout);
-  auto text = api::json::serialize(arguments);
-  auto reply = co_await client.call(operation, std::move(text), std::move(data)).or_error();
+  auto reply = co_await client.call(operation, std::move(arguments), std::move(data)).or_error();
   if (!reply && reply.error() == caf::sec::unexpected_message)
     throw command_error(fmt::format("node {} runs a release without this feature; upgrade it first", node));
   if (!reply && reply.error() == caf::sec::request_timeout)
     throw command_error(fmt::format("node {} stopped responding", node));
   if (!reply) throw command_error(fmt::format("node {}: {}", node, user_text(reply.error())));
-  auto fields = api::parse_untrusted(std::get<0>(*reply)).value_or(api::json::object());
-  co_return agent_reply{std::move(fields), std::move(std::get<1>(*reply))};
+  co_return agent_reply{std::move(std::get<0>(*reply)), std::move(std::get<1>(*reply))};
 }
 
-task<> operation_report::attempt(std::string subject, task<> step) {
-  try {
-    co_await step;
-  } catch (const std::runtime_error& error) {
-    const api::json::value message(subject.empty() ? error.what() : subject + ": " + error.what());
-    if (std::find(errors.begin(), errors.end(), message) == errors.end()) errors.push_back(message);
-  }
-}
-
-running_operation::running_operation(caf::local_actor& parent, volume_operation context, operation_body body,
-                                     api::json::object request) {
+running_operation::running_operation(caf::local_actor& parent, volume_operation context, operation_body body) {
   context.status = status_;
-  actor_ = any_actor(spawn_blocking(parent, *context.env, operation_actor, context, body, std::move(request))).handle();
+  actor_ = spawn_blocking(parent, *context.env, operation_behavior, context, std::move(body));
+}
+
+void running_operation::start() const { actors::notify(actor_, run_atom::value); }
+
+task<error_or<>> running_operation::run(actor_core& owner) const {
+  const auto ended = co_await send_request(owner, actor_, operation_response_timeout, run_atom::value).or_error();
+  if (!ended) co_return failure(operation_interrupted);
+  co_return status().outcome.value();
 }
 
 void running_operation::cancel() const {
   status_->canceled = true;
-  actors::notify(actor_, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
+  actors::notify(any_actor(actor_).handle(), caf::exit_msg{{}, caf::exit_reason::user_shutdown});
 }
 
 } // namespace troupe::actors::backup

@@ -14,22 +14,32 @@ inline const apiserver::resource_path claims_path{"", "v1", "persistentvolumecla
     volumes_path{"", "v1", "persistentvolumes"}, classes_path{"storage.k8s.io", "v1", "storageclasses"},
     namespaces_path{"", "v1", "namespaces"}, nodes_path{"", "v1", "nodes"}, pods_path{"", "v1", "pods"};
 
-/// The progress and the result of an operation. Its actor may block, so it publishes snapshots for other threads.
+struct operation_snapshot {
+  std::optional<std::string> progress{};
+  std::optional<api::json::object> response{}; ///< The encoded result of a command, for its client
+  std::optional<error_or<>> outcome{};         ///< Is set once the operation has ended
+
+  /// Returns the status that the route `operations/ID` serves.
+  [[nodiscard]] api::json::object encode() const;
+};
+
+/// The actor of an operation may block, so it publishes snapshots for other threads. Only that actor may change them.
 class operation_status {
 public:
-  /// Only one actor may call this.
-  void set(std::string_view field, api::json::value value);
-  /// Has "progress", and when the operation has ended, "done" and either "result" or "error".
-  [[nodiscard]] api::json::object get() const { return fields_.get(); }
+  [[nodiscard]] operation_snapshot get() const { return snapshot_.get(); }
+  void set_progress(std::string text);
+  void set_response(api::json::object response);
+  /// Only the first call has an effect.
+  void finish(error_or<> outcome);
 
   std::atomic<bool> canceled{false};
 
 private:
-  reloadable<api::json::object> fields_;
+  reloadable<operation_snapshot> snapshot_;
 };
 
 struct agent_reply {
-  api::json::object fields{};
+  std::string document{}; ///< JSON that a node has written, and that is not trusted
   std::string data{};
 };
 
@@ -41,8 +51,8 @@ struct volume_operation {
   task<api::object_ptr> find(apiserver::resource_path type, std::string ns, std::string name) const;
   task<api::object_ptr> create(apiserver::resource_path type, api::json::object object) const;
   /// Sends a request to a node's volume agent, which must respond within a minute.
-  task<agent_reply> call(std::string node, std::string operation, api::json::object arguments, std::string data) const;
-  void progress(std::string_view text) const { status->set("progress", api::json::string(text)); }
+  task<agent_reply> call(std::string node, std::string operation, std::string arguments, std::string data) const;
+  void progress(std::string text) const { status->set_progress(std::move(text)); }
 
   environment_ptr env{};
   directory::directory_actor host_directory{};
@@ -52,35 +62,31 @@ struct volume_operation {
   std::shared_ptr<operation_status> status{};
 };
 
-/// The result of most operations. A part that fails does not stop the others.
-struct operation_report {
-  [[nodiscard]] api::json::object result() const {
-    return {{"items", items}, {"errors", errors}, {"warnings", warnings}};
-  }
-  /// Runs `step`, and adds its error.
-  task<> attempt(std::string subject, task<> step);
+using operation_body = std::function<task<>(volume_operation&)>;
 
-  api::json::array items{}, errors{}, warnings{};
-};
+using operation_actor = caf::typed_actor<
+    /// Runs the operation, and responds when it has ended for any reason. Its status has the outcome.
+    caf::reacts_to<run_atom>>;
 
-using operation_body = task<api::json::object> (*)(volume_operation&, api::json::object request);
-
-/// Runs an operation in a new actor. The destructor stops it.
+/// Owns the actor of one operation, which `start` or `run` starts. The destructor stops it.
 class running_operation {
 public:
   /// `context` needs its first three members.
-  running_operation(caf::local_actor& parent, volume_operation context, operation_body body, api::json::object request);
+  running_operation(caf::local_actor& parent, volume_operation context, operation_body body);
   running_operation(const running_operation&) = delete;
   running_operation& operator=(const running_operation&) = delete;
   ~running_operation() { cancel(); }
 
+  void start() const;
+  /// Also waits for the outcome. `owner` is the calling actor.
+  task<error_or<>> run(actor_core& owner) const;
   void cancel() const;
-  [[nodiscard]] api::json::object status() const { return status_->get(); }
-  [[nodiscard]] bool done() const { return status().contains("done"); }
+  [[nodiscard]] operation_snapshot status() const { return status_->get(); }
+  [[nodiscard]] bool done() const { return status().outcome.has_value(); }
 
 private:
   std::shared_ptr<operation_status> status_ = std::make_shared<operation_status>();
-  caf::actor actor_;
+  operation_actor actor_;
 };
 
 } // namespace troupe::actors::backup

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <limits>
-#include <set>
 #include <utility>
 
 namespace troupe::policies::cluster {
@@ -87,28 +86,6 @@ std::optional<api::time_point> last_success(const backup_list& history, api::tim
 
 bool is_backup_due(const backup_list& history, api::duration interval, api::time_point now) {
   return history.empty() || history.back().is_damaged() || is_older_than(history.back().taken, interval, now);
-}
-
-backup_list expired_backups(const backup_list& history, std::size_t retention) {
-  backup_list expired;
-  std::size_t usable = 0;
-  bool has_verified = false, has_data = false, has_complete = false, has_complete_data = false;
-  std::set<std::int64_t> keys{0};
-  // A backup that skipped a hook may lack a dump, so the newest one without a caveat also stays.
-  for (auto each = history.rbegin(); each != history.rend(); ++each) {
-    bool stays = usable < retention;
-    if (!each->is_damaged()) {
-      ++usable;
-      if (each->is_verified() && !std::exchange(has_verified, true)) stays = true;
-      if (each->bytes > 0 && !std::exchange(has_data, true)) stays = true;
-      if (each->caveat.empty() && !std::exchange(has_complete, true)) stays = true;
-      if (each->caveat.empty() && each->bytes > 0 && !std::exchange(has_complete_data, true)) stays = true;
-      if (keys.insert(each->key_revision).second) stays = true;
-    }
-    if (!stays) expired.push_back(*each);
-  }
-  std::ranges::reverse(expired);
-  return expired;
 }
 
 std::optional<backup_entry> default_backup(const backup_list& candidates, const backup_lineage& own) {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-/// The rules that cluster backups and volume backups share: their owner, their order and their retention.
+/// The rules that cluster backups and volume backups share: their owner, their order and their health.
 namespace troupe::policies::cluster {
 
 /// The key in shard 0 that has the encoded lineage. Only a restore writes it.
@@ -80,10 +80,6 @@ void sort_backups(backup_list& backups);
 /// A time in the future comes from a wrong clock, so it also counts as older than `age`.
 [[nodiscard]] bool is_older_than(api::time_point time, api::duration age, api::time_point now);
 [[nodiscard]] bool is_backup_due(const backup_list& history, api::duration interval, api::time_point now);
-
-/// Returns the backups of one source that are older than `retention` usable ones. It keeps the newest verified one, the
-/// newest that is not empty, and the newest with each key for volume backups.
-[[nodiscard]] backup_list expired_backups(const backup_list& history, std::size_t retention);
 
 /// Returns the default for a restore: the newest usable backup of the nearest lineage that has one. If all are damaged,
 /// it returns a damaged one, because the damage may not affect it.

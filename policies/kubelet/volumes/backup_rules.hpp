@@ -34,15 +34,4 @@ struct pod_backup_rules {
 [[nodiscard]] error_or<> check_eviction_reserve(const std::vector<eviction_threshold>& thresholds,
                                                 const metrics::file_system& disk, std::uint64_t bytes);
 
-/// Collects the output of one restic command. Depending on the version and the command, a line is text or JSON.
-struct restic_output {
-  void read_line(std::string_view line);
-
-  api::json::object summary{}; ///< For an index rebuild, it has "damaged" if files were missing or truncated.
-  std::string progress{};
-  std::string messages{};      ///< The end of the other output
-  bool retries_load = false;   ///< restic could not read a file of the repository, and will try again.
-  bool has_host_error = false; ///< The node caused an error, so the repository may be intact.
-};
-
 } // namespace troupe::policies::node

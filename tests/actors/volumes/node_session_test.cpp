@@ -9,12 +9,11 @@ namespace {
 struct repository_access_test : testing::Test {
   repository_access_test() { files["other/config"] = "secret"; }
 
-  std::string request(const char* kind, const char* method, const std::string& path, const char* body = "",
+  std::string request(volume_job_kind kind, const char* method, const std::string& path, const char* body = "",
                       const char* range = "") {
-    const auto volumes = api::json::parse(R"([{"repository":"own/"}])");
-    const api::json::object head{{"method", method}, {"path", path}, {"range", range}};
+    const volume_job job{kind, {{.repository = "own/"}}};
     try {
-      return access_repository(*disk, kind, volumes.as_array(), head, body).value_or("missing");
+      return access_repository(*disk, job, {method, path, range}, body).value_or("missing");
     } catch (const command_error&) {
       return "denied";
     }
@@ -26,36 +25,36 @@ struct repository_access_test : testing::Test {
 };
 
 TEST_F(repository_access_test, files_have_the_layout_that_restic_reads_directly) {
-  EXPECT_EQ(request("backup", "HEAD", "0/config"), "missing");
-  EXPECT_EQ(request("backup", "POST", "0/data/" + id, "content"), "");
+  EXPECT_EQ(request(volume_job_kind::backup, "HEAD", "0/config"), "missing");
+  EXPECT_EQ(request(volume_job_kind::backup, "POST", "0/data/" + id, "content"), "");
   EXPECT_TRUE(files.contains("own/data/" + id.substr(0, 2) + "/" + id));
-  EXPECT_EQ(request("restore", "GET", "0/data/" + id, "", "bytes=1-3"), "ont");
-  EXPECT_EQ(request("restore", "GET", "0/data/"), R"([{"name":")" + id + R"(","size":7}])");
+  EXPECT_EQ(request(volume_job_kind::restore, "GET", "0/data/" + id, "", "bytes=1-3"), "ont");
+  EXPECT_EQ(request(volume_job_kind::restore, "GET", "0/data/"), R"([{"name":")" + id + R"(","size":7}])");
 }
 
 TEST_F(repository_access_test, a_node_reaches_only_the_repositories_of_its_job) {
   for (const auto* path : {"1/config", "0/../other/config", "0/data/../../other/config", "0/", "other/config"}) {
-    EXPECT_EQ(request("backup", "GET", path), "denied") << path;
+    EXPECT_EQ(request(volume_job_kind::backup, "GET", path), "denied") << path;
   }
 }
 
 TEST_F(repository_access_test, only_a_prune_can_destroy_data) {
-  EXPECT_EQ(request("backup", "POST", "0/config", "first"), "");
-  EXPECT_EQ(request("backup", "POST", "0/config", "second"), "denied");
-  EXPECT_EQ(request("backup", "POST", "0/data/" + id, "damaged"), "denied");
-  EXPECT_EQ(request("restore", "POST", "0/data/" + id, "content"), "denied");
-  EXPECT_EQ(request("backup", "DELETE", "0/data/" + id), "denied");
-  EXPECT_EQ(request("backup", "DELETE", "0/index/" + id), "");
-  EXPECT_EQ(request("prune", "DELETE", "0/keys/" + id), "denied");
-  EXPECT_EQ(request("prune", "DELETE", "0/data/" + id), "");
+  EXPECT_EQ(request(volume_job_kind::backup, "POST", "0/config", "first"), "");
+  EXPECT_EQ(request(volume_job_kind::backup, "POST", "0/config", "second"), "denied");
+  EXPECT_EQ(request(volume_job_kind::backup, "POST", "0/data/" + id, "damaged"), "denied");
+  EXPECT_EQ(request(volume_job_kind::restore, "POST", "0/data/" + id, "content"), "denied");
+  EXPECT_EQ(request(volume_job_kind::backup, "DELETE", "0/data/" + id), "denied");
+  EXPECT_EQ(request(volume_job_kind::backup, "DELETE", "0/index/" + id), "");
+  EXPECT_EQ(request(volume_job_kind::prune, "DELETE", "0/keys/" + id), "denied");
+  EXPECT_EQ(request(volume_job_kind::prune, "DELETE", "0/data/" + id), "");
 }
 
 TEST_F(repository_access_test, an_unknown_file_in_the_index_is_reported) {
   files = {{"index/shop/", ""}, {"index/shop/a/1_u_0123abcd_4.json", ""}, {"index/shop/a/renamed.json", ""}};
-  api::json::array warnings;
+  std::vector<std::string> warnings;
   EXPECT_EQ(volume_destination{disk}.index({}, &warnings).size(), 1U);
   ASSERT_EQ(warnings.size(), 1U);
-  EXPECT_NE(api::json::serialize(warnings).find("renamed.json"), std::string::npos);
+  EXPECT_NE(warnings[0].find("renamed.json"), std::string::npos);
 }
 
 } // namespace

@@ -78,17 +78,6 @@ TEST_F(volume_selection_test, a_volume_outside_the_directory_of_its_class_is_rep
   EXPECT_TRUE(select_volumes(objects).warnings.empty());
 }
 
-TEST(volume_backup_access, depends_on_the_kind_of_job) {
-  using action = repository_access::action;
-  EXPECT_TRUE(job_may_access("restore", {action::read, 0, "data/a"}));
-  EXPECT_FALSE(job_may_access("restore", {action::remove, 0, "locks/a"}));
-  EXPECT_FALSE(job_may_access("check", {action::write, 0, "index/a"}));
-  EXPECT_FALSE(job_may_access("drill", {action::write, 0, "locks/a"}));
-  EXPECT_TRUE(job_may_access("backup", {action::remove, 0, "locks/a"}));
-  EXPECT_FALSE(job_may_access("backup", {action::remove, 0, "data/a"}));
-  EXPECT_TRUE(job_may_access("prune", {action::remove, 0, "data/a"}));
-}
-
 TEST(volume_backup_index, accepts_only_its_own_names) {
   const std::string file = "index/shop/data/1700000000000000_u-1_0123abcd_42.json";
   const auto backup = parse_index_file(file).value();
@@ -114,7 +103,7 @@ TEST(volume_backup_queue_test, a_stuck_node_delays_the_others_once_by_a_minute) 
     }
     EXPECT_FALSE(queue.start_next(std::chrono::minutes(minute), 8).has_value());
   }
-  EXPECT_TRUE(queue.started_at("a") == api::duration::zero());
+  EXPECT_TRUE(queue.running().at("a") == api::duration::zero());
 }
 
 TEST(volume_backup_queue_test, a_failed_node_waits_behind_the_others) {

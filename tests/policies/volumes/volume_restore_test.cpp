@@ -14,7 +14,7 @@ TEST(volume_restore_test, a_restore_names_the_backups_that_it_leaves_out) {
   EXPECT_TRUE(restore_warnings(index, {data, wal}, false, {}).at(0).ends_with("--backup aaaaaaaa"));
   EXPECT_TRUE(restore_warnings(index, {data}, true, {}).at(0).ends_with("--backup cccccccc"));
   EXPECT_TRUE(restore_warnings({data, clone}, {data}, false, {}).at(0).starts_with("lineage 01234567 has a newer"));
-  const auto saved = api::parse_or_empty(R"({"group": ["data", "wal"]})");
+  const index_record saved{.group = {"data", "wal"}};
   EXPECT_TRUE(backup_caveats(data, saved, index).empty());
   EXPECT_EQ(backup_caveats(data, saved, {data}).size(), 1U);
 }
@@ -29,9 +29,10 @@ TEST(volume_restore_test, a_directory_on_another_node_gets_a_complete_command_fo
 }
 
 TEST(volume_restore_test, a_pvc_keeps_its_metadata_and_its_schedule_but_not_its_binding) {
-  const auto saved = api::parse_or_empty(R"({"spec": {"volumeName": "old"}, "labels": {"app": "db"}, "scheduled": true,
+  const auto saved = index_record::decode(R"({"spec": {"volumeName": "old"}, "labels": {"app": "db"}, "scheduled": true,
     "annotations": {"meta.helm.sh/release-name": "db", "pv.kubernetes.io/bind-completed": "yes",
-                    "volume.kubernetes.io/storage-provisioner": "p", "volume.kubernetes.io/selected-node": "lost"}})");
+                    "volume.kubernetes.io/storage-provisioner": "p", "volume.kubernetes.io/selected-node": "lost"}})")
+                         .value();
   const auto claim = restored_claim(saved, {{"shop", "data"}, "new", "n2"});
   EXPECT_EQ(claim.at("metadata"), api::json::parse(R"({"namespace": "shop", "name": "data", "labels": {"app": "db"},
     "annotations": {"meta.helm.sh/release-name": "db", "volume.kubernetes.io/selected-node": "n2",

@@ -1,1 +1,2 @@
-troupe_test(actors_backup_model_test ACTORS LINKS actors LABELS actor)
+troupe_test(actors_backup_model_test ACTORS EXTRA tests/policies/controller_manager/world.cpp
+  LINKS injected_bugs actors LABELS actor)

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/backup/interface/cluster_backups.hpp"
 #include "actors/backup/interface/destination.hpp"
+#include "policies/backup/interface/retirement.hpp"
 #include "policies/volumes/volume_restore.hpp"
 #include "tests/actors/backup/memory_archive.hpp"
 #include "tests/actors/volumes/model/fake_restic.hpp"
@@ -98,9 +99,9 @@ struct backup_world {
       const auto directory = c.directories.find({claim.node, claim.uid});
       if (!claim.selected || directory == c.directories.end()) continue;
       const backup_entry owner{.claim = {"shop", name}, .source = claim.uid, .lineage = c.lineage.id};
-      const volume_repository repository(destination, owner, {{"content", directory->second}});
-      if (!only_due || is_backup_due(repository.backups(), interval, now(c)))
-        group.push_back({repository, {{"spec", api::json::object()}}});
+      node.directories[claim.uid] = directory->second;
+      const volume_repository repository(destination, owner, {.handle = claim.uid});
+      if (!only_due || is_backup_due(repository.backups(), interval, now(c))) group.push_back({repository, {}});
     }
     start_task(save_volumes_together(node, destination, group));
     for (const auto& each : group)
@@ -130,9 +131,7 @@ struct backup_world {
 
   void retire(model_cluster& c, const std::string& lineage) {
     verify(c);
-    const auto all = list(c);
-    for (const auto& backup : backups_of(all, lineage)) {
-      if (!is_superseded(backup, all, c.lineage.id)) continue;
+    for (const auto& backup : plan_retirement(list(c), lineage, c.lineage.id, false).deleted) {
       if (backup.claim.name.empty())
         files().remove(backup);
       else
@@ -147,9 +146,7 @@ struct backup_world {
       return summary ? std::optional(summary->head.about) : std::nullopt;
     }
     const auto destination = volumes(c);
-    const auto result = node.run_one("drill", volume_repository(destination, backup).restore_job(backup));
-    if (result.contains("error")) return std::nullopt;
-    return chunks(api::string_at(result, {"content"}));
+    return node.restore(volume_repository(destination, backup).restore_job(backup));
   }
 
   std::shared_ptr<memory_archive> disk = std::make_shared<memory_archive>();

@@ -16,10 +16,10 @@ public:
   using failure = unreadable_backup;
   static constexpr std::size_t pack_bytes = 1000;
 
-  fake_restic(object_store& store, std::string kind, const api::json::value& volume, std::uint64_t& nonce)
-      : store_(store), kind_(std::move(kind)), volumes_(1, volume), nonce_(nonce) {
-    const std::string password(api::string_at(volume, {"password"}));
-    if (api::bool_at(volume, {"create"})) {
+  fake_restic(object_store& store, volume_job_kind kind, const job_volume& volume, std::uint64_t& nonce)
+      : store_(store), job_{kind, {volume}}, nonce_(nonce) {
+    const auto& password = volume.password;
+    if (volume.creates_repository) {
       save("keys", "");
       send("POST", "config", password);
     }
@@ -27,7 +27,7 @@ public:
   }
 
   std::string backup(const chunks& content) {
-    if (api::bool_at(volumes_[0], {"repair"}, true)) rebuild_index();
+    if (job_.volumes[0].repairs_index) rebuild_index();
     auto known = load_index();
     pack_index added;
     for (const char each : content)
@@ -56,7 +56,7 @@ public:
   chunks restore() {
     auto index = load_index();
     for (const auto& snapshot : list("snapshots")) {
-      if (!snapshot.first.starts_with(api::string_at(volumes_[0], {"snapshot"}))) continue;
+      if (!snapshot.first.starts_with(job_.volumes[0].snapshot)) continue;
       chunks content;
       for (const char each : load("snapshots", snapshot.first))
         content += load("data", index[each]);
@@ -69,10 +69,7 @@ private:
   using pack_index = std::map<char, std::string>;
 
   std::string send(const char* method, const std::string& path, std::string_view body = {}) {
-    api::json::object request;
-    request["method"] = method;
-    request["path"] = "0/" + path;
-    return access_repository(store_, kind_, volumes_, request, body).value_or("");
+    return access_repository(store_, job_, {method, "0/" + path}, body).value_or("");
   }
   std::map<std::string, std::size_t> list(const std::string& type) {
     std::map<std::string, std::size_t> sizes;
@@ -133,43 +130,43 @@ private:
   }
 
   object_store& store_;
-  std::string kind_;
-  api::json::array volumes_;
+  volume_job job_;
   std::uint64_t& nonce_;
 };
 
-/// A node that runs jobs at once. The volume of a backup job has its "content".
+/// A node that runs jobs at once.
 struct fake_node final : repository_jobs {
   explicit fake_node(object_store& to) : store(to) {}
 
-  api::json::object run_one(const std::string& kind, const api::json::value& volume) {
-    api::json::object result;
-    try {
-      fake_restic restic(store, kind, volume, nonce);
-      if (kind == "backup") {
-        const chunks content(api::string_at(volume, {"content"}));
-        const auto id = restic.backup(content);
-        on_snapshot(id.substr(0, 8), content);
-        result["snapshot"] = id;
-      }
-      if (kind == "check") restic.check();
-      if (kind == "prune") restic.prune();
-      if (kind == "drill") result["content"] = restic.restore();
-    } catch (const fake_restic::failure& error) {
-      if (kind != "check" && kind != "drill") throw;
-      result["error"] = error.what();
-    }
-    return result;
+  /// Returns nothing if restic fails.
+  std::optional<chunks> restore(const job_volume& volume) try {
+    return fake_restic(store, volume_job_kind::drill, volume, nonce).restore();
+  } catch (const fake_restic::failure&) {
+    return std::nullopt;
   }
-  task<api::json::array> run(std::string kind, api::json::array volumes) override {
-    api::json::array results;
-    for (const auto& volume : volumes)
-      results.push_back(run_one(kind, volume));
+  std::string check(const job_volume& volume) try {
+    fake_restic(store, volume_job_kind::check, volume, nonce).check();
+    return "";
+  } catch (const fake_restic::failure& error) {
+    return error.what();
+  }
+  task<job_results> run(volume_job job) override {
+    job_results results;
+    for (const auto& volume : job.volumes) {
+      if (job.kind == volume_job_kind::check) results.repository_error = check(volume);
+      if (job.kind == volume_job_kind::prune) fake_restic(store, job.kind, volume, nonce).prune();
+      if (job.kind != volume_job_kind::backup) continue;
+      const auto& content = directories.at(volume.target.handle);
+      const auto id = fake_restic(store, job.kind, volume, nonce).backup(content);
+      on_snapshot(id.substr(0, 8), content);
+      results.snapshots.push_back({id});
+    }
     co_return results;
   }
   task<> keep_alive(std::string) override { co_return; }
 
   object_store& store;
+  std::map<std::string, chunks> directories; ///< By handle
   std::uint64_t nonce = 0;
   std::function<void(const std::string& id, const chunks& content)> on_snapshot;
 };

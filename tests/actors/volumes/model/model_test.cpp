@@ -1,13 +1,16 @@
+#include "policies/backup/interface/retention.hpp"
 #include "tests/actors/volumes/model/backup_world.hpp"
+#include "tests/actors/volumes/model/injected_bug.hpp"
 #include "tests/support/random_json.hpp"
 #include <deque>
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 #include <spdlog/spdlog.h>
 
 // Runs random sequences of operations and faults, and checks after each step:
 //  1. Every backup that is listed as verified restores the content that the model recorded.
 //  2. Nothing deletes the last good copy of anything, or changes a backup of another lineage.
 //  3. Whatever is unprotected or older than its schedule is reported.
+//  4. The backups that have left the destination satisfy the invariants of retention.
 namespace troupe::actors::backup {
 namespace {
 
@@ -215,6 +218,29 @@ private:
       EXPECT_TRUE(std::ranges::any_of(own, [&](const auto& each) { return is_good(each); }))
           << "the last good copy was " << backup.id;
     }
+    check_retention(c, listed_before, retired);
+  }
+
+  /// The product asserts the invariants on what it intends to delete. This checks what it has actually deleted.
+  void check_retention(const model_cluster& c, const backup_list& before, const std::string& retired) const {
+    std::map<series_id, policies::cluster::backup_deletion> deletions;
+    for (auto backup : listed_) {
+      // The operation may have found the damage only after it had deleted a backup.
+      const auto former = std::ranges::find(before, backup.id, &backup_entry::id);
+      if (former == before.end() || !former->is_damaged()) backup.health = policies::cluster::backup_health::verified;
+      deletions[{backup.lineage, backup.source}].history.push_back(backup);
+    }
+    for (const auto& backup : before) {
+      if (backup.lineage == retired || std::ranges::count(listed_, backup.id, &backup_entry::id) > 0) continue;
+      auto& deletion = deletions[{backup.lineage, backup.source}];
+      deletion.history.push_back(backup);
+      deletion.deleted.push_back(backup);
+    }
+    for (auto& [series, deletion] : deletions) {
+      deletion.lineage = c.lineage.id;
+      deletion.retention = c.retention;
+      EXPECT_EQ(violated_invariant(deletion).value_or(""), "") << series.second;
+    }
   }
 
   [[nodiscard]] bool is_good(const backup_entry& backup) const {
@@ -307,6 +333,14 @@ TEST(backup_model_test, keeps_its_invariants) {
     EXPECT_NO_THROW(model.run(40));
     EXPECT_FALSE(HasFailure()) << model.trace;
   });
+}
+
+TEST(backup_model_test, retention_stops_before_it_prunes_the_last_backup) {
+  spdlog::set_level(spdlog::level::off);
+  // The model's own checks would fail this test if the backup was already gone.
+  const auto violation = first_violation_with(policies::mutations::bug::pruned_last_backup,
+                                              [](const std::mt19937_64& random) { backup_model(random).run(40); });
+  EXPECT_THAT(violation, testing::HasSubstr("retention keeps"));
 }
 
 struct failed_backup_test : testing::Test, backup_world {

@@ -1,4 +1,5 @@
 #include "policies/backup/interface/backup_history.hpp"
+#include "policies/backup/interface/retention.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::cluster {
@@ -17,7 +18,7 @@ backup_list history_with(std::string_view letters) {
 
 std::string expired_ids(const backup_list& history, std::size_t retention) {
   std::string ids;
-  for (const auto& each : expired_backups(history, retention))
+  for (const auto& each : backups_to_delete(history, initial_lineage, retention))
     ids += each.id;
   return ids;
 }

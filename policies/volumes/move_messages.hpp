@@ -1,0 +1,31 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// The documents that an API server exchanges with the move agents of two nodes.
+/// `actors/kubelet/volumes/move_agent.hpp` lists the requests. Hosts of different releases exchange them, so a key
+/// never changes.
+namespace troupe::policies::cluster {
+
+struct transfer_request {
+  std::string move_id{}, handle{}, volume{};
+  std::int64_t capacity{};
+  std::optional<std::int64_t> bytes{}; ///< For "prepare": the space that the target needs
+
+  [[nodiscard]] std::string encode() const;
+};
+
+/// Each response has only some of these fields.
+struct transfer_response {
+  std::int64_t bytes{};     ///< Of "measure". It is between 0 and 256 TiB, so a sum cannot overflow.
+  bool is_complete = false; ///< Of "measure": `bytes` includes all files.
+  std::int64_t files{};     ///< Of "read": the files of this pass so far
+  bool is_done = false;     ///< Of "read" and "write": the pass has ended.
+  bool is_hidden = false;   ///< Of "hide"
+
+  [[nodiscard]] static transfer_response decode(std::string_view encoded);
+};
+
+} // namespace troupe::policies::cluster
