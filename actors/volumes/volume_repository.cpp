@@ -204,8 +204,7 @@ task<> volume_repository::prune(repository_jobs& jobs) {
 task<> volume_repository::collect_garbage(repository_jobs& jobs) {
   invariant(state_.rules.is_owner, "a cluster prunes only the repositories of its own lineage");
   const auto expired = backups_to_delete(state_.backups, destination_.lineage.id, destination_.retention);
-  std::erase_if(state_.backups,
-                [&](const auto& each) { return std::ranges::count(expired, each.id, &backup_entry::id); });
+  state_.backups = backups_except(state_.backups, expired);
   const bool prunes = state_.can_prune();
   if (prunes) {
     for (const auto& name : state_.check.corrupt)

@@ -2,7 +2,9 @@
 #include "policies/framework/invariant.hpp"
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
+#include <functional>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace troupe::policies::cluster {
@@ -28,11 +30,17 @@ backup_list expired_backups(const backup_list& history, std::size_t retention) {
   return expired;
 }
 
+backup_list backups_except(backup_list history, const backup_list& deleted) {
+  const auto identity = [](const backup_entry& each) {
+    return std::tie(each.id, each.sequence, each.taken, each.bytes);
+  };
+  std::erase_if(history, [&](const auto& each) { return std::ranges::count(deleted, identity(each), identity) > 0; });
+  return history;
+}
+
 std::optional<std::string_view> violated_invariant(const backup_deletion& deletion) {
-  backup_list kept;
-  for (const auto& each : deletion.history)
-    if (!each.is_damaged() && std::ranges::count(deletion.deleted, each.id, &backup_entry::id) == 0)
-      kept.push_back(each);
+  auto kept = backups_except(deletion.history, deletion.deleted);
+  std::erase_if(kept, std::mem_fn(&backup_entry::is_damaged));
   for (const auto& backup : deletion.deleted) {
     const auto count_newer = [&](const auto& qualifies) {
       return static_cast<std::size_t>(std::ranges::count_if(
@@ -48,7 +56,8 @@ std::optional<std::string_view> violated_invariant(const backup_deletion& deleti
     const auto is_as_complete = [&](const backup_entry& each) {
       return (each.bytes > 0 || backup.bytes <= 0) && (each.caveat.empty() || !backup.caveat.empty());
     };
-    if (count_newer(is_as_complete) == 0) return "retention keeps the newest backup with data and without a caveat";
+    if ((backup.bytes > 0 || backup.caveat.empty()) && count_newer(is_as_complete) == 0)
+      return "retention keeps the newest backup with data and without a caveat";
     // Volume backups cannot be read without their key, and the only other copy is in the store.
     const auto has_same_key = [&](const backup_entry& each) { return each.key_revision == backup.key_revision; };
     if (backup.key_revision != 0 && count_newer(has_same_key) == 0)

@@ -7,6 +7,9 @@ namespace troupe::policies::cluster {
 /// Returns the backups that are older than `retention` usable ones, and that no invariant needs.
 [[nodiscard]] backup_list expired_backups(const backup_list& history, std::size_t retention);
 
+/// Returns the backups that stay. Two backups can have the same ID, because a node chooses it.
+[[nodiscard]] backup_list backups_except(backup_list history, const backup_list& deleted);
+
 /// A deletion of backups from the history of one source.
 struct backup_deletion {
   backup_list history{}; ///< Includes the backups in `deleted`

@@ -24,6 +24,10 @@ struct model_volume {
   bool may_hide = false; ///< The source has the permit, which a rollback removes.
 };
 
+struct model_violation : std::logic_error {
+  using std::logic_error::logic_error;
+};
+
 class move_model : public storage_world {
 public:
   explicit move_model(const std::mt19937_64& random) : random_(random) {
@@ -40,15 +44,15 @@ public:
     fault_percent_ = below(3) * 3;
   }
 
-  /// Returns the node on which the volumes end.
+  /// Returns the node on which the volumes end. Throws `model_violation` at the first step that breaks an invariant.
   std::string run_move() {
-    for (int step = 0; step < 150 && !testing::Test::HasFailure(); ++step)
+    for (int step = 0; step < 150; ++step)
       take_step();
     // Without faults, every move must end, and leave one copy.
     fault_percent_ = 0;
     lost_nodes.clear();
-    for (int step = 0; step < 2000 && !has_ended() && !testing::Test::HasFailure(); ++step) {
-      if (!move_) now += std::chrono::seconds(10);
+    for (int step = 0; step < 2000 && !has_ended(); ++step) {
+      if (!is_coordinating()) now += std::chrono::seconds(10);
       take_step();
     }
     EXPECT_TRUE(has_ended());
@@ -68,14 +72,16 @@ public:
   }
 
   std::string trace;
+  bool skips_last_pass = false; ///< A bug that the coordinator cannot notice
 
 private:
   std::size_t below(std::size_t limit) { return random_() % limit; }
   bool is_faulty() { return below(100) < fault_percent_; }
   api::object_ptr stored(std::size_t i) { return table(volumes_type).find({"", volumes_[i].name}); }
   bool is_blocked(std::size_t i) { return json::serialize(stored(i)->spec()).find("/moving") != std::string::npos; }
+  [[nodiscard]] bool is_coordinating() const { return move_ && move_->step() != move_step::done; }
   bool has_ended() {
-    return (!move_ || move_->step() == move_step::done) &&
+    return !is_coordinating() &&
            std::ranges::none_of(table(volumes_type), [](const auto& each) { return volumes::is_moving(*each); });
   }
 
@@ -89,7 +95,7 @@ private:
       run_controller(below(volumes_.size()));
     else
       run_pod();
-    EXPECT_EQ(violated_invariant(true_state()).value_or(""), "");
+    if (const auto violated = violated_invariant(true_state())) throw model_violation(std::string(*violated));
   }
 
   std::vector<cluster::moving_volume> true_state() {
@@ -149,7 +155,7 @@ private:
   }
 
   void run_coordinator() {
-    if (!move_ || move_->step() == move_step::done) return;
+    if (!is_coordinating()) return;
     trace += fmt::format(" step{}", static_cast<int>(move_->step()));
     try {
       lose_message();
@@ -215,6 +221,7 @@ private:
     }
   }
   void copy_volumes() {
+    if (skips_last_pass && move_->step() == move_step::copy_final) return;
     for (auto& each : volumes_) {
       reach("n1");
       reach("n2");
@@ -252,6 +259,17 @@ TEST(move_model_test, reaches_both_outcomes) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed)
     nodes.insert(move_model(std::mt19937_64(seed)).run_move());
   EXPECT_THAT(nodes, testing::ElementsAre("n1", "n2"));
+}
+
+TEST(move_model_test, notices_a_lost_write) {
+  const auto run_seeds = [] {
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      move_model model{std::mt19937_64(seed)};
+      model.skips_last_pass = true;
+      model.run_move();
+    }
+  };
+  EXPECT_THAT(run_seeds, testing::ThrowsMessage<model_violation>(testing::HasSubstr("every write")));
 }
 
 TEST(move_model_test, a_move_stops_before_it_commits_a_volume_that_is_still_mounted) {

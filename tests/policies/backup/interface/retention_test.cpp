@@ -17,6 +17,12 @@ struct retention_invariants_test : testing::Test {
 
 TEST_F(retention_invariants_test, allow_the_deletion_of_a_replaced_backup) { EXPECT_EQ(violation(), ""); }
 
+TEST_F(retention_invariants_test, allow_a_node_to_report_an_id_twice) {
+  newer.id = older.id;
+  EXPECT_EQ(violation(), "");
+  EXPECT_EQ(backups_except({older, newer}, {older}).size(), 1U);
+}
+
 TEST_F(retention_invariants_test, notice_a_backup_of_another_lineage) {
   older.lineage = "01234567";
   EXPECT_THAT(violation(), testing::HasSubstr("own lineage"));
