@@ -40,7 +40,7 @@ public:
       settle();
       volumes_.push_back({record.volumes.emplace_back(provisioned(name))});
     }
-    move_.emplace(record, target);
+    move_ = std::make_unique<cluster::move_coordinator>(record, target);
     fault_percent_ = below(3) * 3;
   }
 
@@ -242,8 +242,8 @@ private:
   std::mt19937_64 random_;
   std::size_t fault_percent_ = 0;
   std::vector<model_volume> volumes_;
-  std::string pod_node_; ///< Empty while no pod runs
-  std::optional<cluster::move_coordinator> move_;
+  std::string pod_node_;                            ///< Empty while no pod runs
+  std::unique_ptr<cluster::move_coordinator> move_; ///< Null after a crash
 };
 
 TEST(move_model_test, keeps_its_invariants) {
