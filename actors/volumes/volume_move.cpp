@@ -1,8 +1,8 @@
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
+#include "policies/volumes/interface/move_messages.hpp"
 #include "policies/volumes/move_coordinator.hpp"
 #include "policies/volumes/move_group.hpp"
-#include "policies/volumes/move_messages.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>

@@ -6,6 +6,7 @@
 #include "net/owned/tree_copy.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/volumes/interface/move_messages.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 
@@ -13,16 +14,19 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
+using policies::cluster::transfer_request;
+using policies::cluster::transfer_response;
+
 constexpr std::chrono::seconds move_idle_timeout{90};
 /// These keep a request short on a slow disk.
 constexpr int measured_files_max = 50'000, read_steps_max = 512;
 
-api::json::object measure_for_move(const std::string& path) {
+transfer_response measure_for_move(const std::string& path) {
   if (!std::filesystem::is_directory(path)) throw command_error(path + " does not exist");
   int files = 0;
   // A pod can disturb the walk. The size is only an estimate, and the copy reports unreadable files.
   const auto size = measure_volume(path, [&] { return ++files < measured_files_max; });
-  return {{"bytes", size.bytes}, {"complete", size.complete}};
+  return {.bytes = size.bytes, .is_complete = size.complete};
 }
 
 struct volume_transfer {
@@ -30,18 +34,18 @@ struct volume_transfer {
   std::unique_ptr<net::owned::tree_writer> writer{};
   bool hidden = false;
 
-  api::json::object read(std::string& out) const {
+  transfer_response read(std::string& out) const {
     if (reader->done()) reader->start(hidden ? net::owned::copy_mode::exact : net::owned::copy_mode::live);
     for (int step = 0; step < read_steps_max && out.size() < volume_chunk_bytes / 2 && !reader->done(); ++step)
       net::owned::encode_change(out, reader->next());
     const auto& totals = reader->totals();
-    return {{"done", reader->done()}, {"files", totals.files}, {"copiedBytes", totals.copied_bytes}};
+    return {.files = totals.files, .copied_bytes = totals.copied_bytes, .is_done = reader->done()};
   }
 
-  [[nodiscard]] api::json::object write(std::string_view changes) const {
+  [[nodiscard]] transfer_response write(std::string_view changes) const {
     while (!changes.empty())
       writer->apply(net::owned::decode_change(changes));
-    return {{"done", writer->done()}};
+    return {.is_done = writer->done()};
   }
 };
 
@@ -56,9 +60,9 @@ struct move_agent_state {
   std::size_t memory_bytes = 0;
   std::map<std::string, session> sessions; ///< By the ID of the move
 
-  api::json::object run(std::string_view operation, const api::json::object& request, std::string_view in,
+  transfer_response run(std::string_view operation, const transfer_request& request, std::string_view in,
                         std::string& out) {
-    const std::string id(api::string_at(request, {"id"})), handle(api::string_at(request, {"handle"}));
+    const auto &id = request.move_id, &handle = request.handle;
     sessions[id].idle = false;
     if (operation == "move/end") sessions.erase(id);
     if (operation == "move/end" || operation == "move/renew") return {};
@@ -74,19 +78,19 @@ struct move_agent_state {
     if (operation == "move/hide" && transfer.reader) {
       if (!transfer.hidden && !transfer.reader->is_in_place())
         throw command_error(path.string() + " was replaced during the move");
-      transfer.hidden = transfer.hidden || hide_volume(home, hidden, api::string_at(request, {"volume"}));
-      return {{"hidden", transfer.hidden}};
+      transfer.hidden = transfer.hidden || hide_volume(home, hidden, request.volume);
+      return {.is_hidden = transfer.hidden};
     }
     if (operation == "move/prepare") {
       prepare_volume_home(home, handle);
       if (std::filesystem::exists(path)) throw command_error(path.string() + " exists already; move it aside");
-      disk.require_free_space(path.parent_path(), api::int_at(request, {"bytes"}));
+      disk.require_free_space(path.parent_path(), request.bytes.value_or(0));
     } else if (operation == "move/send") {
       transfer.reader = std::make_unique<net::owned::tree_reader>(path, memory_bytes);
       permit_hiding(home, hidden);
     } else if (operation == "move/receive") {
       std::filesystem::create_directory(copy);
-      limit_directory(copy, api::int_at(request, {"capacity"})); // Only new files join a quota.
+      limit_directory(copy, request.capacity); // Only new files join a quota.
       transfer.writer = std::make_unique<net::owned::tree_writer>(copy, true, memory_bytes);
     } else {
       throw command_error("the node does not know this move, probably because it restarted");
@@ -115,13 +119,13 @@ volume_agent_actor::behavior_type move_agent(move_agent_self* self, std::string 
   return {
       [self](call_atom, const std::string& operation, const std::string& arguments,
              const std::string& data) -> caf::result<std::string, std::string> {
-        const auto request = api::parse_or_empty(arguments);
-        const std::string id(api::string_at(request, {"id"}));
+        const auto request = transfer_request::decode(arguments);
+        const auto& id = request.move_id;
         if (!self->state.sessions.contains(id)) expire_idle_move(self, id);
         try {
           std::string out;
-          const auto fields = self->state.run(operation, request, data, out);
-          return {api::json::serialize(fields), std::move(out)};
+          const auto response = self->state.run(operation, request, data, out);
+          return {response.encode(), std::move(out)};
         } catch (const std::exception& error) {
           self->state.sessions.erase(id);
           return make_error(errc::runtime_failed, error.what());
