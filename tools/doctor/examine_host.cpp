@@ -64,14 +64,10 @@ rules::findings examine_programs(std::optional<int> node_pid) {
     add(name, net::process::find_program(name));
   const auto plugins = net::process::program_sources::of_this_process().cni_plugins(net::cni::usual_places);
   add("portmap", net::cni::find_plugin(plugins, "portmap"));
-  auto out = rules::check_programs(net::process::bundle_root(), programs);
-  const auto fallback = actors::runtime::runc_fallback_reason();
-  out.push_back({"programs", rules::verdict::passed,
-                 fallback.empty() ? "The embedded runtime uses crun by default"
-                                  : fmt::format("The embedded runtime uses runc, because {}", fallback)});
-  if (const auto other = node_pid ? other_binary_of_node(*node_pid) : ""; !other.empty())
-    out = {{"programs", rules::verdict::passed,
-            fmt::format("The node runs {}; run that binary's doctor to list its programs", other)}};
+  auto out = rules::check_installation({.bundle = net::process::bundle_root(),
+                                        .programs = std::move(programs),
+                                        .runc_reason = std::string(actors::runtime::runc_fallback_reason()),
+                                        .node_binary = node_pid ? other_binary_of_node(*node_pid) : ""});
   const auto authorities = authorities_of_node(node_pid);
   out.push_back(rules::check_authorities(authorities, ::access(authorities.c_str(), R_OK) == 0));
   return out;

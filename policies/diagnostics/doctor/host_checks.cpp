@@ -174,6 +174,17 @@ findings check_programs(const std::string& bundle, const std::vector<program_fac
   return out;
 }
 
+findings check_installation(const installation_facts& found) {
+  if (!found.node_binary.empty())
+    return {{"programs", verdict::passed,
+             "The node runs " + found.node_binary + "; run that binary's doctor to list its programs"}};
+  auto out = check_programs(found.bundle, found.programs);
+  out.push_back({"programs", verdict::passed,
+                 found.runc_reason.empty() ? "The embedded runtime uses crun by default"
+                                           : "The embedded runtime uses runc, because " + found.runc_reason});
+  return out;
+}
+
 finding check_authorities(const std::string& file, bool is_readable) {
   if (is_readable) return {"trust", verdict::passed, "The CA certificates are in " + file};
   return {"trust", verdict::warning,

@@ -66,6 +66,15 @@ struct program_facts {
 /// Lists where each program comes from. The check of the runtime reports the missing ones that every node needs.
 [[nodiscard]] findings check_programs(const std::string& bundle, const std::vector<program_facts>& programs);
 
+struct installation_facts {
+  std::string bundle{};
+  std::vector<program_facts> programs{};
+  std::string runc_reason{}; ///< Why the embedded runtime cannot use crun, if so
+  std::string node_binary{}; ///< Empty unless the node runs another binary than this process
+};
+/// Another binary can have another bundle, so this process cannot list the programs of its node.
+[[nodiscard]] findings check_installation(const installation_facts& found);
+
 /// `file` is empty if the host has none.
 [[nodiscard]] finding check_authorities(const std::string& file, bool is_readable);
 

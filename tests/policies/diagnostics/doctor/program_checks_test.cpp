@@ -22,5 +22,13 @@ TEST(doctor_programs, missing_ca_certificates_are_a_warning) {
   EXPECT_EQ(check_authorities("", false).status, verdict::warning);
 }
 
+TEST(program_checks, list_no_programs_if_the_node_runs_another_binary) {
+  installation_facts found{.programs = {{"runc", "/sbin/runc"}}};
+  EXPECT_EQ(check_installation(found).size(), 2U);
+  found.node_binary = "/opt/old/troupe";
+  ASSERT_EQ(check_installation(found).size(), 1U);
+  EXPECT_TRUE(check_installation(found)[0].message.starts_with("The node runs /opt/old/troupe;"));
+}
+
 } // namespace
 } // namespace troupe::policies::doctor
