@@ -2,6 +2,8 @@
 #include "actors/controller_manager/autoscaler.hpp"
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/controller_manager/garbage.hpp"
+#include "actors/controller_manager/helm.hpp"
+#include "actors/controller_manager/stock_nodes.hpp"
 #include "actors/controller_manager/storage_migrator.hpp"
 #include "actors/framework/base/time_zones.hpp"
 #include "actors/framework/controller/child.hpp"
@@ -9,138 +11,17 @@
 #include "actors/framework/settings/stored.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "net/process/process.hpp"
-#include "policies/api/schema/registry.hpp"
-#include "policies/api/views/certificates_v1.hpp"
-#include "policies/api/views/core_v1.hpp"
-#include "policies/apiserver/interface/service_ranges.hpp"
-#include "policies/controller_manager/certificates/bootstrap_token.hpp"
 #include "policies/controller_manager/certificates/signing_request.hpp"
 #include "policies/controller_manager/helm/helm_chart.hpp"
-#include "policies/controller_manager/node/pod_cidr.hpp"
 
 namespace troupe::actors::controller {
 
-/// Follows no objects until the cluster has the type HelmChart.
-[[nodiscard]] binding helm_charts(const policies::helm::proxy_settings& proxy);
-
-namespace helm = policies::helm;
-
 namespace {
 
-helm::table_source helm_tables(const tables& view) {
-  return [&view](const api::group_resource& type) -> const api::object_table& { return view.of(type); };
-}
-
-helm::proxy_settings helm_proxy(const process_config& host) {
+policies::helm::proxy_settings helm_proxy(const process_config& host) {
   return {net::process::inherited({"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"}),
           ".svc,." + host.domain + "," + host.cluster_cidr + "," + host.service_cidr};
 }
-
-std::vector<api::group_resource> helm_types(const policies::schema::registry& types) {
-  if (types.find_stored(helm::charts_type) == nullptr) return {};
-  std::vector out{helm::crds_type,     helm::charts_type,     helm::jobs_type,     helm::secrets_type,
-                  helm::bindings_type, helm::namespaces_type, helm::endpoints_type};
-  if (types.find_stored(helm::configs_type) != nullptr) out.push_back(helm::configs_type);
-  return out;
-}
-
-} // namespace
-
-binding helm_charts(const helm::proxy_settings& proxy) {
-  return {.name = "helm",
-          .types = {},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                for (const auto& key : helm::affected_charts(helm_tables(view), type, c.after ? *c.after : *c.before))
-                  add(key);
-              },
-          .plan = [proxy](const tables& view, const api::object_key& key,
-                          api::time_point now) { return helm::plan_chart(helm_tables(view), key, now, proxy); },
-          .more_types = helm_types,
-          .keys_of = helm::charts_type};
-}
-
-// The controllers that let a stock kubelet join.
-
-/// `authority` is the cluster's CA as PEM.
-[[nodiscard]] binding cluster_info(std::string authority);
-[[nodiscard]] binding node_approval(controllers::certificate_maker maker, controllers::reserved_names reserved);
-[[nodiscard]] binding pod_cidrs(const std::string& cluster_cidr);
-
-namespace {
-
-void enqueue_undecided_requests(const tables& view, const enqueue& add) {
-  for (const auto& request : view.of(controllers::signing_requests_type))
-    if (certificatesv1::certificate_signing_request(*request).status().conditions().empty()) add(request->key());
-}
-
-bool changes_addresses(const informer::change& c) {
-  const auto addresses = [](const api::object& node) { return corev1::node(node).status().addresses(); };
-  return !c.before || !c.after || !text::equal_json(addresses(*c.before).document(), addresses(*c.after).document());
-}
-
-} // namespace
-
-binding cluster_info(std::string authority) {
-  static const api::group_resource config_maps{"", "configmaps"}, secrets{"", "secrets"};
-  return {.name = "bootstrap-signer",
-          .types = {config_maps, secrets},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables&, const enqueue& add) {
-                const auto& object = *(c.after ? c.after : c.before);
-                if (type == secrets ? controllers::is_bootstrap_token(object)
-                                    : object.ns() == "kube-public" && object.name() == "cluster-info")
-                  add(controllers::cluster_info_key);
-              },
-          .plan =
-              [authority = std::move(authority)](const tables& view, const api::object_key&, api::time_point now) {
-                return controllers::plan_cluster_info({view.of(config_maps), view.of(secrets), view.members, authority},
-                                                      now);
-              },
-          .member_keys = [](const tables&, const enqueue& add) { add(controllers::cluster_info_key); }};
-}
-
-binding node_approval(controllers::certificate_maker maker, controllers::reserved_names reserved) {
-  return {.name = "certificatesigningrequest-approving",
-          .types = {controllers::signing_requests_type, nodes, policies::strategy::ranges_type},
-          .keys =
-              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
-                if (type == controllers::signing_requests_type)
-                  own_key(c, add);
-                else if (type != nodes || changes_addresses(c))
-                  enqueue_undecided_requests(view, add);
-              },
-          .plan =
-              [maker = std::move(maker), reserved = std::move(reserved)](const tables& view, const api::object_key& key,
-                                                                         api::time_point now) {
-                return controllers::plan_node_approval({view.of(controllers::signing_requests_type), view.of(nodes),
-                                                        view.of(policies::strategy::ranges_type), view.members,
-                                                        reserved, maker},
-                                                       key, now);
-              },
-          .member_keys = enqueue_undecided_requests};
-}
-
-binding pod_cidrs(const std::string& cluster_cidr) {
-  return {.name = "node-ipam",
-          .types = {nodes},
-          .keys =
-              [cluster_cidr](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
-                if (c.after && controllers::lacks_pod_cidr(*c.after, cluster_cidr)) add(c.after->key());
-              },
-          .plan =
-              [cluster_cidr, offers = std::make_shared<controllers::pod_cidr_offers>()](
-                  const tables& view, const api::object_key& key, api::time_point) {
-                return controllers::plan_pod_cidr({view.of(nodes), view.members, cluster_cidr}, key, *offers);
-              },
-          .member_keys =
-              [cluster_cidr](const tables& view, const enqueue& add) {
-                for (const auto& node : view.of(nodes))
-                  if (controllers::lacks_pod_cidr(*node, cluster_cidr)) add(node->key());
-              }};
-}
-
-namespace {
 
 /// Suites that were written for envtest delete a namespace and then remove its finalizer themselves, without retrying
 /// on a conflict. As in Kubernetes, the controller therefore leaves the namespace alone at first.

@@ -5,7 +5,7 @@
 #include "actors/framework/blocking/background_job.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
-#include "actors/manifests/applier.hpp"
+#include "actors/manifests/source.hpp"
 #include "policies/framework/health/problems/manifests_left_behind.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"

@@ -5,6 +5,7 @@
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/api/services/corefile.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/proxy/hosts/dns_access.hpp"
 #include "policies/proxy/hosts/dns_service.hpp"
 
 namespace troupe::actors::proxy {

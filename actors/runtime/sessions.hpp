@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/runtime/embedded/change_notifier.hpp"
 #include "actors/runtime/embedded/io_thread.hpp"
 #include "actors/runtime/embedded/pump.hpp"
 #include "actors/runtime/interface/interface.hpp"

@@ -2,7 +2,7 @@
 #include "net/certificates/jwt.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/discovery/message.hpp"
-#include "net/dns/forwarder.hpp"
+#include "net/dns/cache.hpp"
 #include "net/http/target.hpp"
 #include "net/lan/frames.hpp"
 #include "net/tls/openssl.hpp"

@@ -1,6 +1,7 @@
 #include "policies/text/error.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
+#include "tools/bench/histogram.hpp"
 #include "tools/bench/lane.hpp"
 #include "tools/bench/procfs.hpp"
 #include "tools/bench/progress.hpp"

@@ -1,4 +1,5 @@
 #pragma once
+#include "tools/bench/histogram.hpp"
 #include "tools/bench/lane.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/bench/report.hpp"

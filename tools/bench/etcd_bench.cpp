@@ -1,5 +1,6 @@
 #include "tools/bench/benchmarks.hpp"
 #include "policies/text/error.hpp"
+#include "tools/bench/etcd_requests.hpp"
 #include "tools/bench/lane.hpp"
 #include "tools/bench/procfs.hpp"
 #include "tools/bench/request_pattern.hpp"

@@ -3,6 +3,7 @@
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
+#include "tools/bench/histogram.hpp"
 #include "tools/bench/own_cluster.hpp"
 #include "tools/bench/procfs.hpp"
 #include "tools/bench/report.hpp"

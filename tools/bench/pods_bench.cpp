@@ -2,6 +2,7 @@
 #include "policies/text/error.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
+#include "tools/bench/histogram.hpp"
 #include "tools/bench/request_pattern.hpp"
 #include <fmt/format.h>
 #include <map>

@@ -4,6 +4,7 @@
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
+#include "tools/bench/histogram.hpp"
 #include "tools/bench/own_cluster.hpp"
 #include <fmt/format.h>
 #include <thread>

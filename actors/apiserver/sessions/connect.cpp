@@ -1,5 +1,6 @@
 #include "actors/apiserver/sessions/connect.hpp"
 #include "actors/apiserver/interface/injected_faults.hpp"
+#include "actors/apiserver/sessions/forward_session.hpp"
 #include "actors/apiserver/sessions/log_session.hpp"
 #include "actors/apiserver/sessions/proxy_session.hpp"
 #include "actors/apiserver/sessions/stream_session.hpp"

@@ -5,6 +5,7 @@
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/kubelet/volumes/disk_format.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <algorithm>
 #include <filesystem>

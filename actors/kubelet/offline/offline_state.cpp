@@ -13,6 +13,7 @@
 #include "policies/framework/health/problems/offline_state_not_removed.hpp"
 #include "policies/framework/health/problems/offline_state_not_saved.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
+#include "policies/kubelet/offline/local_addresses.hpp"
 #include "policies/kubelet/offline/state_file.hpp"
 #include "policies/text/error.hpp"
 #include <algorithm>

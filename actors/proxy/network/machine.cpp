@@ -4,6 +4,7 @@
 #include "net/netlink/bridge_filter.hpp"
 #include "net/netlink/forwarding.hpp"
 #include "net/netlink/monitor.hpp"
+#include "net/netlink/neighbour.hpp"
 #include "net/netlink/route.hpp"
 #include <algorithm>
 #include <cerrno>

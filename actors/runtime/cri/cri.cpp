@@ -5,6 +5,7 @@
 #include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/cri/network_file.hpp"
 #include "actors/runtime/cri/remote_session.hpp"
+#include "actors/runtime/embedded/change_notifier.hpp"
 #include "actors/runtime/images/images.hpp"
 #include "actors/runtime/network_switch.hpp"
 #include "actors/runtime/pods.hpp"

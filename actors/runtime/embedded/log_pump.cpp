@@ -1,4 +1,5 @@
 #include "actors/runtime/embedded/log_pump.hpp"
+#include "actors/runtime/embedded/change_notifier.hpp"
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <cerrno>

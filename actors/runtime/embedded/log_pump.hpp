@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/runtime/embedded/io_thread.hpp"
+#include "actors/runtime/embedded/change_notifier.hpp"
 #include "actors/runtime/embedded/pump.hpp"
 #include "net/process/fd.hpp"
 #include "policies/runtime/log_line.hpp"

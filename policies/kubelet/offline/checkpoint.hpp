@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/kubelet/offline/state_file.hpp"
 #include "policies/kubelet/volumes/pod_certificate.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 
@@ -34,11 +33,5 @@ struct checkpoint {
 /// Whether a node may start this pod although it cannot check that the pod still exists. Without `autonomy`, that is
 /// only a pod that the control plane never evicts from an unreachable node.
 [[nodiscard]] bool may_start_offline(corev1::pod pod, bool autonomy);
-
-/// Applies the IP addresses and the readiness in the checkpoints to the pods, pod peers and EndpointSlices.
-///
-/// After a reboot, pods get new addresses, and no controller can record them. Services and network policies would
-/// otherwise apply to whichever pod now has the old address.
-[[nodiscard]] tables with_local_addresses(tables state);
 
 } // namespace troupe::policies::offline

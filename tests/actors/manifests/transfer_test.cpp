@@ -1,4 +1,4 @@
-#include "actors/manifests/applier.hpp"
+#include "actors/manifests/source.hpp"
 #include "actors/manifests/transfer.hpp"
 #include "tests/storage/engine/scratch.hpp"
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 #include "actors/kubelet/volumes/directory_volumes.hpp"
-#include "actors/runtime/embedded/confinement.hpp"
+#include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "tests/integration/crash/test_host.hpp"
 #include "tests/integration/crash/test_node.hpp"

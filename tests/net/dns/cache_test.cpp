@@ -1,4 +1,4 @@
-#include "net/dns/forwarder.hpp"
+#include "net/dns/cache.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::dns {

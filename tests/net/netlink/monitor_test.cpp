@@ -1,5 +1,6 @@
-#include "net/netlink/monitor.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/link.hpp"
+#include "net/netlink/monitor.hpp"
 #include "net/netlink/route.hpp"
 #include "scratch_network.hpp"
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "net/netlink/route.hpp"
+#include "net/netlink/neighbour.hpp"
 #include "scratch_network.hpp"
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "tools/bench/request_pattern.hpp"
+#include "tools/bench/etcd_requests.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::bench::etcd {

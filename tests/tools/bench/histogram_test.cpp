@@ -1,4 +1,4 @@
-#include "tools/bench/report.hpp"
+#include "tools/bench/histogram.hpp"
 #include <algorithm>
 #include <cmath>
 #include <gtest/gtest.h>

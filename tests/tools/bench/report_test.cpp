@@ -1,4 +1,5 @@
 #include "policies/api/json.hpp"
+#include "tools/bench/histogram.hpp"
 #include "tools/bench/report.hpp"
 #include <gtest/gtest.h>
 

@@ -1,5 +1,6 @@
 #include "policies/api/views/discovery_v1.hpp"
 #include "policies/kubelet/offline/checkpoint.hpp"
+#include "policies/kubelet/offline/local_addresses.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "tests/policies/kubelet/offline/objects.hpp"
 #include <fmt/format.h>

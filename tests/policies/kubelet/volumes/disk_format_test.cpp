@@ -1,4 +1,4 @@
-#include "policies/kubelet/volumes/host_mount.hpp"
+#include "policies/kubelet/volumes/disk_format.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::volumes {

@@ -1,4 +1,4 @@
-#include "policies/proxy/hosts/dns_service.hpp"
+#include "policies/proxy/hosts/dns_access.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 
