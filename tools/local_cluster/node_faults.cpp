@@ -28,6 +28,8 @@ template <class Work> auto in_node_network(const cluster_spec& spec, std::int64_
   return result;
 }
 
+} // namespace
+
 node_faults::node_faults(const cluster_spec& spec, std::deque<node>& nodes)
     : spec_(spec), nodes_(nodes), records_(spec) {
   std::signal(SIGUSR1, [](int) {}); // It only interrupts the supervisor's wait.
@@ -173,7 +175,5 @@ bool node_faults::report(const std::string& id, entry& fault) const {
   records_.write(id, fault.status);
   return true;
 }
-
-} // namespace
 
 } // namespace troupe::tools::local_cluster
