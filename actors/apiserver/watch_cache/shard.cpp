@@ -52,7 +52,13 @@ void watch_cache_state::follow_type() {
   if (wanted.moves == here.moves) return;
   bool next = wanted.moves == here.moves + 1; // Else `until` is a revision of a shard that was missed.
   if (next && data.revision() < wanted.until) {
+    // A member that lags responds at once with its old revision, so a request per response would be a busy loop.
+    if (std::exchange(is_fence_polled, true)) return;
     if (store) self->send(store, credit_atom::value, store_watch, std::uint32_t{0});
+    self->after("poll_fence", config.retry_delay, [this] {
+      is_fence_polled = false;
+      if (loaded) follow_type();
+    });
     return;
   }
   if (store) self->send(store, cancel_atom::value, store_watch);

@@ -140,6 +140,7 @@ struct watch_cache_state {
   bool placed = false;           ///< it is known where the type is
   policies::cluster::whereabouts here;   ///< what is followed
   policies::cluster::whereabouts wanted; ///< what the map says; the end of `here` comes first
+  bool is_fence_polled = false;          ///< The member was asked recently whether it has reached the end of `here`.
   store::store_actor store;      ///< the member of `here.shard`
   history data;
   std::shared_ptr<metrics::cell> objects; ///< how many there are, for the page of metrics
