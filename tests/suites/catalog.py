@@ -11,7 +11,7 @@ from steps import Command, Step
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NIGHTLY = {"TROUPE_NIGHTLY": "1"}
 SCENARIOS = "simulation_scenarios_test"
-SCENARIO_SEEDS, SEEDS_PER_STEP = 500, 10
+SCENARIO_SEEDS, COMBINED_SEEDS, SEEDS_PER_STEP = 500, 1_000, 10
 # ctest sets the same options, in tools/cmake/Targets.cmake and tests/simulation/cluster/CMakeLists.txt.
 SANITIZER_OPTIONS = {
     "UBSAN_OPTIONS": f"print_stacktrace=1:halt_on_error=1:suppressions={ROOT}/tests/support/ubsan.supp",
@@ -94,8 +94,8 @@ def labeled(preset: str, label: str, minutes: float) -> Iterator[Step]:
             )
 
 
-def scenarios(preset: str, first: int, count: int, minutes: float) -> Iterator[Step]:
-    for path in sorted(ROOT.glob("tools/chaos/scenarios/*.yaml")):
+def scenarios(preset: str, first: int, count: int, minutes: float, names: str = "*") -> Iterator[Step]:
+    for path in sorted(ROOT.glob(f"tools/chaos/scenarios/{names}.yaml")):
         name, pattern = f"{preset}-scenario-{path.stem}-{first}", f"all/shipped_scenario.holds/{path.stem.replace('-', '_')}"
         yield gtest(name, preset, SCENARIOS, pattern, minutes, TROUPE_SEED=first, TROUPE_SEEDS=count)
 
@@ -123,6 +123,8 @@ def seeds() -> Iterator[Step]:
     yield gtest("transitions", "release", "policies_test", "transitions.*", 20, **NIGHTLY)
     for first in range(1 + SEEDS_PER_STEP, SCENARIO_SEEDS, SEEDS_PER_STEP):
         yield from scenarios("release", first, SEEDS_PER_STEP, 2)
+    for first in range(1 + SCENARIO_SEEDS, COMBINED_SEEDS, SEEDS_PER_STEP):
+        yield from scenarios("release", first, SEEDS_PER_STEP, 2, "combined")
 
 
 def sanitizers() -> Iterator[Step]:

@@ -197,9 +197,10 @@ void administrator::change_placement(const policies::chaos::fault& f) {
   body[f.what == fault_kind::remove_component ? "remove" : "add"].emplace_array().emplace_back(name);
   ask({"POST", "components", json::serialize(body)}, [this, f](const actors::join::answer& response) {
     checks_.expect_trouble(0);
-    if (response.code == 409) return;
+    if (response.code == 409 || run_.world().is_purged(f.node)) return;
     if (response.code != 200) return run_.hold("placement", "a valid change of placement failed: " + response.body);
     ++run_.results().placement_changes;
+    run_.took_effect(policies::chaos::feature::moves);
     if (f.what == fault_kind::move_component)
       finish_move(f, api::int_at(api::parse_or_null(response.body), {"generation"}), run_.now_ms() + move_timeout_ms);
   });
@@ -214,7 +215,7 @@ void administrator::finish_move(const policies::chaos::fault& f, std::int64_t ge
       removal.node = f.other;
       return change_placement(removal);
     }
-    if (run_.now_ms() >= deadline_ms) return;
+    if (run_.now_ms() >= deadline_ms || run_.world().is_purged(f.node)) return;
     resume_after(poll_ms, [=, this] { finish_move(f, generation, deadline_ms); });
   });
 }
@@ -245,7 +246,6 @@ std::string administrator::misplaced() const {
 namespace {
 
 constexpr std::uint64_t maintenance_poll_ms = 500;
-constexpr std::string_view sharded_resources[] = {"", "secrets", "leases"};
 const actors::apiserver::resource_path secret_type{"", "v1", "secrets"};
 
 /// The first of these restarts the process, and the second only a component.
@@ -265,12 +265,6 @@ std::map<std::string, std::string> shared_state_of(const actors::cluster::runnin
 }
 
 } // namespace
-
-std::uint32_t shard_of(std::string_view resource, const policies::chaos::shape& cluster) {
-  for (std::uint32_t shard = 1; shard < cluster.shards; ++shard)
-    if (sharded_resources[shard] == resource) return shard;
-  return 0;
-}
 
 void maintenance::poll(const actors::join::question& request, const std::function<bool(const json::value&)>& is_done) {
   polling_.try_emplace(request.path, "no response");
@@ -296,7 +290,7 @@ void maintenance::add_shards() {
     };
     if (api::list_at(shards.back(), {"types"}).empty())
       poll({"POST", "store/shards/moves",
-            json::serialize(json::object{{"type", sharded_resources[last]}, {"to", last}})},
+            json::serialize(json::object{{"type", policies::chaos::movable_resources.at(last)}, {"to", last}})},
            next);
     else if (shards.size() < run_.scenario().cluster.shards)
       poll({"POST", "store/shards", "{}"}, next);
@@ -304,6 +298,34 @@ void maintenance::add_shards() {
       return std::ranges::none_of(shards, [](const auto& each) { return api::bool_at(each, {"placing"}); });
     return true;
   });
+}
+
+void maintenance::move_resource(const policies::chaos::fault& f) {
+  moves_.push_back(f);
+  if (moves_.size() == 1) advance_moves(false);
+}
+
+/// Follows the map in the mirror, because a request for it would wait for a paused server.
+void maintenance::advance_moves(bool is_requested) {
+  const auto& map = run_.store().shard_map();
+  const auto& next = moves_.front();
+  const bool is_moving = map.move_of(next.resource) != nullptr;
+  if (!is_moving && shard_of(map, next.resource) == next.shard) {
+    if (is_requested) run_.took_effect(policies::chaos::feature::moves);
+    moves_.pop_front();
+    if (!moves_.empty()) advance_moves(false);
+    return;
+  }
+  if (auto* server = run_.world().any_control_plane(); server && !is_moving) {
+    const auto body = json::serialize(json::object{{"type", next.resource}, {"to", next.shard}});
+    // The request is repeated until the map shows the move, so its response does not matter.
+    actors::simulation::ask_registrar(*server, {"POST", "store/shards/moves", body}, call_limit, [](const auto*) {});
+  }
+  admin_.resume_after(maintenance_poll_ms, [this] { advance_moves(true); });
+}
+
+void maintenance::history_replaced() {
+  std::erase_if(secrets_, [this](const auto& name) { return !run_.store().last("/registry/secrets/default/" + name); });
 }
 
 void maintenance::repeat(const policies::chaos::periodic_load& load, void (maintenance::*action)()) {
@@ -357,6 +379,7 @@ void maintenance::advance_rotation(std::string_view first_step, bool cancels) {
       key_version_ = version;
       is_rotating_ = false;
       ++run_.results().rotations;
+      run_.took_effect(policies::chaos::feature::rotation);
       return true;
     }
     json::object request{{"step", next != nullptr ? next->name : first_step},
@@ -406,6 +429,8 @@ void maintenance::verify() {
 void maintenance::waiting(std::vector<std::string>& out) const {
   for (const auto& [path, response] : polling_)
     out.push_back(fmt::format("/troupe/v1/{} reports {}", path, response));
+  for (const auto& move : run_.store().shard_map().moves)
+    out.push_back(fmt::format("{} are moving from shard {} to {}", move.type, move.from, move.to));
   auto expected = settings_;
   for (std::uint64_t id = 1; id <= run_.world().size(); ++id) {
     if (run_.world().is_purged(id)) continue;

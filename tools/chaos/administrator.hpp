@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/cluster/join/messages.hpp"
 #include "tools/chaos/checks.hpp"
+#include <deque>
 
 namespace troupe::tools::chaos {
 
@@ -38,9 +39,6 @@ private:
   std::uint32_t wanted_voters_ = 3, in_progress_ = 0;
 };
 
-/// Returns the shard that has a resource, such as "secrets", once the workload has begun.
-[[nodiscard]] std::uint32_t shard_of(std::string_view resource, const policies::chaos::shape& cluster);
-
 /// Adds shards, rotates keys and changes settings as the `troupe` commands do, and checks the results.
 class maintenance {
 public:
@@ -48,6 +46,10 @@ public:
 
   /// Creates the scenario's shards, and moves their types.
   void add_shards();
+  /// Queues a fault of the kind `move_resource`.
+  void move_resource(const policies::chaos::fault& f);
+  /// Stops expecting the Secrets that a restored or rolled back store does not have.
+  void history_replaced();
   /// Starts the workloads `secrets`, `rotations` and `settingChanges`.
   void schedule();
   /// Waits until no replica is degraded, and then reads the acknowledged Secrets.
@@ -59,6 +61,7 @@ private:
   /// Repeats a request until `is_done` accepts a successful response.
   void poll(const actors::join::question& request, const std::function<bool(const json::value&)>& is_done);
   void repeat(const policies::chaos::periodic_load& load, void (maintenance::*action)());
+  void advance_moves(bool is_requested);
   void write_secret();
   void read_secrets();
   void rotate();
@@ -69,6 +72,7 @@ private:
   checker& checks_;
   administrator& admin_;
   std::map<std::string, std::string> polling_; ///< The last response for each path that is being polled
+  std::deque<policies::chaos::fault> moves_;   ///< The first one is in progress.
   std::set<std::string> secrets_;
   std::map<std::string, std::string> settings_; ///< The accepted values, unless their rollout was reverted
   std::int64_t key_version_ = 0;                ///< At the end of the last rotation

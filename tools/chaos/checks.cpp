@@ -2,10 +2,11 @@
 #include "actors/diagnostics/simulation/observer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/autoscaled.hpp"
+#include "policies/framework/health/problems/cache_inconsistent.hpp"
+#include "policies/store/interface/lease_renewal.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/store/interface/volatile_group.hpp"
 #include "storage/mvcc/state.hpp"
-#include "tools/chaos/administrator.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -34,28 +35,6 @@ std::optional<json::object> parsed(const std::string* text) {
   return std::move(value.get_object());
 }
 
-/// Reads each object from the shard that has its type. The history covers only shard 0, and still shows moved objects.
-std::map<std::string, storage::mvcc::bytes> stored_values(run_context& run) {
-  constexpr std::string_view prefix = "/registry/";
-  std::map<std::string, storage::mvcc::bytes> out;
-  const auto* stored_map = run.store().history().last(std::string(policies::cluster::shard_map_key));
-  const auto map =
-      stored_map ? policies::cluster::decode_shard_map(*stored_map->value).value() : policies::cluster::shard_map{};
-  const auto add = [&](std::uint32_t shard, const std::string& key, const storage::mvcc::bytes& value) {
-    const auto path = std::string_view(key).substr(prefix.size());
-    if (shard_of(map, path.substr(0, path.find('/'))) == shard) out[key] = value;
-  };
-  for (const auto* change : run.store().history().below(std::string(prefix))) add(0, change->key, change->value);
-  for (std::uint32_t shard = 1; shard < run.scenario().cluster.shards; ++shard) {
-    const auto* files = run.world().files(run.world().masters().front(), shard);
-    if (!files || !files->state) continue; // verify_members reports a missing shard.
-    if (const auto all = files->state->range({storage::mvcc::key_range::prefix(prefix)}))
-      for (const auto& kv : all->kvs) add(shard, kv->key, kv->value);
-    else run.violated(fmt::format("shard {} cannot be read", shard));
-  }
-  return out;
-}
-
 /// An Event lives for an hour, so an early deletion shows that a controller has followed a wrong clock.
 std::string clock_violation(const std::string& key, const std::string* was, const std::string* now,
                             std::uint64_t now_ms) {
@@ -72,9 +51,16 @@ std::string clock_violation(const std::string& key, const std::string* was, cons
                      api::format_time(*created));
 }
 
+std::string in_shard(std::uint32_t shard, const std::string& violation) {
+  return shard == 0 || violation.empty() ? violation : fmt::format("shard {}: {}", shard, violation);
+}
+
 auto informers_of_shard_0(const run_context& run, actors::simulation::host& process) {
   auto all = actors::simulation::informers_of(process);
-  std::erase_if(all, [&](const auto& each) { return shard_of(each.type.resource, run.scenario().cluster) != 0; });
+  const auto& map = run.store().shard_map();
+  std::erase_if(all, [&](const auto& each) {
+    return map.types.contains(each.type.text()) || map.move_of(each.type.text());
+  });
   return all;
 }
 
@@ -89,6 +75,23 @@ checker::checker(run_context& run) : run_(run) {
 void checker::expect_trouble(std::uint64_t for_ms) {
   steady_ms_ = std::max(steady_ms_, run_.now_ms() + for_ms + recovery_ms);
   sizes_.steady_since(steady_ms_);
+}
+
+void checker::history_replaced(bool is_restore) {
+  bindings_ = {};
+  owners_ = {};
+  surges_ = {};
+  sizes_ = {};
+  tokens_seen_ = {};
+  surges_.late(late_ms);
+  expect_trouble(0);
+  sizes_known_ms_ = run_.now_ms() + late_ms;
+  for (std::uint64_t node = 1; !is_restore && node <= run_.world().size(); ++node)
+    outdated_lives_[node] = run_.world().life(node);
+  // Owners come before their dependents, as they did when they were created.
+  for (const auto prefix : {deployment_keys, replica_set_keys, pod_keys})
+    for (const auto* stored : run_.store().history().below(std::string(prefix)))
+      object_changed(stored->key, nullptr, stored->value.get());
 }
 
 void checker::object_changed(const std::string& key, const std::string* was, const std::string* now) {
@@ -106,7 +109,8 @@ void checker::object_changed(const std::string& key, const std::string* was, con
   } else if (key.starts_with(replica_set_keys)) {
     auto* object = run_.store().document(key, now);
     run_.hold("owners", owners_.changed(key, object));
-    run_.hold("surge", surges_.replica_set_changed(key, object));
+    const auto surplus = surges_.replica_set_changed(key, object);
+    if (run_.now_ms() >= sizes_known_ms_) run_.hold("surge", surplus);
     run_.hold("surge", sizes_.replica_set_changed(key, object, run_.now_ms()));
   } else if (key.starts_with(deployment_keys)) {
     auto before = parsed(was), after = parsed(now);
@@ -132,22 +136,30 @@ void checker::pod_changed(std::uint64_t node, const actors::runtime::sandbox_con
   }
 }
 
+/// A watch cache that has skipped a round trip notices that if a later event deletes an object that it has missed.
+std::optional<chaos::known_bug> checker::bug_behind(std::string_view reason, const std::string& type) const {
+  if (reason != policies::health::cache_inconsistent.reason) return std::nullopt;
+  if (!run_.store().merged().has_round_trip(api::storage_prefix(api::parse_group_resource(type)))) return std::nullopt;
+  return chaos::known_bug::watch_skips_round_trip;
+}
+
 /// An informer may lag, but it must show exactly the revision that it claims.
 void checker::check_caches() {
   if (!policies::chaos::checks(run_.scenario(), "informers") || run_.store().history().all().empty()) return;
   for (std::uint64_t node = 1; node <= run_.world().size(); ++node) {
     auto* process = run_.world().at(node);
-    if (!process) continue;
+    if (!process || run_.world().life(node) <= outdated_lives_[node]) continue;
     for (const auto& informer : informers_of_shard_0(run_, *process)) {
-      if (informer.at <= 0 || informer.at > run_.store().revision()) continue;
+      if (informer.at < run_.store().history().first_revision() || informer.at > run_.store().revision()) continue;
       if (std::exchange(informers_checked_[{node, informer.type}], informer.at) != informer.at)
         run_.hold("informers", compare_with_store(informer, run_.store().history(), informer.at));
     }
     // A cache that has repaired itself would otherwise hide the bug.
     for (const auto& problem : actors::health::problems_of(process->system()))
       if (problem.reason.ends_with("Inconsistent"))
-        run_.hold("informers", fmt::format("{} reported {} for {}: {}", process->name(), problem.reason,
-                                           problem.subject, problem.cause));
+        run_.report_violation("informers", {fmt::format("{} reported {} for {}: {}", process->name(), problem.reason,
+                                                        problem.subject, problem.cause),
+                                            bug_behind(problem.reason, problem.subject)});
   }
 }
 
@@ -167,7 +179,7 @@ std::string checker::outdated_informer() const {
 /// What the finalizer of a released object held back.
 void checker::guards_waiting(std::vector<std::string>& out) const {
   for (auto& [key, released] : guarded_)
-    if (auto* c = run_.store().history().last(key); c && c->value)
+    if (auto* c = run_.store().last(key); c && c->value)
       out.push_back(fmt::format("{} waits for {}", key,
                                 released ? "deletion, although it has no finalizer" : "the removal of its finalizer"));
 }
@@ -176,8 +188,10 @@ void checker::guards_waiting(std::vector<std::string>& out) const {
 void checker::verify_owners() {
   std::vector<std::pair<std::string, json::object>> all;
   std::set<std::string, std::less<>> uids, spaces;
-  for (const auto& [key, value] : stored_values(run_))
-    if (auto o = parsed(value.get())) {
+  const auto history = run_.store().merged();
+  for (const auto* stored : history.below("/registry/"))
+    if (auto o = parsed(stored->value.get())) {
+      const auto& key = stored->key;
       uids.emplace(api::string_at(*o, {"metadata", "uid"}));
       if (key.starts_with("/registry/namespaces/")) spaces.emplace(api::string_at(*o, {"metadata", "name"}));
       all.emplace_back(key, std::move(*o));
@@ -208,18 +222,30 @@ void member_monitor::observe() {
   for (auto id : run_.world().masters()) {
     if (!is_unobserved(id)) continue;
     observed_[id] = run_.world().life(id);
-    auto listener = std::make_shared<actors::simulation::observer_listener>();
-    listener->changed = [this, id](const actors::store::event_batch& b) { on_events(id, b); };
-    listener->status = [this](const actors::store::store_status& s) { on_status(s); };
-    listener->violated = [this, id](const std::string& what) {
-      run_.hold("watches", fmt::format("member {}: {}", id, what));
-    };
-    listener->skipped = [this, id](std::int64_t upto) {
-      run_.hold("watches", run_.store().history().skipped(id, upto));
-    };
-    actors::simulation::observe(*run_.world().at(id), std::max<std::int64_t>(run_.store().history().told_by(id), 1) + 1,
-                                std::move(listener));
+    for (std::uint32_t shard = 0; shard < run_.scenario().cluster.shards; ++shard)
+      observe_member(id, shard);
   }
+}
+
+void member_monitor::observe_member(std::uint64_t node, std::uint32_t shard) {
+  auto listener = std::make_shared<actors::simulation::observer_listener>();
+  listener->changed = [=, this](const actors::store::event_batch& b) { on_events(node, shard, b); };
+  if (shard == 0) listener->status = [this](const actors::store::store_status& s) { on_status(s); };
+  listener->violated = [=, this](const std::string& what) {
+    run_.hold("watches", in_shard(shard, fmt::format("member {}: {}", node, what)));
+  };
+  listener->skipped = [=, this](std::int64_t upto) {
+    run_.hold("watches", in_shard(shard, run_.store().history(shard).skipped(node, upto)));
+  };
+  const auto from = std::max<std::int64_t>(run_.store().history(shard).told_by(node), 1) + 1;
+  actors::simulation::observe(*run_.world().at(node), from, std::move(listener), shard);
+}
+
+void member_monitor::history_replaced() {
+  leaders_ = {};
+  quorum_ = {};
+  voters_.clear();
+  newest_term_ = 0;
 }
 
 void member_monitor::on_status(const actors::store::store_status& s) {
@@ -239,14 +265,18 @@ void member_monitor::on_status(const actors::store::store_status& s) {
   run_.results().leaders.emplace_back(run_.now_ms(), run_.world().name(node));
 }
 
-void member_monitor::on_events(std::uint64_t node, const actors::store::event_batch& b) {
-  auto& history = run_.store().history();
+void member_monitor::on_events(std::uint64_t node, std::uint32_t shard, const actors::store::event_batch& b) {
+  auto& history = run_.store().history(shard);
   for (auto& e : b.events) {
     auto known = history.all().size();
-    auto* before = history.last(e.kv->key);
+    auto* before = run_.store().last(e.kv->key);
     auto was = before ? before->value : nullptr; // The history may move.
-    run_.hold("watches", history.told(node, {e.kv->mod_revision, e.kv->key, e.kv->value}));
+    run_.hold("watches", in_shard(shard, history.told(node, {e.kv->mod_revision, e.kv->key, e.kv->value, shard})));
     if (history.all().size() == known) continue;
+    if (e.kv->key == policies::cluster::shard_map_key) run_.store().load_shard_map();
+    if (e.kv->value && e.kv->key.starts_with(policies::cluster::renewal_window_prefix))
+      run_.took_effect(chaos::feature::renewals);
+    if (shard != 0) run_.took_effect(chaos::feature::shards);
     contents_ = contents_ * 1'099'511'628'211u + std::hash<std::string>{}(e.kv->key) +
                 (e.kv->value ? std::hash<std::string>{}(*e.kv->value) : 0);
     spdlog::trace("chaos: change ms={} revision={} key={} value={}", run_.now_ms(), e.kv->mod_revision, e.kv->key,

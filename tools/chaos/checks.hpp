@@ -19,6 +19,8 @@ public:
   /// Allows the control plane to lag for this long, and then for the time that it needs to recover.
   void expect_trouble(std::uint64_t for_ms);
   [[nodiscard]] bool recovered() const { return run_.now_ms() > steady_ms_; }
+  /// Call this after the store has gone back to an earlier state, and the mirror has its contents.
+  void history_replaced(bool is_restore);
 
   void object_changed(const std::string& key, const std::string* was, const std::string* now);
   /// A null `pod` means that the node has stopped with all its pods.
@@ -30,6 +32,8 @@ public:
   [[nodiscard]] std::uint64_t pods_bound() const { return bindings_.bound(); }
 
 private:
+  [[nodiscard]] std::optional<policies::chaos::known_bug> bug_behind(std::string_view reason,
+                                                                     const std::string& type) const;
   void check_job_pod(const json::object* object);
   void check_short_pod(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started);
 
@@ -47,7 +51,11 @@ private:
   std::map<std::string, policies::chaos::pod_demand> demands_;                              ///< By the name of the pod
   std::map<std::pair<std::uint64_t, api::group_resource>, std::int64_t> informers_checked_; ///< The last revisions
   std::map<std::string, bool> guarded_; ///< Whether each object with a finalizer may be deleted
-  std::uint64_t steady_ms_ = 0;         ///< When the control plane recovered, or will recover
+  /// A new history lacks the earlier sizes of Deployments, for which ReplicaSets may still be scaled.
+  std::uint64_t sizes_known_ms_ = 0;
+  /// The life of each node at the last rollback of the store. Its informers cannot tell the two histories apart.
+  std::map<std::uint64_t, std::uint64_t> outdated_lives_;
+  std::uint64_t steady_ms_ = 0; ///< When the control plane recovered, or will recover
 };
 
 /// Watches each member of the store, fills the store mirror, and checks that the members agree.
@@ -64,6 +72,8 @@ public:
   /// Spawns an observer in each process that has a member and no observer.
   void observe();
   [[nodiscard]] bool has_unobserved() const;
+  /// Forgets the leaders and voters of an abandoned history.
+  void history_replaced();
   void members_waiting(std::vector<std::string>& out) const;
   void verify_members(std::uint32_t shard);
   [[nodiscard]] const quorum& current() const { return quorum_; }
@@ -72,8 +82,9 @@ public:
 
 private:
   [[nodiscard]] bool is_unobserved(std::uint64_t id) const;
+  void observe_member(std::uint64_t node, std::uint32_t shard);
   void on_status(const actors::store::store_status& s);
-  void on_events(std::uint64_t node, const actors::store::event_batch& b);
+  void on_events(std::uint64_t node, std::uint32_t shard, const actors::store::event_batch& b);
 
   run_context& run_;
   checker& checks_;

@@ -28,7 +28,7 @@ bool ends_once(fault_kind k) {
   return group == fault_kind::crash || group == fault_kind::pause || group == fault_kind::full_disk ||
          group == fault_kind::skew || group == fault_kind::slow_disk || group == fault_kind::lost_store ||
          group == fault_kind::failing_write || group == fault_kind::hung_disk || group == fault_kind::slow_link ||
-         group == fault_kind::low_memory;
+         group == fault_kind::low_memory || group == fault_kind::old_release;
 }
 
 /// As with DHCP, the result can be an address that another host had before.
@@ -65,7 +65,8 @@ void fault_injector::schedule() {
     const auto from = run_.begin_ms() + f.at_ms;
     add_to_report(f, from);
     run_.at(from, [this, f] { set_fault(f, true); });
-    if (!policies::chaos::changes_placement(f.what)) run_.at(from + f.for_ms, [this, f] { set_fault(f, false); });
+    if (!policies::chaos::changes_placement(f.what) && f.what != fault_kind::move_resource)
+      run_.at(from + f.for_ms, [this, f] { set_fault(f, false); });
   }
 }
 
@@ -135,8 +136,10 @@ void fault_injector::set_fault(const fault& f, bool on) {
       return;
     case fault_kind::slow_link: return wires.slow_down(f.node, milliseconds(on ? f.amount_ms : 0));
     case fault_kind::new_address:
-      if (on) wires.set_address(f.node, unused_address(run_));
-      return;
+      if (!on || world.is_purged(f.node)) return;
+      run_.took_effect(policies::chaos::feature::address_changes);
+      return wires.set_address(f.node, unused_address(run_));
+    case fault_kind::move_resource: return maintenance_.move_resource(f);
     default: return set_host_fault(f, on);
   }
 }
@@ -165,6 +168,15 @@ void fault_injector::set_host_fault(const fault& f, bool on) {
     case fault_kind::add_component:
     case fault_kind::remove_component:
     case fault_kind::move_component: return admin_.change_placement(f);
+    case fault_kind::disk_rollback:
+    case fault_kind::stale_clone:
+    case fault_kind::restore:
+      if (on) return rollbacks_.take_copy(f);
+      if (f.what == fault_kind::stale_clone) return rollbacks_.roll_back(f, unused_address(run_));
+      return rollbacks_.roll_back(f);
+    case fault_kind::old_release:
+      if (on && !world.is_purged(f.node)) run_.took_effect(policies::chaos::feature::mixed_versions);
+      return world.install_release(f.node, /*previous=*/on);
     default: return; // `set_fault` handles the network, and `schedule` skips containerKill.
   }
   world.set_limits(f.node, limits);
@@ -238,6 +250,7 @@ void fault_injector::heal() {
     world.return_store(n);
     world.start(n);
   }
+  rollbacks_.recover_workers();
 }
 
 } // namespace troupe::tools::chaos

@@ -1,5 +1,6 @@
 #pragma once
 #include "tools/chaos/administrator.hpp"
+#include "tools/chaos/rollbacks.hpp"
 
 namespace troupe::tools::chaos {
 
@@ -9,7 +10,9 @@ namespace troupe::tools::chaos {
 /// Begins and ends the faults of a simulated run.
 class fault_injector {
 public:
-  fault_injector(run_context& run, checker& checks, administrator& admin) : run_(run), checks_(checks), admin_(admin) {}
+  fault_injector(run_context& run, checker& checks, administrator& admin, maintenance& commands,
+                 rollback_injector& rollbacks)
+      : run_(run), checks_(checks), admin_(admin), maintenance_(commands), rollbacks_(rollbacks) {}
 
   void schedule();
   /// Begins a fault that only `heal` ends.
@@ -28,6 +31,8 @@ private:
   run_context& run_;
   checker& checks_;
   administrator& admin_;
+  maintenance& maintenance_;
+  rollback_injector& rollbacks_;
   std::uint64_t damaged_ = 0, damaged_ms_ = 0; ///< The node and the time of the last damage to a file
   std::map<std::pair<policies::chaos::fault_kind, std::uint64_t>, int> active_; ///< Counts by kind and node
 };

@@ -5,39 +5,25 @@
 
 namespace troupe::tools::chaos {
 
-const json::object* store_mirror::document(const std::string& key, const std::string* text) const {
-  if (!text) return nullptr;
-  auto& [from, value] = documents_[key];
-  if (from != text) {
-    boost::system::error_code error;
-    value = json::parse(*text, error);
-    from = text;
-  }
-  return value.if_object();
-}
-
-const json::object* store_mirror::stored(std::string_view type, std::string_view name) const {
-  auto* last = history_.last(fmt::format("/registry/{}/default/{}", type, name));
-  return last ? document(last->key, last->value.get()) : nullptr;
-}
-
-std::vector<const json::object*> store_mirror::objects(const std::string& type) const {
-  std::vector<const json::object*> out;
-  for (auto* c : history_.below("/registry/" + type + "/"))
-    if (auto* o = document(c->key, c->value.get())) out.push_back(o);
-  return out;
-}
-
 namespace apiserver = actors::apiserver;
 
 std::uint64_t run_context::now_ms() const {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(world_.now()).count());
 }
 
-void run_context::begin_load() {
-  report_.begin_ms = last_write_ms_ = now_ms();
+void run_context::took_effect(policies::chaos::feature used) {
+  if (const auto found = report_.features.find(std::string(name_of(used))); found != report_.features.end())
+    ++found->second;
+}
+
+void run_context::create_registers() {
   for (std::uint32_t k = 0; k < load().registers.keys && load().registers.clients > 0; ++k)
     create_object(config_maps, config_map_with_data(register_name(k), "default"));
+}
+
+void run_context::begin_load() {
+  report_.begin_ms = last_write_ms_ = now_ms();
+  create_registers();
   clients_.resize(load().registers.clients);
   working_ = true;
 }

@@ -1,29 +1,11 @@
 #pragma once
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "policies/diagnostics/chaos/history.hpp"
 #include "tools/chaos/manifests.hpp"
 #include "tools/chaos/scenario_run.hpp"
+#include "tools/chaos/store_mirror.hpp"
 
 namespace troupe::tools::chaos {
-
-/// The contents of the simulated store, as its members reported them. Reading them does not affect the run.
-class store_mirror {
-public:
-  [[nodiscard]] policies::chaos::store_history& history() { return history_; }
-  [[nodiscard]] const policies::chaos::store_history& history() const { return history_; }
-  [[nodiscard]] std::int64_t revision() const { return history_.all().empty() ? 0 : history_.all().back().at; }
-  /// Parses a value of `key` from the history, or returns null if it is not an object. The result is valid until a call
-  /// with another value of that key.
-  [[nodiscard]] const json::object* document(const std::string& key, const std::string* text) const;
-  /// Returns the stored object in the namespace "default", or null.
-  [[nodiscard]] const json::object* stored(std::string_view type, std::string_view name) const;
-  [[nodiscard]] std::vector<const json::object*> objects(const std::string& type) const;
-
-private:
-  policies::chaos::store_history history_;
-  mutable std::map<std::string, std::pair<const std::string*, json::value>> documents_;
-};
 
 using api_reply = actors::apiserver::reply;
 inline constexpr caf::timespan call_limit = std::chrono::seconds(10);
@@ -36,10 +18,11 @@ class run_context final : scenario_run {
 public:
   using reply_handler = std::function<void(const api_reply&)>;
   run_context(const policies::chaos::scenario& spec, const actors::simulation::settings& options)
-      : scenario_run(spec, options.seed, "default"), world_(options) {}
+      : scenario_run(spec, options.seed, "default"), store_(spec.cluster.shards), world_(options) {}
 
   using scenario_run::after_about, scenario_run::at, scenario_run::in_any_case_at;
   using scenario_run::app_name, scenario_run::hold, scenario_run::summary, scenario_run::violated;
+  using scenario_run::forget_writes, scenario_run::report_violation;
 
   [[nodiscard]] const policies::chaos::scenario& scenario() const { return scenario_; }
   [[nodiscard]] const auto& load() const { return scenario_.load; }
@@ -51,12 +34,15 @@ public:
   [[nodiscard]] const store_mirror& store() const { return store_; }
   /// Returns a number that is unique within the run.
   [[nodiscard]] std::uint64_t next_token() { return ++tokens_; }
+  /// Counts an effect of the feature, if the seed has chosen it.
+  void took_effect(policies::chaos::feature used);
 
   [[nodiscard]] std::uint64_t now_ms() const override;
   /// Returns when the workload began, or 0 before that.
   [[nodiscard]] std::uint64_t begin_ms() const { return report_.begin_ms; }
   /// Creates the registers and starts their clients.
   void begin_load();
+  void create_registers();
   /// Stops those clients, and cancels all timers except those of `in_any_case_at`.
   void end_load();
   /// Runs the timers and clients that are due.
@@ -81,7 +67,7 @@ public:
   void clients_waiting(std::vector<std::string>& out) const;
 
   void acknowledged(written write) { done_.push_back(std::move(write)); }
-  void check_writes() { hold("writes", verify_writes(store_.history(), done_, refused_)); }
+  void check_writes() { hold("writes", verify_writes(store_.merged(), done_, refused_)); }
 
 private:
   [[nodiscard]] register_connection connect() override;

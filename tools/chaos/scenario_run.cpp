@@ -65,6 +65,21 @@ void scenario_run::hold(const std::string& check, const std::string& wrong) {
   if (!wrong.empty() && policies::chaos::checks(scenario_, check)) violated(wrong, check);
 }
 
+void scenario_run::report_violation(const std::string& check, const policies::chaos::violation& found) {
+  if (found.bug && scenario_.known_bugs.contains(*found.bug))
+    report_.known_bugs.try_emplace(std::string(name_of(*found.bug)), found.message);
+  else
+    hold(check, found.message);
+}
+
+void scenario_run::forget_writes() {
+  done_.clear();
+  refused_.clear();
+  newest_.clear();
+  for (auto& each : clients_)
+    each.known.clear();
+}
+
 std::string scenario_run::register_name(std::uint32_t key) { return fmt::format("register-{}", key); }
 std::string scenario_run::app_name(std::uint32_t number) { return fmt::format("web-{}", number); }
 

@@ -67,6 +67,10 @@ protected:
   void violated(const std::string& what, const std::string& check = {});
   /// Reports `wrong` as a violation, unless it is empty or the scenario omits the check.
   void hold(const std::string& check, const std::string& wrong);
+  /// The same, but only records a known bug that the scenario tolerates.
+  void report_violation(const std::string& check, const policies::chaos::violation& found);
+  /// Call this when the store has gone back to an earlier state, and no request is in progress.
+  void forget_writes();
 
   [[nodiscard]] static std::string register_name(std::uint32_t key);
   [[nodiscard]] static std::string app_name(std::uint32_t number);

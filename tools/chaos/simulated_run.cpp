@@ -1,6 +1,7 @@
 #include "tools/chaos/simulated_run.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/api/views/batch_v1.hpp"
+#include "policies/diagnostics/chaos/features.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/framework/invariant.hpp"
 #include "policies/text/address.hpp"
@@ -27,10 +28,15 @@ constexpr std::uint64_t repair_ms = 60'000;
 constexpr std::uint64_t informer_lag_ms = 15'000;
 
 simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, simulation::mutation wrong)
-    : limits_(what.cluster.tiny_limits ? std::make_unique<chaos::tiny_limits>(seed) : nullptr),
-      run_(what, {.seed = seed, .shape = {what.cluster.control_plane, what.cluster.workers}, .wrong = wrong,
+    : simulated_run(chaos::combine_features(what, seed), chaos::choose_features(what, seed), seed, wrong) {}
+
+simulated_run::simulated_run(const chaos::scenario& combined, const std::set<chaos::feature>& chosen,
+                             std::uint64_t seed, simulation::mutation wrong)
+    : limits_(combined.cluster.tiny_limits ? std::make_unique<chaos::tiny_limits>(seed) : nullptr),
+      run_(combined, {.seed = seed, .shape = {combined.cluster.control_plane, combined.cluster.workers}, .wrong = wrong,
                   .pods = [this](auto node, auto* pod, bool started) { checks_.pod_changed(node, pod, started); },
-                  .placement = chaos::initial_layout(what.cluster, seed)}) {
+                  .placement = chaos::initial_layout(combined.cluster, seed)}) {
+  for (const auto each : chosen) run_.results().features.emplace(name_of(each), 0);
   run_.world().each_step([this] { step(); }, [this] { return due(); });
 }
 
@@ -62,15 +68,48 @@ void simulated_run::start_workloads() {
   namespaces_.schedule();
   maintenance_.schedule();
   if (const auto every = run_.load().owner.every_ms) run_.at(run_.begin_ms() + every, [this] { admin_.command(); });
-  for (std::size_t n = 0; n < run_.load().watches.clients; ++n) watches_.emplace_back(run_, n).keep_moving();
+  for (const auto& resource : run_.load().watches.resources)
+    for (std::size_t n = 0; n < run_.load().watches.clients; ++n)
+      watches_.emplace_back(run_, api::parse_group_resource(resource), n).keep_moving();
   prepare_side_load(run_, checks_);
   if (run_.scenario().forbids_failovers) liveness_.forbid_failovers();
+}
+
+void simulated_run::end_history(bool is_restore) {
+  run_.check_writes();
+  verify_watches();
+  for (auto& watch : watches_) watch.abandon_history(is_restore);
+}
+
+void simulated_run::begin_history(bool is_restore) {
+  run_.forget_writes();
+  checks_.history_replaced(is_restore);
+  members_.history_replaced();
+  maintenance_.history_replaced();
+  objects_waited_ = {};
+  // The copy may be older than the objects of the workloads.
+  run_.create_registers();
+  create_rollouts(run_);
+}
+
+void simulated_run::verify_watches() {
+  const auto history = run_.store().merged();
+  for (auto& watch : watches_) watch.verify(history);
+}
+
+std::string simulated_run::lagging_watch() const {
+  if (watches_.empty()) return {};
+  const auto history = run_.store().merged();
+  for (const auto& watch : watches_)
+    if (auto lag = watch.lag(history); !lag.empty()) return lag;
+  return {};
 }
 
 void simulated_run::verify() {
   run_.check_writes();
   for (std::uint32_t shard = 0; shard < run_.scenario().cluster.shards; ++shard) members_.verify_members(shard);
-  for (auto& watch : watches_) watch.verify();
+  verify_watches();
+  run_.hold("watches", lagging_watch());
   checks_.verify_owners();
 }
 
@@ -130,6 +169,7 @@ report simulated_run::run() {
     run_.hold("informers", checks_.outdated_informer());
   for (auto& watch : watches_) watch.reconnect(); // Their servers may have ended.
   go_on([] { return false; }, settle_ms);
+  go_on([this] { return lagging_watch().empty(); }, settle_ms); // Leases keep changing.
   checks_.check_caches();
   if (interrupted()) results.unproven.push_back(fmt::format("the run was interrupted at {} ms", run_.now_ms()));
   else if (results.violation.empty()) verify();

@@ -17,7 +17,15 @@ public:
   [[nodiscard]] report run();
 
 private:
+  /// `combined` is the scenario with the `chosen` features.
+  simulated_run(const policies::chaos::scenario& combined, const std::set<policies::chaos::feature>& chosen,
+                std::uint64_t seed, actors::simulation::mutation wrong);
   void step();
+  /// Checks a history of the store that is about to be abandoned.
+  void end_history(bool is_restore);
+  void begin_history(bool is_restore);
+  void verify_watches();
+  [[nodiscard]] std::string lagging_watch() const;
   [[nodiscard]] actors::simulation::moment due() const;
   void start_workloads();
   /// Describes why the cluster has not converged, or returns an empty string.
@@ -31,8 +39,11 @@ private:
   checker checks_{run_};
   member_monitor members_{run_, checks_};
   administrator admin_{run_, checks_, members_};
-  fault_injector faults_{run_, checks_, admin_};
   maintenance maintenance_{run_, checks_, admin_};
+  rollback_injector rollbacks_{
+      run_, admin_,
+      {[this](bool is_restore) { end_history(is_restore); }, [this](bool is_restore) { begin_history(is_restore); }}};
+  fault_injector faults_{run_, checks_, admin_, maintenance_, rollbacks_};
   liveness_checker liveness_{run_, members_, admin_};
   namespace_churn namespaces_{run_};
   std::deque<moving_watch> watches_; ///< Timers refer to the elements, so their addresses must be stable.

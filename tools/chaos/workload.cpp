@@ -148,13 +148,20 @@ void place_strangers(run_context& run) {
 
 } // namespace
 
-void start_rollouts(run_context& run) {
+void create_rollouts(run_context& run) {
   auto& load = run.load();
   for (std::uint32_t n = 0; n < load.rollouts.deployments; ++n) {
     const auto name = run_context::app_name(n);
     auto pod = app_template(name, main_container("web:1"));
     run.create_object(deployments, replicated("Deployment", name, "default", load.rollouts.replicas, std::move(pod)));
     run.create_object(services, service(name, n));
+  }
+}
+
+void start_rollouts(run_context& run) {
+  create_rollouts(run);
+  const auto& load = run.load();
+  for (std::uint32_t n = 0; n < load.rollouts.deployments; ++n) {
     run.at(run.begin_ms() + load.rollouts.every_ms * (n + 1) / load.rollouts.deployments, [&run, n] { roll(run, n); });
   }
 }
@@ -198,18 +205,40 @@ void moving_watch::reconnect() {
   auto* server = run_.server();
   if (!server) return;
   auto listener = std::make_shared<actors::simulation::follower_listener>();
-  listener->listed = [this](std::int64_t revision) { record_.listed(revision); };
+  listener->listed = [this](std::int64_t revision) {
+    abandoned_revision_ = 0;
+    record_.listed(revision);
+  };
   listener->changed = [this](const actors::watch_cache::cached_event& e) {
+    if (abandoned_revision_ != 0)
+      run_.hold("watches", describe(fmt::format("it continued from revision {} after a restore", abandoned_revision_)));
     const bool removed = e.type == actors::watch_cache::event_type::removed;
-    check(record_.told(e.revision, std::string(e.after->name()), removed ? nullptr : &e.after->body()));
+    run_.hold("watches",
+              describe(record_.told(e.revision, std::string(e.after->name()), removed ? nullptr : &e.after->body())));
     ++run_.results().watched;
   };
   listener_ = listener;
-  actors::simulation::follow(*server, {"", "configmaps"}, record_.seen(), listener_);
+  actors::simulation::follow(*server, type_, std::max(abandoned_revision_, record_.seen()), listener_);
 }
 
-void moving_watch::check(const std::string& violation) {
-  if (!violation.empty()) run_.hold("watches", fmt::format("watch {} of ConfigMaps: {}", number_, violation));
+void moving_watch::verify(const policies::chaos::store_history& history) {
+  for (const auto& found : record_.verify(history, api::storage_prefix(type_)))
+    run_.report_violation("watches", {describe(found.message), found.bug});
+}
+
+std::string moving_watch::lag(const policies::chaos::store_history& history) const {
+  if (abandoned_revision_ != 0) return describe("it has not ended with 410 after a restore");
+  return describe(record_.lag(history, api::storage_prefix(type_)));
+}
+
+void moving_watch::abandon_history(bool is_restore) {
+  abandoned_revision_ = is_restore ? std::max(abandoned_revision_, record_.seen()) : 0;
+  listener_ = nullptr;
+  record_ = {};
+}
+
+std::string moving_watch::describe(const std::string& problem) const {
+  return problem.empty() ? problem : fmt::format("watch {} of {}: {}", number_, type_.text(), problem);
 }
 
 void prepare_side_load(run_context& run, checker& checks) {

@@ -23,27 +23,37 @@ private:
   std::set<std::string> namespaces_;
 };
 
-/// One client's watch of ConfigMaps. It moves between the API servers.
+/// One client's watch of a type. It moves between the API servers.
 class moving_watch {
 public:
-  moving_watch(run_context& run, std::size_t number) : run_(run), number_(number) {}
+  moving_watch(run_context& run, api::group_resource type, std::size_t number)
+      : run_(run), type_(std::move(type)), number_(number) {}
   void keep_moving();
   /// Resumes the watch at a random API server.
   void reconnect();
-  /// The watch must have delivered the store's history since its initial list.
-  void verify() { check(record_.verify(run_.store().history(), "/registry/configmaps/")); }
+  /// Between two lists, the watch must have delivered every change in `history`, which is that of all shards.
+  void verify(const policies::chaos::store_history& history);
+  /// Describes the newest change if the watch has not delivered it yet.
+  [[nodiscard]] std::string lag(const policies::chaos::store_history& history) const;
+  /// Disconnects, because the store goes back to an earlier state. After a restore, the client tries to resume and must
+  /// get 410. After a rollback it lists, because the cluster cannot recognize revisions of the other history.
+  void abandon_history(bool is_restore);
 
 private:
-  void check(const std::string& violation);
+  [[nodiscard]] std::string describe(const std::string& problem) const;
 
   run_context& run_;
+  api::group_resource type_;
   std::size_t number_;
   std::shared_ptr<const actors::simulation::follower_listener> listener_;
   policies::chaos::watch_record record_;
+  std::int64_t abandoned_revision_ = 0; ///< Where the client resumes until its first list after a restore
 };
 
 // The other workloads have no state of their own.
 void start_rollouts(run_context& run);
+/// Creates the Deployments and Services of the rollouts, unless they exist.
+void create_rollouts(run_context& run);
 /// Starts all remaining workloads of the scenario, including those below.
 void prepare_side_load(run_context& run, checker& checks);
 void place_bystanders(run_context& run, checker& checks);

@@ -24,20 +24,20 @@ endforeach()
 # Replaces the files in the list `variable`, whose paths are relative to the source directory, with units of at most
 # `size` files (docs/internals/decisions.md#unity-builds).
 function(_troupe_combine variable name size)
-  list(TRANSFORM ${variable} PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
-  list(LENGTH sources count)
+  list(TRANSFORM ${variable} PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE _troupe_units)
+  list(LENGTH _troupe_units count)
   if(TROUPE_UNITS AND count GREATER 1)
     execute_process(
       COMMAND ${Python3_EXECUTABLE} -S tools/cmake/units.py --split-edited ${CMAKE_BINARY_DIR}/units/${name} ${size}
               ${${variable}}
-      WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE sources COMMAND_ERROR_IS_FATAL ANY)
+      WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE _troupe_units COMMAND_ERROR_IS_FATAL ANY)
     # The first edit of a file in a unit runs CMake again, which takes the file out of that unit.
     set(record ${CMAKE_BINARY_DIR}/units/${name}/digests)
     file(STRINGS ${record} combined)
     list(TRANSFORM combined REPLACE "^[0-9a-f]+ " "${CMAKE_SOURCE_DIR}/")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${record} ${combined})
   endif()
-  set(${variable} ${sources} PARENT_SCOPE)
+  set(${variable} ${_troupe_units} PARENT_SCOPE)
 endfunction()
 
 # troupe_library(name [ACTORS | API] [COLD] SOURCES directories [EXCEPT paths] [SEPARATE files] LINKS targets)

@@ -38,6 +38,15 @@ media::batch copy_of(const media::batch& changes) {
   return out;
 }
 
+template <class Source> media::batch contents_of(const Source& source, std::size_t families) {
+  media::batch all;
+  for (media::family f = 0; f < families; ++f) {
+    auto at = source.scan(f, {});
+    for (at->seek({}); at->valid(); at->next()) all.put(f, at->key(), at->value());
+  }
+  return all;
+}
+
 } // namespace
 
 disk_engine::disk_engine(std::size_t families) : families_(families), seen_(in_memory(families)) {}
@@ -94,12 +103,7 @@ media::batch disk_engine::undo_of(const media::batch& changes) const {
 std::shared_ptr<disk_engine> disk_engine::after_crash(std::size_t kept) const {
   auto out = std::make_shared<disk_engine>(families_);
   out->lies_ = lies_;
-  media::batch all;
-  for (media::family f = 0; f < families_; ++f) {
-    auto at = seen_->scan(f, {});
-    for (at->seek({}); at->valid(); at->next()) all.put(f, at->key(), at->value());
-  }
-  (void)out->seen_->write(all, media::durability::sync);
+  (void)out->seen_->write(contents_of(*seen_, families_), media::durability::sync);
   for (auto i = undo_.size(); i > kept; --i) (void)out->seen_->write(undo_[i - 1], media::durability::sync);
   if (unseen_ && kept > undo_.size()) (void)out->seen_->write(*unseen_, media::durability::sync);
   out->flushed_ = out->sequence();
@@ -116,6 +120,23 @@ member_disk::member_disk(const store::store_config& config, bool lies)
   first.must_sync = true;
   (void)files_->log->write({&first, 1});
   if (lies) log_->lie();
+}
+
+std::unique_ptr<member_disk> member_disk::with(std::shared_ptr<disk_engine> log, std::shared_ptr<disk_engine> state) {
+  std::unique_ptr<member_disk> out(new member_disk());
+  out->log_ = std::move(log);
+  out->state_ = std::move(state);
+  return out->open().empty() ? std::move(out) : nullptr;
+}
+
+std::unique_ptr<member_disk> member_disk::copy() const {
+  if (!files_->state || files_->incoming || ails_ != ailment::none) return nullptr;
+  const auto view = files_->state->snapshot();
+  const auto families = storage::mvcc::state::families().size();
+  auto state = std::make_shared<disk_engine>(families);
+  if (!view || !state->write(contents_of(**view, families), media::durability::sync) || !state->flush(true))
+    return nullptr;
+  return with(log_->after_crash(log_->at_risk()), std::move(state));
 }
 
 void member_disk::ail(ailment a) {

@@ -58,6 +58,11 @@ class member_disk {
 public:
   /// `lies`: to prove that the checks notice.
   member_disk(const store::store_config& config, bool lies);
+  /// Returns a disk with these contents, or null if they do not fit together.
+  [[nodiscard]] static std::unique_ptr<member_disk> with(std::shared_ptr<disk_engine> log,
+                                                         std::shared_ptr<disk_engine> state);
+  /// Returns null at a moment when no simple copy would be usable, such as during the installation of a snapshot.
+  [[nodiscard]] std::unique_ptr<member_disk> copy() const;
   [[nodiscard]] const std::shared_ptr<store::shard_files>& files() const noexcept { return files_; }
   /// The process has ended; with `power`, the host has, too, and what the log had not synced is gone in part. Why the
   /// disk can't be used any more, or nothing.
@@ -67,6 +72,7 @@ public:
   [[nodiscard]] ailment ails() const noexcept { return ails_; }
 
 private:
+  member_disk() = default;
   [[nodiscard]] std::string open();
   bool install(std::shared_ptr<storage::engine::engine> received);
   [[nodiscard]] std::string reopen_log(std::unique_ptr<storage::mvcc::state> state);

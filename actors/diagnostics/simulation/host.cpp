@@ -70,6 +70,19 @@ store::store_config with_simulated_limits(store::store_config c) {
   return c;
 }
 
+/// The previous release sends errors without a code, so its peers must recognize their text.
+std::function<void(const join::answer*)> without_error_code(std::function<void(const join::answer*)> done) {
+  return [done = std::move(done)](const join::answer* response) {
+    auto body = response && response->code >= 400 ? api::parse_or_null(response->body) : api::json::value();
+    if (!body.is_object()) return done(response);
+    body.get_object().erase("errorCode");
+    body.get_object().erase("details");
+    auto stripped = *response;
+    stripped.body = api::json::serialize(body);
+    done(&stripped);
+  };
+}
+
 } // namespace
 
 host::system_config::system_config() {
@@ -161,6 +174,7 @@ cluster::api_server_parts host::api_parts() {
   cluster::api_server_parts out{context, entrance_, {}, registrar.make};
   keys.provide_to(out);
   port_->serve = [this](join::question request, std::function<void(const join::answer*)> done) {
+    if (machine_.has_previous_release) done = without_error_code(std::move(done));
     pass_to_registrar(*this, std::move(request), std::chrono::seconds(15), std::move(done));
   };
   return out;

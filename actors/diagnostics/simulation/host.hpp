@@ -83,7 +83,9 @@ public:
   [[nodiscard]] const environment_ptr& env() const noexcept { return env_; }
   [[nodiscard]] const directory::directory_actor& directory() const noexcept { return directory_; }
   [[nodiscard]] const process_ptr& port() const noexcept { return port_; }
-  [[nodiscard]] store::shard_files* files() const noexcept { return machine_.store_files->files(); }
+  [[nodiscard]] store::shard_files* files(std::uint32_t shard = 0) const {
+    return machine_.store_files->files(shard);
+  }
   /// What proxy and DNS of a worker have made of the cluster's services; empty on others.
   [[nodiscard]] const network_view& services() const noexcept { return *services_; }
 

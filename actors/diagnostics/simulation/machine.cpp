@@ -136,7 +136,7 @@ public:
   }
 
   std::string name() override { return machine_.flags.node_name; }
-  std::string version() override { return "0.1.0"; }
+  std::string version() override { return machine_.has_previous_release ? "0.0.9" : "0.1.0"; }
   bool is_root() override { return false; }
   bool has_ipv6() override { return false; }
   policies::cluster::host_network network(const std::vector<text::ip_address>&) override {

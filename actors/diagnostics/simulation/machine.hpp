@@ -74,8 +74,18 @@ struct machine {
   bool skips_syncs = false;
   network::moment skew{0}; ///< The error of the wall clock
   kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
-  std::shared_ptr<kubelet::state_disk> offline_state = std::make_shared<kubelet::memory_state_disk>();
+  std::shared_ptr<kubelet::memory_state_disk> offline_state = std::make_shared<kubelet::memory_state_disk>();
   machine_limits limits{};
+  bool has_previous_release = false; ///< Changes only while no process runs
+};
+
+/// A copy of everything that a machine has saved, as a hypervisor takes it of a running VM.
+struct disk_image {
+  cluster::cluster_config config;
+  memory_disk files;
+  std::unique_ptr<store_disks> store_files;
+  std::set<std::string> volumes;
+  std::string offline_state;
 };
 
 /// The machine must outlive these probes.

@@ -61,23 +61,30 @@ struct observer_state {
       store_client().grant(b.watch, more);
   }
   void told(const store::store_status& s) {
-    listener->status(s);
+    if (listener->status) listener->status(s);
     if (!lost) return;
     lost = false;
     again = true;
-    if (s.compact_revision < next) return; // Of another life of the member.
-    listener->skipped(s.compact_revision);
-    next = s.compact_revision + 1;
+    // A move between shards also ends the history, which the status does not show.
+    const auto* files = process->files(shard);
+    const auto oldest = files && files->state ? files->state->readable_from(store::mvcc::key_range::prefix("")) : 0;
+    const auto unreadable = std::max(s.compact_revision, oldest - 1);
+    if (unreadable < next) return; // Of another life of the member.
+    listener->skipped(unreadable);
+    next = unreadable + 1;
   }
   void look() {
     self->after("poll", look_interval, [this] { look(); });
     if (!member) return;
     if (std::exchange(again, false)) follow();
+    if (!listener->status && !lost) return;
     store_client().status().then([this](const store::store_status& s) { told(s); }, [](caf::error&) {});
   }
 
   self_pointer self;
   std::shared_ptr<const observer_listener> listener;
+  const host* process = nullptr;
+  std::uint32_t shard = 0;
   store::store_actor member;
   store::mvcc::revision next = 0;
   std::uint64_t watch = 0;
@@ -85,13 +92,14 @@ struct observer_state {
   credit_portions taken{credit / 2};
 };
 
-observer_actor::behavior_type observer(observer_state::self_pointer self, directory::directory_actor directory,
-                                       std::uint64_t node, store::mvcc::revision from,
-                                       std::shared_ptr<const observer_listener> listener) {
+observer_actor::behavior_type observer(observer_state::self_pointer self, const host* process, std::uint32_t shard,
+                                       store::mvcc::revision from, std::shared_ptr<const observer_listener> listener) {
   auto& s = self->state;
+  s.process = process;
+  s.shard = shard;
   s.next = from;
   s.listener = std::move(listener);
-  dependencies(self, std::move(directory)).bind(roles::store_member(0, node), s.member, [&s] {
+  dependencies(self, process->directory()).bind(roles::store_member(shard, process->id()), s.member, [&s] {
     ++s.watch;
     if (s.member) s.follow();
   });
@@ -101,8 +109,9 @@ observer_actor::behavior_type observer(observer_state::self_pointer self, direct
 
 } // namespace
 
-void observe(host& where, store::mvcc::revision from, std::shared_ptr<const observer_listener> listener) {
-  where.system().spawn(observer, where.directory(), where.id(), from, std::move(listener));
+void observe(host& where, store::mvcc::revision from, std::shared_ptr<const observer_listener> listener,
+             std::uint32_t shard) {
+  where.system().spawn(observer, &where, shard, from, std::move(listener));
 }
 
 namespace {

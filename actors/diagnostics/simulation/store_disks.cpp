@@ -6,7 +6,10 @@ namespace troupe::actors::simulation {
 
 class store_disks::replica final : public store::replica_storage {
 public:
-  explicit replica(const store_disks& owner) : owner_(owner) {}
+  explicit replica(const store_disks& owner, policies::cluster::replica_identity identity = {})
+      : owner_(owner), identity_(identity) {}
+
+  [[nodiscard]] policies::cluster::replica_identity identity() const { return identity_; }
 
   result<std::shared_ptr<store::shard_files>> open(const store::store_config& config, bool create) override {
     using policies::cluster::replica_action;
@@ -95,6 +98,23 @@ std::vector<std::uint32_t> store_disks::shards() const {
   for (const auto& [shard, each] : replicas_)
     if (each->disk) out.push_back(shard);
   return out;
+}
+
+std::unique_ptr<store_disks> store_disks::copy() const {
+  auto out = std::make_unique<store_disks>(lies_);
+  for (const auto shard : shards()) {
+    const auto& original = *replicas_.at(shard);
+    auto disk = original.lost ? nullptr : original.disk->copy();
+    if (!disk) return nullptr;
+    out->insert(shard, std::move(disk), original.identity());
+  }
+  return out;
+}
+
+void store_disks::insert(std::uint32_t shard, std::unique_ptr<member_disk> disk,
+                         policies::cluster::replica_identity identity) {
+  auto& added = replicas_[shard] = std::make_shared<replica>(*this, identity);
+  added->disk = std::move(disk);
 }
 
 std::string store_disks::crash(bool power, policies::chaos::chance& random) {

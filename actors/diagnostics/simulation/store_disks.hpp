@@ -19,6 +19,11 @@ public:
   /// Returns null if the node has never had that replica. Damaged and hidden files are returned too.
   [[nodiscard]] store::shard_files* files(std::uint32_t shard = 0) const;
   [[nodiscard]] std::vector<std::uint32_t> shards() const;
+  /// Returns null while a replica is damaged or cannot be copied.
+  [[nodiscard]] std::unique_ptr<store_disks> copy() const;
+  /// Adds the replica of a shard that this node does not have yet.
+  void insert(std::uint32_t shard, std::unique_ptr<member_disk> disk,
+              policies::cluster::replica_identity identity = {});
 
   /// Call this when the process has ended. Returns an error if a replica cannot recover.
   [[nodiscard]] std::string crash(bool power, policies::chaos::chance& random);

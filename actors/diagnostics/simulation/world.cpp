@@ -1,7 +1,9 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
+#include "actors/diagnostics/simulation/restore.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/components.hpp"
+#include "policies/framework/invariant.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -125,6 +127,40 @@ void world::restart_for_intact_store(std::uint64_t id) {
   start(id);
 }
 
+std::optional<disk_image> world::copy_disk(std::uint64_t id) const {
+  const auto& n = nodes_.at(id);
+  disk_image image{n.config, n.files, n.store_files->copy(), *n.volumes, n.offline_state->content};
+  if (!image.store_files || !n.is_member || n.gone) return std::nullopt;
+  image.files.restore_power();
+  return image;
+}
+
+void world::replace_disk(std::uint64_t id, disk_image image) {
+  crash(id, false);
+  auto& n = nodes_.at(id);
+  n.config = std::move(image.config);
+  n.files = std::move(image.files);
+  n.store_files = std::move(image.store_files);
+  *n.volumes = std::move(image.volumes);
+  n.offline_state->content = std::move(image.offline_state);
+}
+
+error_or<> world::restore(std::uint64_t id, disk_image backup) {
+  crash(id, false);
+  auto& n = nodes_.at(id);
+  n.files.restore_power();
+  const auto port = std::make_shared<process_port>();
+  port->address = network_.address_of(id);
+  return restore_backup(backup, n, *node_host_of(n, network_, port, [this] { return now_; }));
+}
+
+void world::install_release(std::uint64_t id, bool previous) {
+  const bool was_running = at(id) != nullptr;
+  if (was_running) crash(id, false);
+  nodes_.at(id).has_previous_release = previous;
+  if (was_running) start(id);
+}
+
 void world::slow(std::uint64_t id, const std::string& actor, moment each) {
   auto& n = nodes_.at(id);
   if (each.count() > 0) n.slow[actor] = each;
@@ -169,7 +205,10 @@ void world::crash(std::uint64_t id, bool silent) {
   n.restart.reset();
   if (!n.process) return;
   // Some of what is in mailboxes is still done, the rest never.
-  for (auto turns = chance_.below(12); turns > 0 && n.process->busy(); --turns) note(n.process->turn(chance_));
+  for (auto turns = chance_.below(12); turns > 0 && n.process->busy(); --turns) {
+    note(n.process->turn(chance_));
+    run_checks();
+  }
   if (silent) n.process->port()->paused = true;
   n.process = nullptr;
   if (pods_) pods_(id, nullptr, false);
@@ -183,7 +222,7 @@ void world::pause(std::uint64_t id, bool stands) {
 
 /// Delivers all mail, one message of one actor after another, in an order that is up to chance.
 void world::settle() {
-  for (std::uint64_t turns = 0;; ++turns) {
+  for (std::uint64_t turns = 0; stuck_.empty(); ++turns) {
     if (turns > turns_max_) {
       stuck_ = fmt::format("actors are in an endless message loop at {} ms",
                            std::chrono::duration_cast<milliseconds>(now_).count());
@@ -195,7 +234,10 @@ void world::settle() {
     if (able_.empty()) {
       bool any = false;
       for (auto& [id, n] : nodes_)
-        while (n.process && !n.process->port()->paused && n.process->turn_network()) any = true;
+        while (n.process && !n.process->port()->paused && n.process->turn_network()) {
+          any = true;
+          run_checks();
+        }
       any |= network_.collect(now_);
       if (!any) return;
       continue;
@@ -205,6 +247,16 @@ void world::settle() {
     crypto_.reseed(chance_.next());
     note(h.turn(chance_));
     ++deliveries_;
+    run_checks();
+  }
+}
+
+void world::run_checks() {
+  if (!stuck_.empty()) return;
+  try {
+    for (const auto& check : checks_) check();
+  } catch (const invariant_violation& violation) {
+    stuck_ = violation.what();
   }
 }
 
@@ -253,6 +305,7 @@ void world::pass(moment duration) {
     network_.deliver(now_);
     restart_ended();
     admit();
+    run_checks();
     if (each_step_) each_step_();
   }
 }

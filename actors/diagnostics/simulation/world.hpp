@@ -57,6 +57,9 @@ public:
     each_step_ = std::move(what);
     due_ = std::move(due);
   }
+  /// Adds a check that runs after each actor message, network event and advance of the clock. It must only read. If it
+  /// throws an `invariant_violation`, time stops and `stuck` returns the message.
+  void after_each_step(std::function<void()> check) { checks_.push_back(std::move(check)); }
   [[nodiscard]] moment now() const noexcept { return now_; }
 
   /// Nodes are 1 to n, at the beginning those of the control plane first.
@@ -109,6 +112,14 @@ public:
   void lose_shard(std::uint64_t node, std::uint32_t shard) { nodes_.at(node).store_files->lose(shard); }
   /// Gives the store back, unless the node has created a new one.
   void return_store(std::uint64_t node);
+  /// Returns nothing at a moment when the node's store cannot be copied.
+  [[nodiscard]] std::optional<disk_image> copy_disk(std::uint64_t node) const;
+  /// Kills the process, and replaces all that the node has saved. The node stays down.
+  void replace_disk(std::uint64_t node, disk_image image);
+  /// Kills the process, and restores the cluster from a copy of the node's store (restore.hpp). The node stays down.
+  [[nodiscard]] error_or<> restore(std::uint64_t node, disk_image backup);
+  /// Installs the previous or the current release, and restarts the process if it runs.
+  void install_release(std::uint64_t node, bool previous);
   /// Actors of that name need so long for each message; 0: no longer.
   void slow(std::uint64_t node, const std::string& actor, moment each);
   [[nodiscard]] const machine_limits& limits_of(std::uint64_t node) const { return nodes_.at(node).limits; }
@@ -123,7 +134,7 @@ public:
   [[nodiscard]] std::uint64_t deliveries() const noexcept { return deliveries_; }
   /// A checksum of everything that happened, in its order: equal in every run of a seed.
   [[nodiscard]] std::uint64_t trace() const noexcept { return trace_ ^ network_.trace(); }
-  /// Why the run can't go on: endless work, or a disk that no restart can use; empty as long as it can.
+  /// Why the run can't go on: endless work, a failed check, or a disk that no restart can use; otherwise empty.
   [[nodiscard]] const std::string& stuck() const noexcept { return stuck_; }
 
 private:
@@ -138,6 +149,7 @@ private:
   void restart_ended();
   void restart_for_intact_store(std::uint64_t node);
   void settle();
+  void run_checks();
   void admit();
   [[nodiscard]] moment next_step(moment end) const;
   void note(std::uint64_t what) noexcept { trace_ = (trace_ ^ what) * 1099511628211u; }
@@ -153,6 +165,7 @@ private:
   std::vector<host*> able_;
   std::function<void()> each_step_;
   std::function<moment()> due_; ///< null if `each_step_` is
+  std::vector<std::function<void()>> checks_;
   moment now_{0};
   bool admitting_ = false, skips_syncs_ = false;
   std::uint32_t processes_ = 0;

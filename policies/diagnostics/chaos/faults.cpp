@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/diagnostics/chaos/chance.hpp"
+#include "policies/diagnostics/chaos/features.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/diagnostics/chaos/reduce.hpp"
 #include <algorithm>
@@ -124,6 +125,8 @@ std::string describe(const fault& f, const shape& nodes) {
 }
 
 std::string describe(const fault& f, const std::function<std::string(std::uint64_t)>& name) {
+  if (f.what == fault_kind::move_resource)
+    return fmt::format("at {} ms: {} {} to shard {}", f.at_ms, text(f.what), f.resource, f.shard);
   if (f.component) {
     const auto source = f.what == fault_kind::move_component ? " from " + name(f.other) + " to" : std::string(" on");
     return fmt::format("at {} ms: {} {}{} {}", f.at_ms, text(f.what), cluster::info_of(*f.component).name, source,
@@ -166,6 +169,9 @@ json::object document_of(const fault& f, const shape& nodes) {
     json::array side;
     for (auto n : f.side) side.emplace_back(node_name(n, nodes));
     out["side"] = std::move(side);
+  } else if (f.what == fault_kind::move_resource) {
+    out["resource"] = f.resource;
+    out["shard"] = f.shard;
   } else if (f.what != fault_kind::slow) {
     out["node"] = node_name(f.node, nodes);
   }
@@ -181,6 +187,12 @@ json::object document_of(const fault& f, const shape& nodes) {
 json::object weights_document(const std::map<fault_kind, std::uint32_t>& weights) {
   json::object out;
   for (const auto& [kind, weight] : weights) out[text(kind)] = weight;
+  return out;
+}
+
+template <class Enum> json::array names_document(const std::set<Enum>& values) {
+  json::array out;
+  for (const auto value : values) out.emplace_back(name_of(value));
   return out;
 }
 
@@ -228,8 +240,8 @@ void add_periodic_loads(const workload& load, json::object& out) {
 
 scenario minimize(const scenario& s, std::uint64_t seed, const std::function<bool(const scenario&)>& fails,
                   std::uint32_t tries_max) {
-  auto best = s;
-  best.schedule = plan_faults(s, seed);
+  auto best = combine_features(s, seed);
+  best.schedule = plan_faults(best, seed);
   best.random = {};
   auto attempt = [&](scenario next) {
     if (tries_max == 0) return false;
@@ -281,6 +293,8 @@ json::object document_of(const scenario& s) {
     work["namespaces"] = {{"every", duration(load.namespaces.every_ms)}, {"objects", load.namespaces.objects}};
   if (load.watches.clients > 0)
     work["watches"] = {{"clients", load.watches.clients}, {"every", duration(load.watches.every_ms)}};
+  if (const auto& watched = load.watches.resources; load.watches.clients > 0 && watched != watch_load().resources)
+    work["watches"].as_object()["resources"] = json::array(watched.begin(), watched.end());
   if (load.strangers.pods > 0) work["strangers"] = {{"pods", load.strangers.pods}};
   if (load.owner.every_ms > 0) work["owner"] = {{"every", duration(load.owner.every_ms)}, {"most", load.owner.most}};
   if (load.handwritten.sets > 0) work["handwritten"] = {{"sets", load.handwritten.sets}};
@@ -301,6 +315,8 @@ json::object document_of(const scenario& s) {
                    {"workload", std::move(work)},
                    {"faults", faults_document(s)}};
   if (s.forbids_failovers) out["failovers"] = "forbidden";
+  if (!s.features.empty()) out["features"] = names_document(s.features);
+  if (!s.known_bugs.empty()) out["knownBugs"] = names_document(s.known_bugs);
   if (!s.checks.empty()) out["checks"] = json::array(s.checks.begin(), s.checks.end());
   return out;
 }

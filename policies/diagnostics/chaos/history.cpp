@@ -3,6 +3,7 @@
 #include "policies/store/interface/lease_renewal.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <limits>
 #include <unordered_set>
 
 namespace troupe::policies::chaos {
@@ -19,10 +20,11 @@ std::string content_of(const json::object& o) {
                      finalizers ? json::serialize(*finalizers) : "");
 }
 
-std::string content_of(const change& c) {
-  if (!c.value) return {};
-  auto value = api::parse_or_null(*c.value);
-  return !value.is_object() ? "no object" : content_of(value.get_object());
+/// `content` is empty for a removal. An encrypted value matches any other content.
+bool has_content(const change& c, const std::string& content) {
+  if (!c.value || content.empty()) return !c.value && content.empty();
+  const auto value = api::parse_or_null(*c.value);
+  return value.is_object() ? content == content_of(value.get_object()) : c.key.starts_with("/registry/secrets/");
 }
 
 bool same(const change& a, const change& b) {
@@ -32,10 +34,58 @@ bool same(const change& a, const change& b) {
 
 bool opens_renewal_window(const change& c) { return c.value && c.key.starts_with(cluster::renewal_window_prefix); }
 
+/// Whether `changes[first, end)` are exactly those of a type between leaving a shard and returning to it. A watch that
+/// has omitted them has delivered the change at `end`.
+bool is_round_trip(std::span<const change* const> changes, std::size_t first, std::size_t end) {
+  if (first == 0 || end == changes.size()) return false;
+  const auto home = changes[end]->shard;
+  const auto is_home = [home](const change* c) { return c->shard == home; };
+  return is_home(changes[first - 1]) && std::ranges::none_of(changes.subspan(first, end - first), is_home);
+}
+
+std::vector<const change*> changes_below(const store_history& h, const std::string& prefix) {
+  std::vector<const change*> out;
+  for (const auto& c : h.all())
+    if (c.key.starts_with(prefix)) out.push_back(&c);
+  return out;
+}
+
 } // namespace
 
+store_history::store_history(std::vector<change> contents, revision at) : first_revision_(at) {
+  // The key of an open window stays last, because the renewals follow it.
+  std::ranges::stable_sort(contents, {}, [](const change& c) { return std::pair(opens_renewal_window(c), c.at); });
+  if (contents.empty() || !opens_renewal_window(contents.back())) contents.push_back({at, {}, nullptr});
+  for (const auto& c : contents) append(c);
+  initial_ = all_.size();
+}
+
+store_history store_history::merge(std::span<const store_history> shards) {
+  std::vector<change> changes;
+  store_history out;
+  for (const auto& shard : shards) changes.insert(changes.end(), shard.all_.begin(), shard.all_.end());
+  std::ranges::stable_sort(changes, {}, &change::at);
+  for (const auto& c : changes) out.append(c);
+  out.windows_.clear(); // A write ends only the window of its own shard.
+  for (const auto& shard : shards)
+    out.windows_.insert(out.windows_.end(), shard.windows_.begin(), shard.windows_.end());
+  return out;
+}
+
+void store_history::append(const change& c) {
+  if (!all_.empty() && opens_renewal_window(all_.back())) windows_.back().second = c.at - 1;
+  if (opens_renewal_window(c)) windows_.emplace_back(c.at + 1, std::numeric_limits<revision>::max());
+  by_key_[c.key].push_back(all_.size());
+  all_.push_back(c);
+}
+
+std::size_t store_history::told_count(std::uint64_t who) const {
+  const auto found = upto_.find(who);
+  return found == upto_.end() ? initial_ : found->second;
+}
+
 std::string store_history::told(std::uint64_t who, const change& c) {
-  auto& n = upto_[who];
+  auto& n = upto_.try_emplace(who, initial_).first->second;
   const bool is_in_window = n > 0 && opens_renewal_window(all_[n - 1]);
   if (is_in_window && c.value && c.key.starts_with(cluster::lease_objects_prefix)) {
     const bool is_reserved = c.at > all_[n - 1].at && (n == all_.size() || c.at < all_[n].at);
@@ -59,26 +109,25 @@ std::string store_history::told(std::uint64_t who, const change& c) {
   if (c.at < before) return fmt::format("member {} reported revision {} after revision {}", who, c.at, before);
   if (!renewals_.empty() && c.at <= renewals_.rbegin()->first)
     return fmt::format("member {} reused revision {} for {}", who, c.at, c.key);
-  if (c.at > before + 1 && !is_in_window)
+  if (c.at > before + 1 && !is_in_window && c.at - 1 > gaps_until_)
     return fmt::format("member {} reported revision {} after revision {}: a gap", who, c.at, before);
-  by_key_[c.key].push_back(all_.size());
-  all_.push_back(c);
+  append(c);
   n = all_.size();
   return {};
 }
 
 std::string store_history::skipped(std::uint64_t who, revision upto) {
   const auto last = all_.empty() ? 0 : all_.back().at;
-  if (last < upto && (all_.empty() || !opens_renewal_window(all_.back())))
+  if (std::max(last, gaps_until_) < upto && (all_.empty() || !opens_renewal_window(all_.back())))
     return fmt::format("member {} has compacted revision {}, but the highest reported revision is {}", who, upto, last);
   auto behind = std::partition_point(all_.begin(), all_.end(), [upto](auto& c) { return c.at <= upto; });
-  upto_[who] = std::max(upto_[who], static_cast<std::size_t>(behind - all_.begin()));
+  upto_[who] = std::max(told_count(who), static_cast<std::size_t>(behind - all_.begin()));
   return {};
 }
 
 revision store_history::told_by(std::uint64_t who) const {
-  auto found = upto_.find(who);
-  return found == upto_.end() || found->second == 0 ? 0 : all_[found->second - 1].at;
+  const auto count = told_count(who);
+  return count == 0 ? 0 : all_[count - 1].at;
 }
 
 const change* store_history::last(const std::string& key) const {
@@ -119,6 +168,27 @@ const change* store_history::at(const std::string& key, revision r) const {
 bool store_history::has_renewal(const std::string& key, revision r) const {
   const auto found = renewals_.find(r);
   return found != renewals_.end() && found->second.key == key;
+}
+
+bool store_history::is_reserved(revision r) const {
+  return std::ranges::any_of(windows_, [r](const auto& window) { return window.first <= r && r <= window.second; });
+}
+
+revision store_history::unused_reservations(revision after, revision upto) const {
+  revision reserved = 0;
+  for (const auto& [first, last] : windows_)
+    reserved += std::max<revision>(0, std::min(last, upto) - std::max(first - 1, after));
+  return reserved - std::ranges::count_if(renewals_, [=](const auto& r) { return after < r.first && r.first <= upto; });
+}
+
+bool store_history::has_round_trip(const std::string& prefix) const {
+  std::vector<std::uint32_t> visited;
+  for (const auto* c : changes_below(*this, prefix)) {
+    if (!visited.empty() && visited.back() == c->shard) continue;
+    if (std::ranges::count(visited, c->shard) > 0) return true;
+    visited.push_back(c->shard);
+  }
+  return false;
 }
 
 std::string write_ledger::verify(const store_history& h) const {
@@ -192,28 +262,50 @@ std::string watch_record::told(revision at, std::string name, const json::object
   return at < before ? fmt::format("revision {} was delivered after {}", at, before) : std::string();
 }
 
-std::string watch_record::verify(const store_history& h, const std::string& prefix) const {
-  std::vector<const change*> changes;
-  for (auto& c : h.all())
-    if (c.key.starts_with(prefix)) changes.push_back(&c);
-  for (auto& s : stretches_)
-    if (auto wrong = verify(s, changes, prefix.size()); !wrong.empty()) return wrong;
-  if (!stretches_.empty() && !changes.empty() && seen() < changes.back()->at)
-    return fmt::format("nothing was delivered after revision {}, but revision {} exists", seen(), changes.back()->at);
-  return {};
+std::vector<violation> watch_record::verify(const store_history& h, const std::string& prefix) const {
+  const auto changes = changes_below(h, prefix);
+  std::vector<violation> out;
+  for (auto s : stretches_) {
+    if (prefix == cluster::lease_objects_prefix)
+      std::erase_if(s.events, [&](const event& e) {
+        return h.is_reserved(e.at) && std::ranges::find(changes, e.at, &change::at) == changes.end();
+      });
+    verify(s, changes, prefix.size(), out);
+  }
+  return out;
 }
 
-std::string watch_record::verify(const stretch& s, const std::vector<const change*>& changes, std::size_t cut) {
-  auto at = s.events.begin();
-  for (auto* c : changes) {
-    if (c->at <= s.from || c->at > s.seen) continue;
-    if (at == s.events.end() || at->at != c->at || !c->key.ends_with("/" + at->name))
-      return fmt::format("revision {} of {} was not delivered", c->at, c->key.substr(cut));
-    if (at->content != content_of(*c))
-      return fmt::format("revision {} of {} was delivered with different content", c->at, c->key.substr(cut));
-    ++at;
+std::string watch_record::lag(const store_history& h, const std::string& prefix) const {
+  const auto changes = changes_below(h, prefix);
+  if (stretches_.empty() || changes.empty() || seen() >= changes.back()->at) return {};
+  return fmt::format("nothing was delivered after revision {}, but revision {} exists", seen(), changes.back()->at);
+}
+
+void watch_record::verify(const stretch& s, std::span<const change* const> changes, std::size_t prefix_size,
+                          std::vector<violation>& out) {
+  const auto describe = [&](std::size_t i, std::string_view problem) {
+    return fmt::format("revision {} of {} {}", changes[i]->at, changes[i]->key.substr(prefix_size), problem);
+  };
+  const auto first_after = [&](revision r) {
+    return static_cast<std::size_t>(std::ranges::upper_bound(changes, r, {}, &change::at) - changes.begin());
+  };
+  auto next = first_after(s.from);
+  for (const auto& e : s.events) {
+    const auto is_event = [&](const change* c) { return c->at == e.at && c->key.ends_with("/" + e.name); };
+    const auto found = static_cast<std::size_t>(std::ranges::find_if(changes.subspan(next), is_event) -
+                                                changes.subspan(next).begin()) + next;
+    if (found == changes.size() && (next == found || changes[next]->at >= e.at))
+      return out.push_back({fmt::format("revision {} was delivered, but does not exist", e.at)});
+    if (found > next) {
+      out.push_back({describe(next, "was not delivered")});
+      if (!is_round_trip(changes, next, found)) return;
+      out.back().bug = known_bug::watch_skips_round_trip;
+    }
+    if (!has_content(*changes[found], e.content))
+      return out.push_back({describe(found, "was delivered with different content")});
+    next = found + 1;
   }
-  return at == s.events.end() ? std::string() : fmt::format("revision {} was delivered, but does not exist", at->at);
+  if (next < first_after(s.seen)) out.push_back({describe(next, "was not delivered")});
 }
 
 } // namespace troupe::policies::chaos

@@ -1,9 +1,11 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/diagnostics/chaos/known_bugs.hpp"
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,12 +21,22 @@ struct change {
   revision at = 0;
   std::string key;
   std::shared_ptr<const std::string> value; ///< null: the key is gone
+  std::uint32_t shard = 0;
 };
 
-/// The history of the store as its members tell it. Every member must tell the same one, in order, without a gap.
+/// The history of one shard as its members tell it. Every member must tell the same one, in order, without a gap.
 /// Lease renewals in a window of the store are kept apart, because a member may omit them.
 class store_history {
 public:
+  store_history() = default;
+  /// Starts with the keys that a restored or rolled back shard has at revision `at`.
+  store_history(std::vector<change> contents, revision at);
+  /// Returns the changes of all shards, for reading. They keep their order for each type, because a shard continues
+  /// above the revisions of a type that moves into it.
+  [[nodiscard]] static store_history merge(std::span<const store_history> shards);
+
+  /// A shard skips revisions when a type moves into it. Allows that for revisions up to `last`.
+  void allow_gaps(revision last) { gaps_until_ = last; }
   /// The next change that member `who` tells.
   [[nodiscard]] std::string told(std::uint64_t who, const change& c);
   /// The member can't tell what is up to that revision any more: it was compacted. Another one must have told it.
@@ -32,6 +44,8 @@ public:
   /// The last revision that a member has told completely; 0 before the first.
   [[nodiscard]] revision told_by(std::uint64_t who) const;
   [[nodiscard]] const std::vector<change>& all() const noexcept { return all_; }
+  /// The history says nothing about earlier revisions.
+  [[nodiscard]] revision first_revision() const noexcept { return first_revision_; }
   /// What the key was as of the end.
   [[nodiscard]] const change* last(const std::string& key) const;
   /// The keys below a prefix that are there as of the end, in their order.
@@ -43,8 +57,20 @@ public:
   /// The change of the key at that revision.
   [[nodiscard]] const change* at(const std::string& key, revision r) const;
   [[nodiscard]] bool has_renewal(const std::string& key, revision r) const;
+  /// Whether a renewal window has reserved the revision.
+  [[nodiscard]] bool is_reserved(revision r) const;
+  /// Counts the revisions in (`after`, `upto`] that a renewal window has reserved and no renewal has used.
+  [[nodiscard]] revision unused_reservations(revision after, revision upto) const;
+  /// Whether the keys below `prefix` have changed in one shard, then in others, and then again in the first.
+  [[nodiscard]] bool has_round_trip(const std::string& prefix) const;
 
 private:
+  void append(const change& c);
+  [[nodiscard]] std::size_t told_count(std::uint64_t who) const;
+
+  std::size_t initial_ = 0; ///< How many of `all_` no member tells, because the history started with them
+  revision first_revision_ = 1, gaps_until_ = 0;
+  std::vector<std::pair<revision, revision>> windows_; ///< The first and last reserved revision of each
   std::map<revision, change> renewals_;
   std::vector<change> all_;
   std::map<std::uint64_t, std::size_t> upto_; ///< how many of `all_` each member has told
@@ -109,8 +135,11 @@ public:
   [[nodiscard]] std::string told(revision at, std::string name, const api::json::object* now);
   /// After this one the watch goes on elsewhere; 0: with a list.
   [[nodiscard]] revision seen() const noexcept { return stretches_.empty() ? 0 : stretches_.back().seen; }
-  /// `prefix`: of the keys of the type. To be called when the watch has had time to tell everything.
-  [[nodiscard]] std::string verify(const store_history& h, const std::string& prefix) const;
+  /// Finds changes that were skipped, altered or invented. `prefix` is that of the type's keys. Lease renewals in a
+  /// window may be missing.
+  [[nodiscard]] std::vector<violation> verify(const store_history& h, const std::string& prefix) const;
+  /// Describes the newest change if the watch has not reached it yet.
+  [[nodiscard]] std::string lag(const store_history& h, const std::string& prefix) const;
 
 private:
   struct event {
@@ -121,7 +150,9 @@ private:
     revision from, seen;
     std::vector<event> events;
   };
-  [[nodiscard]] static std::string verify(const stretch& s, const std::vector<const change*>& changes, std::size_t cut);
+  /// `changes` are all those of the type. `prefix_size` is the length of their common prefix.
+  static void verify(const stretch& s, std::span<const change* const> changes, std::size_t prefix_size,
+                     std::vector<violation>& out);
   std::vector<stretch> stretches_;
 };
 

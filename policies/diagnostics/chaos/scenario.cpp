@@ -14,6 +14,7 @@
 #include <charconv>
 #include <fmt/format.h>
 #include <functional>
+#include <span>
 
 namespace troupe::policies::chaos {
 
@@ -50,13 +51,20 @@ constexpr std::pair<fault_kind, std::string_view> names[] = {{fault_kind::crash,
                                                              {fault_kind::new_address, "newAddress"},
                                                              {fault_kind::slow_link, "slowLink"},
                                                              {fault_kind::low_memory, "lowMemory"},
-                                                             {fault_kind::restart_loop, "restartLoop"}};
+                                                             {fault_kind::restart_loop, "restartLoop"},
+                                                             {fault_kind::disk_rollback, "diskRollback"},
+                                                             {fault_kind::stale_clone, "staleClone"},
+                                                             {fault_kind::restore, "restore"},
+                                                             {fault_kind::old_release, "oldRelease"},
+                                                             {fault_kind::move_resource, "moveResource"}};
 
-std::vector<std::string> kinds_of_faults() {
-  std::vector<std::string> out;
+/// Lists all faults if none has a similar name. `advice_for` omits a list of this length.
+std::string advice_for_fault(std::string_view name) {
+  std::vector<std::string> known;
   for (auto& each : names)
-    out.emplace_back(each.second);
-  return out;
+    known.emplace_back(each.second);
+  const auto advice = documents::advice_for(name, known);
+  return advice.empty() ? "valid values: " + troupe::text::join(known, ", ") : advice;
 }
 
 std::uint64_t node_of(std::string_view name, const shape& nodes) {
@@ -93,6 +101,35 @@ reader::field switch_field(reader& r, bool& to, const char* off, const char* on)
   };
 }
 
+/// Reads one of `known`, and passes its index to `found`.
+reader::field choice_field(reader& r, std::span<const std::string_view> known, std::function<void(std::size_t)> found) {
+  return [&r, known, found = std::move(found)](const std::string& path, const json::value& v) {
+    const auto name = scalar_text(v);
+    const auto match = std::ranges::find(known, name);
+    if (match != known.end()) return found(static_cast<std::size_t>(match - known.begin()));
+    r.fail(path, "is not a known name", documents::advice_for(name, {known.begin(), known.end()}));
+  };
+}
+
+template <class Enum> reader::field set_field(reader& r, std::span<const std::string_view> known, std::set<Enum>& to) {
+  return r.list(choice_field(r, known, [&to](std::size_t index) { to.insert(static_cast<Enum>(index)); }));
+}
+
+reader::field watched_resources_field(reader& r, std::vector<std::string>& to) {
+  static constexpr std::array<std::string_view, 4> known{movable_resources[0], movable_resources[1],
+                                                         movable_resources[2], "pods"};
+  return [&r, &to](const std::string& path, const json::value& v) {
+    to.clear();
+    r.list(choice_field(r, known, [&to](std::size_t index) { to.emplace_back(known.at(index)); }))(path, v);
+  };
+}
+
+void check_resource_move(reader& r, const std::string& path, const fault& f, const shape& nodes) {
+  if ((f.what == fault_kind::move_resource) == f.resource.empty())
+    r.fail(path, "must have a resource if and only if its fault is moveResource");
+  if (f.shard >= nodes.shards) r.fail(path, "has a shard that does not exist", "increase cluster.shards");
+}
+
 void read_fault(reader& r, const std::string& path, const json::value& item, scenario& out) {
   fault f;
   auto by = [&](const std::string& at, const json::value& v) {
@@ -108,6 +145,8 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
             {"by", by},
             {"actor", r.text(f.actor)},
             {"component", component_field(r, f.component)},
+            {"resource", choice_field(r, movable_resources, [&](auto i) { f.resource = movable_resources.at(i); })},
+            {"shard", r.number(f.shard)},
             {"node", node_field(r, f.node, out.cluster)},
             {"other", node_field(r, f.other, out.cluster)},
             {"side",
@@ -125,11 +164,10 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
                  f.what = *kind;
                else
                  r.fail(at, "is not a known fault",
-                        documents::advice_for(name.is_string() ? std::string_view(name.get_string()) : "",
-                                              kinds_of_faults()));
+                        advice_for_fault(name.is_string() ? std::string_view(name.get_string()) : ""));
              }}});
   f.actor = inspection::current_name(f.actor);
-  bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
+  bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split || f.what == fault_kind::move_resource;
   bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way || f.what == fault_kind::move_component;
   if (!everywhere && f.node == 0) r.fail(path, "has a fault without a node");
   if ((f.what == fault_kind::slow_link || f.what == fault_kind::restart_loop) && f.amount_ms <= 0)
@@ -143,6 +181,7 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
   if (f.what == fault_kind::split && f.side.empty()) r.fail(path, "has a split without a side");
   if (changes_placement(f.what) && !f.component) r.fail(path, "has a change of placement without a component");
   if (!changes_placement(f.what) && f.component) r.fail(path, "has a component on a fault that does not take one");
+  check_resource_move(r, path, f, out.cluster);
   out.schedule.push_back(std::move(f));
 }
 
@@ -152,7 +191,8 @@ reader::field weights_field(reader& r, std::map<fault_kind, std::uint32_t>& to) 
     for (auto& m : kinds.get_object()) {
       const auto path = at + "." + std::string(m.key());
       const auto kind = read_fault_kind(m.key());
-      if (!kind) return r.fail(path, "is not a known fault", documents::advice_for(m.key(), kinds_of_faults()));
+      if (!kind) return r.fail(path, "is not a known fault", advice_for_fault(m.key()));
+      if (kind == fault_kind::move_resource) return r.fail(path, "cannot be random", "add it to faults.schedule");
       r.number(to[*kind], 1)(path, m.value());
     }
   };
@@ -224,7 +264,9 @@ void read_workload(reader& r, const std::string& path, const json::value& v, wor
       r.load(out.namespaces.every_ms, 10'000,
              {{"every", r.duration(out.namespaces.every_ms)}, {"objects", r.number(out.namespaces.objects)}});
   parts["watches"] = r.load(out.watches.clients, 4,
-                            {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
+                            {{"clients", r.number(out.watches.clients)},
+                             {"every", r.duration(out.watches.every_ms)},
+                             {"resources", watched_resources_field(r, out.watches.resources)}});
   parts["strangers"] = r.load(out.strangers.pods, 1, {{"pods", r.number(out.strangers.pods)}});
   const auto periodic = [&r](periodic_load& load, reader::field_map fields = {}) {
     fields["every"] = r.duration(load.every_ms);
@@ -266,14 +308,15 @@ std::optional<pod_kind> read_pod_kind(std::string_view name) noexcept {
 
 bool needs_store(fault_kind k) noexcept {
   return k == fault_kind::slow_disk || k == fault_kind::failing_write || k == fault_kind::failing_sync ||
-         k == fault_kind::bit_rot || k == fault_kind::lost_store || k == fault_kind::lost_shard;
+         k == fault_kind::bit_rot || k == fault_kind::lost_store || k == fault_kind::lost_shard ||
+         k == fault_kind::restore;
 }
 
 const std::set<std::string>& known_checks() {
-  static const std::set<std::string> all{"writes",      "watches",     "leaders",   "members",   "bindings",
-                                         "identities",  "finalizers",  "owners",    "surge",     "leaks",
-                                         "convergence", "autoscaling", "placement", "informers", "jobs",
-                                         "capacity",    "access",      "clocks",    "progress",  "detection"};
+  static const std::set<std::string> all{"writes",     "watches",   "leaders", "members",  "bindings",    "identities",
+                                         "finalizers", "owners",    "surge",   "leaks",    "convergence", "autoscaling",
+                                         "placement",  "informers", "jobs",    "capacity", "access",      "clocks",
+                                         "progress",   "detection", "clones"};
   return all;
 }
 
@@ -305,6 +348,8 @@ scenario read_all(reader& r, const json::object& document) {
        {"ready", r.duration(out.ready_ms)},
        {"converge", r.duration(out.converge_ms)},
        {"failovers", switch_field(r, out.forbids_failovers, "allowed", "forbidden")},
+       {"features", set_field(r, feature_names, out.features)},
+       {"knownBugs", set_field(r, known_bug_names, out.known_bugs)},
        {"workload", [&](const std::string& at, const json::value& v) { read_workload(r, at, v, out.load); }},
        {"faults",
         [&](const std::string& at, const json::value& v) {
@@ -330,6 +375,8 @@ scenario read_all(reader& r, const json::object& document) {
   if (out.name.empty()) r.fail("name", "is missing");
   if (out.load.owner.every_ms > 0 && (out.cluster.random_placement || changes_placement(out)))
     r.fail("workload.owner", "needs the placement by roles", "remove it, or remove what changes the placement");
+  if (!out.features.empty() && (!out.schedule.empty() || out.lasting.for_ms > 0 || out.load.owner.every_ms > 0))
+    r.fail("features", "lets the seed choose the nodes", "remove faults.schedule, faults.lasting and workload.owner");
   const bool voters_vary = out.cluster.shards > 1 && out.cluster.control_plane != 3;
   if (out.lasting.for_ms > 0 && (out.load.owner.every_ms > 0 || changes_placement(out) || voters_vary))
     r.fail("faults.lasting", "needs a fixed majority",

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/diagnostics/chaos/known_bugs.hpp"
 #include "policies/diagnostics/chaos/owner.hpp"
 #include "policies/framework/components.hpp"
 #include "policies/text/error.hpp"
@@ -27,6 +28,9 @@ struct shape {
   bool tiny_limits = false;      ///< The seed lowers the `tunable` limits.
   std::uint32_t shards = 1;      ///< The second shard has the Secrets, and the third has the Leases.
 };
+/// The resources that can move between shards. The one at index N starts in shard N, if that exists, and else in 0.
+inline constexpr std::array<std::string_view, 3> movable_resources{"configmaps", "secrets",
+                                                                   "leases.coordination.k8s.io"};
 /// "hollow" and "embedded", as `troupe up --runtime` has them.
 [[nodiscard]] std::string_view text(pod_kind k) noexcept;
 [[nodiscard]] std::optional<pod_kind> read_pod_kind(std::string_view name) noexcept;
@@ -81,10 +85,11 @@ struct namespace_load {
   std::uint64_t every_ms = 0; ///< 0: none
   std::uint32_t objects = 5;
 };
-/// Clients that watch config maps through the API servers' caches, and resume elsewhere every now and then.
+/// Clients that watch resources through the API servers' caches, and resume elsewhere every now and then.
 struct watch_load {
-  std::uint32_t clients = 0;
+  std::uint32_t clients = 0;      ///< Of each resource
   std::uint64_t every_ms = 5'000; ///< about, of one client
+  std::vector<std::string> resources{"configmaps"};
 };
 /// Pods with somebody else's controller, which a replica set would select.
 struct stranger_load {
@@ -145,6 +150,11 @@ enum class fault_kind : std::uint8_t {
   slow_link,         ///< All links of a node have a delay and little bandwidth.
   low_memory,        ///< The process nearly fills the host's memory.
   restart_loop,      ///< The process is killed `amount_ms` after each start.
+  disk_rollback,     ///< The host's disk is copied. At the end, the host restarts from the copy.
+  stale_clone,       ///< The same, but the copy starts at another address.
+  restore,           ///< The host takes a backup. At the end, the control plane is lost, and the host restores it.
+  old_release,       ///< The host restarts with the previous release, and at the end with the current one.
+  move_resource,     ///< `resource` moves to `shard`, after all earlier moves.
 };
 [[nodiscard]] std::string_view text(fault_kind k) noexcept;
 [[nodiscard]] std::optional<fault_kind> read_fault_kind(std::string_view name) noexcept;
@@ -159,6 +169,8 @@ struct fault {
   std::string actor;                 ///< of `slow_actor`: the name of the kind
   std::uint32_t percent = 0;         ///< of `loss`: the share; without `other` it is that of all ways of the node
   std::optional<cluster::component> component; ///< of a fault that changes the placement
+  std::string resource{};                      ///< One of `movable_resources`
+  std::uint32_t shard = 0;
 };
 
 /// Faults that chance picks.
@@ -177,6 +189,14 @@ struct lasting_faults {
   std::map<fault_kind, std::uint32_t> weights{};
 };
 
+/// What a seed can add to a scenario (features.hpp).
+enum class feature : std::uint8_t {
+  renewals, shards, rotation, restores, disk_copies, address_changes, moves, mixed_versions
+};
+inline constexpr std::array<std::string_view, 8> feature_names{
+    "renewals", "shards", "rotation", "restores", "diskCopies", "addressChanges", "moves", "mixedVersions"};
+[[nodiscard]] constexpr std::string_view name_of(feature f) { return feature_names.at(static_cast<std::size_t>(f)); }
+
 struct scenario {
   std::string name, description;
   shape cluster;
@@ -189,6 +209,8 @@ struct scenario {
   std::set<std::string> checks; ///< names of `known_checks`; empty: all
   lasting_faults lasting{};
   bool forbids_failovers = false; ///< The faults are only load, so no leader may change.
+  std::set<feature> features{};      ///< Each seed picks a subset.
+  std::set<known_bug> known_bugs{}; ///< These are reported, but do not fail the run.
 };
 
 [[nodiscard]] const std::set<std::string>& known_checks();

@@ -1,4 +1,5 @@
 #include "actors/framework/base/probe.hpp"
+#include "policies/diagnostics/chaos/features.hpp"
 #include "policies/diagnostics/chaos/placement.hpp"
 #include "tools/chaos/scenario_run.hpp"
 #include "tools/chaos/simulated_run.hpp"
@@ -57,9 +58,11 @@ TEST_P(shipped_scenario, holds) {
     setting_changes += r.setting_changes;
     damaged_files += r.damaged_files;
     // A simulation in which nothing happens proves nothing.
-    EXPECT_EQ(r.rotations > 0, what.load.rotations.every_ms > 0);
+    EXPECT_EQ(r.rotations > 0, policies::chaos::combine_features(what, seed).load.rotations.every_ms > 0);
     EXPECT_GT(r.revisions, 50u);
-    if (what.load.registers.clients > 0) {
+    if (!what.features.empty()) { // Some of these seeds are almost idle.
+      EXPECT_GT(r.watched, 10u);
+    } else if (what.load.registers.clients > 0) {
       EXPECT_GT(r.acknowledged, 10u);
     }
   }
@@ -103,6 +106,82 @@ TEST(simulated_run, seeds_that_found_bugs_hold) {
     auto r = simulated_run(load(scenario), seed).run();
     EXPECT_EQ(r.violation, "") << text_of(r, scenario);
   }
+}
+
+/// Runs the combined seeds whose plan `is_promising`, until `check` finds the bug. A fixed seed would stop finding
+/// it after any change to the order of messages.
+void expect_combined_seeds_to_find(policies::chaos::known_bug bug, const std::string& check,
+                                   const std::function<bool(const policies::chaos::scenario&)>& is_promising) {
+  quiet q;
+  auto what = load("combined");
+  for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
+    if (!is_promising(policies::chaos::combine_features(what, seed))) continue;
+    const auto tolerated = simulated_run(what, seed).run();
+    ASSERT_EQ(tolerated.violation, "") << text_of(tolerated, what.name);
+    const auto found = tolerated.known_bugs.find(std::string(name_of(bug)));
+    if (found == tolerated.known_bugs.end()) continue;
+    what.known_bugs.erase(bug);
+    const auto strict = simulated_run(what, seed).run();
+    what.known_bugs.insert(bug);
+    EXPECT_TRUE(strict.violation.ends_with(found->second)) << strict.violation;
+    if (strict.check == check) return;
+  }
+  FAIL() << name_of(bug) << " was not found. If it is fixed, remove it from the known bugs.";
+}
+
+bool is_mostly_idle(const policies::chaos::scenario& plan) { return plan.load.registers.every_ms > 2'000; }
+
+std::ptrdiff_t count_faults(const policies::chaos::scenario& plan,
+                            const std::function<bool(const policies::chaos::fault&)>& matches) {
+  return std::ranges::count_if(plan.schedule, matches);
+}
+
+TEST(combined_seeds, find_a_worker_that_follows_an_old_copy_of_its_server) {
+  using policies::chaos::fault_kind;
+  expect_combined_seeds_to_find(policies::chaos::known_bug::worker_follows_stale_clone, "clones", [](auto& plan) {
+    return plan.cluster.control_plane == 1 && is_mostly_idle(plan) && plan.load.rotations.every_ms == 0 &&
+           count_faults(plan, [](auto& f) { return f.what == fault_kind::stale_clone && f.node == 1; }) > 0;
+  });
+}
+
+TEST(combined_seeds, find_a_watch_that_skips_events_after_a_move_and_back) {
+  using policies::chaos::fault_kind;
+  expect_combined_seeds_to_find(policies::chaos::known_bug::watch_skips_round_trip, "watches", [](auto& plan) {
+    const auto starts_round_trip = [&](const policies::chaos::fault& stall) {
+      return stall.what == fault_kind::pause && stall.for_ms > 7'000 && stall.at_ms < plan.run_ms / 2 &&
+             count_faults(plan, [&](auto& f) { return !f.resource.empty() && f.at_ms == stall.at_ms; }) == 2;
+    };
+    return plan.cluster.control_plane == 3 && is_mostly_idle(plan) && count_faults(plan, starts_round_trip) > 0;
+  });
+}
+
+TEST(combined_seeds, use_every_feature_and_repeat_exactly) {
+  quiet q;
+  const auto what = load("combined");
+  std::set<std::string> effective;
+  for (std::uint64_t seed = 1; seed <= 1'000 && effective.size() < what.features.size(); ++seed) {
+    if (policies::chaos::choose_features(what, seed).size() < what.features.size() - 1) continue;
+    const auto r = simulated_run(what, seed).run();
+    ASSERT_EQ(r.violation, "") << text_of(r, what.name);
+    if (effective.empty()) {
+      EXPECT_EQ(simulated_run(what, seed).run().trace, r.trace);
+    }
+    for (const auto& [name, count] : r.features)
+      if (count > 0) effective.insert(name);
+  }
+  EXPECT_EQ(effective.size(), what.features.size()) << testing::PrintToString(effective);
+}
+
+/// In some seeds, the host learns from shard 0 that the Secrets have moved before its member of shard 1 has caught up.
+TEST(simulated_run, a_watch_cache_waits_for_a_lagging_shard_without_a_busy_loop) {
+  quiet q;
+  using policies::chaos::fault_kind;
+  policies::chaos::scenario what{.cluster = {.control_plane = 3, .workers = 0, .shards = 2}, .run_ms = 7'000};
+  what.load.secrets.every_ms = 300;
+  what.schedule = {{.at_ms = 1'000, .for_ms = 5'000, .what = fault_kind::pause, .node = 3},
+                   {.at_ms = 3'000, .what = fault_kind::move_resource, .resource = "secrets", .shard = 0}};
+  for (std::uint64_t seed = 1; seed <= 6; ++seed)
+    EXPECT_EQ(simulated_run(what, seed).run().violation, "") << "seed " << seed;
 }
 
 /// The second change arrives when the node has dropped its data, but is still a learner.

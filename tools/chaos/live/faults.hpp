@@ -4,30 +4,30 @@
 
 namespace troupe::tools::chaos::live {
 
-/// What the machine is able to do.
-struct abilities {
-  bool netem = false;      ///< tc's queue that delays
-  bool containers = false; ///< pods are more than told
+/// Optional features that some faults need.
+struct fault_support {
+  bool netem = false;      ///< The kernel has the netem queueing discipline.
+  bool containers = false; ///< Pods run real processes.
 };
 
-/// What a fault is made of. Ways that are cut are in `rules_of`, which counts all faults of a moment.
-struct measures {
-  bool kills = false;      ///< the process ends now and is started at the end
-  bool darkens = false;    ///< the host ends with everything in it, and boots at the end
-  bool pauses = false;     ///< the process stands still until the end
-  bool fills_disk = false; ///< the data directory's file system has no room until the end
-  bool cuts = false;       ///< the rules at the bridge change
+/// How the live engine injects a fault. Each effect lasts until the fault ends.
+struct fault_actions {
+  bool kills_process = false;
+  bool cuts_power = false; ///< All processes of the host exit, and its unsynced data is lost.
+  bool pauses_process = false;
+  bool fills_disk = false;
+  bool drops_packets = false; ///< The caller must apply a new `packet_filter_script`.
   bool kills_container = false;
-  bool ordered = false;    ///< the node does it to itself, and ends it
-  std::vector<words> begin, end;
+  bool injected_by_node = false; ///< The node injects and ends the fault itself, on a request to its chaos API.
+  std::vector<words> inject_commands, heal_commands;
 };
 
-/// The error says why a fault is not possible here.
-[[nodiscard]] error_or<measures> measures_of(const policies::chaos::fault& f, std::string_view id, std::uint64_t hosts,
-                                             abilities can);
+/// Returns the actions for a run with that ID and number of hosts, or the reason why it cannot inject the fault.
+[[nodiscard]] error_or<fault_actions> actions_for(const policies::chaos::fault& fault, std::string_view run_id,
+                                                  std::uint64_t hosts, fault_support support);
 
-/// The rules of nftables at the bridge for all faults that are under way, as a script that replaces those of before.
-/// Address resolution passes, or a cut in one direction would soon be one in both.
-[[nodiscard]] std::string rules_of(const std::vector<policies::chaos::fault>& active, std::uint64_t hosts);
+/// Returns an nftables script that replaces the bridge's rules with those of all active faults. ARP is never dropped,
+/// because a one-way partition would then soon block both directions.
+[[nodiscard]] std::string packet_filter_script(const std::vector<policies::chaos::fault>& active, std::uint64_t hosts);
 
 } // namespace troupe::tools::chaos::live

@@ -86,6 +86,11 @@ error_or<std::vector<node_order>> orders_of(const policies::chaos::fault& f, con
     case fault_kind::new_address:
     case fault_kind::slow_link:
     case fault_kind::low_memory:
+    case fault_kind::disk_rollback:
+    case fault_kind::stale_clone:
+    case fault_kind::restore:
+    case fault_kind::old_release:
+    case fault_kind::move_resource:
     case fault_kind::restart_loop:
     case fault_kind::bit_rot: break;
     case fault_kind::add_component:

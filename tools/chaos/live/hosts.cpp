@@ -156,7 +156,7 @@ hosts::hosts(const policies::chaos::shape& shape, bool small_disks) : shape_(sha
     for (std::uint64_t n = 1; n <= shape.control_plane; ++n)
       state_.mounts.push_back(data(n));
   program_ = state_.folder + "/troupe";
-  can_.containers = shape.pods == policies::chaos::pod_kind::embedded;
+  support_.containers = shape.pods == policies::chaos::pod_kind::embedded;
 }
 
 hosts::~hosts() {
@@ -208,8 +208,8 @@ error_or<> hosts::prepare() {
   for (auto& command : bridge_commands(state_.id))
     if (auto ok = carry_out(command); !ok) return ok;
   const auto bridge = namespace_of(state_.id, 0);
-  can_.netem = run({"tc", "-n", bridge, "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms"}).ok();
-  if (can_.netem) static_cast<void>(run({"tc", "-n", bridge, "qdisc", "del", "dev", "lo", "root"}));
+  support_.netem = run({"tc", "-n", bridge, "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms"}).ok();
+  if (support_.netem) static_cast<void>(run({"tc", "-n", bridge, "qdisc", "del", "dev", "lo", "root"}));
   return {};
 }
 
@@ -356,7 +356,7 @@ void hosts::disk_size(std::uint64_t node, bool full) const {
 }
 
 error_or<> hosts::apply_rules() const {
-  return carry_out(within(namespace_of(state_.id, 0), {"nft", rules_of(active_, size())}));
+  return carry_out(within(namespace_of(state_.id, 0), {"nft", packet_filter_script(active_, size())}));
 }
 
 void hosts::note(const std::string& text, bool begins) {
@@ -368,36 +368,36 @@ void hosts::note(const std::string& text, bool begins) {
 }
 
 error_or<> hosts::begin(const policies::chaos::fault& f, const std::string& text) {
-  auto what = measures_of(f, state_.id, size(), can_);
-  if (what && what->fills_disk && (!small_disks_ || f.node > shape_.control_plane))
-    what = failure("the host has no dedicated disk");
-  if (!what) return failure(what.error());
+  auto actions = actions_for(f, state_.id, size(), support_);
+  if (actions && actions->fills_disk && (!small_disks_ || f.node > shape_.control_plane))
+    actions = failure("the host has no dedicated disk");
+  if (!actions) return failure(actions.error());
   note(text, true);
   active_.push_back(f);
   auto& h = all_[f.node];
-  if (what->kills) ++h.down;
-  if (what->pauses && h.paused++ == 0) signal(f.node, SIGSTOP);
-  if (what->fills_disk && h.full++ == 0) disk_size(f.node, true);
-  for (auto& command : what->begin)
+  if (actions->kills_process) ++h.down;
+  if (actions->pauses_process && h.paused++ == 0) signal(f.node, SIGSTOP);
+  if (actions->fills_disk && h.full++ == 0) disk_size(f.node, true);
+  for (auto& command : actions->inject_commands)
     if (auto ok = carry_out(command); !ok) return ok;
-  if (what->kills) stop(f.node);
-  if (what->darkens) return cut_power(f.node);
-  if (what->kills_container) return kill_container(f);
-  return what->cuts ? apply_rules() : error_or<>{};
+  if (actions->kills_process) stop(f.node);
+  if (actions->cuts_power) return cut_power(f.node);
+  if (actions->kills_container) return kill_container(f);
+  return actions->drops_packets ? apply_rules() : error_or<>{};
 }
 
 void hosts::end(const policies::chaos::fault& f, const std::string& text) {
-  auto what = measures_of(f, state_.id, size(), can_);
-  if (!what) return;
+  auto actions = actions_for(f, state_.id, size(), support_);
+  if (!actions) return;
   auto same = [&](auto& a) { return a.what == f.what && a.node == f.node && a.at_ms == f.at_ms && a.other == f.other; };
   if (auto at = std::find_if(active_.begin(), active_.end(), same); at != active_.end()) active_.erase(at);
   auto& h = all_[f.node];
-  for (auto& command : what->end)
+  for (auto& command : actions->heal_commands)
     static_cast<void>(run(command));
-  if (what->kills) --h.down;
-  if (what->pauses && --h.paused == 0) signal(f.node, SIGCONT);
-  if (what->fills_disk && --h.full == 0) disk_size(f.node, false);
-  if (what->cuts) static_cast<void>(apply_rules());
+  if (actions->kills_process) --h.down;
+  if (actions->pauses_process && --h.paused == 0) signal(f.node, SIGCONT);
+  if (actions->fills_disk && --h.full == 0) disk_size(f.node, false);
+  if (actions->drops_packets) static_cast<void>(apply_rules());
   note(text, false);
 }
 

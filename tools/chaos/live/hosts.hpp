@@ -23,7 +23,7 @@ public:
   [[nodiscard]] const std::string& folder() const noexcept { return state_.folder; }
   [[nodiscard]] std::string name(std::uint64_t node) const;
   [[nodiscard]] std::string data(std::uint64_t node) const;
-  [[nodiscard]] abilities can() const noexcept { return can_; }
+  [[nodiscard]] fault_support support() const noexcept { return support_; }
   /// By which the kernel knows what the host's node has made; empty until it has begun.
   [[nodiscard]] std::string instance(std::uint64_t node) const;
   /// Runs `make` while the calling thread is in the network of the bridge: threads and sockets that are made stay
@@ -77,7 +77,7 @@ private:
   policies::chaos::shape shape_;
   bool small_disks_;
   run_state state_;
-  abilities can_;
+  fault_support support_;
   std::string program_, harm_;
   std::map<std::uint64_t, host> all_;
   std::vector<policies::chaos::fault> active_;

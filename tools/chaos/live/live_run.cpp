@@ -117,6 +117,8 @@ error_or<> live_run::start_cluster() {
     return failure("the live engine cannot start a random placement: use --engine sim, or remove cluster.placement");
   if (scenario_.cluster.tiny_limits)
     return failure("the live engine cannot lower limits: use --engine sim, or remove cluster.limits");
+  if (!scenario_.features.empty())
+    return failure("the live engine cannot combine features: use --engine sim, or remove features");
   if (scenario_.cluster.shards > 1)
     return failure("the live engine cannot add shards: use --engine sim, or remove cluster.shards");
   const auto described = chaos::document_of(scenario_);
@@ -176,9 +178,9 @@ void live_run::plan_faults() {
     bool ordered = !hosts_;
     auto why = orders ? std::string() : orders.error().message();
     if (hosts_) {
-      auto possible = measures_of(f, hosts_->id(), hosts_->size(), hosts_->can());
+      auto possible = actions_for(f, hosts_->id(), hosts_->size(), hosts_->support());
       why = possible ? "" : possible.error().message();
-      ordered = possible && possible->ordered;
+      ordered = possible && possible->injected_by_node;
       if (f.what == chaos::fault_kind::full_disk && f.node > scenario_.cluster.control_plane)
         why = "only the simulation fills a worker's disk";
     }

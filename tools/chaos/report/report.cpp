@@ -45,6 +45,8 @@ std::string text_of(const report& r, const std::string& scenario) {
       r.real_seconds, r.trace, r.acknowledged, r.refused, r.unknown, r.reads, r.rollouts, r.watched, r.pods_bound,
       r.timeline.size(), r.terms, r.revisions, r.connections, r.messages);
   if (r.placement_changes > 0) out += fmt::format("  {} changes of placement accepted\n", r.placement_changes);
+  for (const auto& [name, count] : r.features) out += fmt::format("  feature {}: took effect {} times\n", name, count);
+  for (const auto& [name, violation] : r.known_bugs) out += fmt::format("  known bug {}: {}\n", name, violation);
   out += left_open(r);
   if (r.violation.empty()) return out;
   for (auto& limit : r.limits) out += "  limit " + limit + "\n";
@@ -68,7 +70,7 @@ api::json::object document_of(const report& r) {
   }
   for (auto& [at, who] : r.leaders) leaders.push_back({{"atMilliseconds", at}, {"node", who}});
   for (auto& g : r.gaps) gaps.push_back({{"fromMilliseconds", g.from_ms}, {"toMilliseconds", g.to_ms}});
-  return {{"seed", r.seed},
+  api::json::object out{{"seed", r.seed},
           {"held", verdict_of(r) == "passed"},
           {"violation", r.violation},
           {"check", r.check},
@@ -98,6 +100,9 @@ api::json::object document_of(const report& r) {
             {"revisions", r.revisions},
             {"connections", r.connections},
             {"messages", r.messages}}}};
+  if (!r.features.empty()) out["features"] = api::json::value_from(r.features);
+  if (!r.known_bugs.empty()) out["knownBugs"] = api::json::value_from(r.known_bugs);
+  return out;
 }
 
 namespace json = api::json;

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -74,6 +75,8 @@ struct report {
   std::uint64_t acknowledged = 0, refused = 0, unknown = 0, reads = 0, rollouts = 0, pods_bound = 0, terms = 0,
                 revisions = 0, connections = 0, watched = 0, placement_changes = 0;
   std::uint64_t rotations = 0, setting_changes = 0, damaged_files = 0; ///< Those that were completed
+  std::map<std::string, std::uint64_t> features{}; ///< How often each feature that the seed chose took effect
+  std::map<std::string, std::string> known_bugs{}; ///< The first violation by each bug that the scenario tolerates
 };
 
 /// Shorter times without an acknowledged write are the usual distance between two.

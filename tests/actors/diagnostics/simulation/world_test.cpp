@@ -1,6 +1,7 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/probe.hpp"
+#include "policies/framework/invariant.hpp"
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
 
@@ -110,6 +111,19 @@ TEST_F(world_test, packets_that_are_lost_are_sent_again_and_late_but_none_is_mis
     return w.now() - begin;
   };
   EXPECT_GT(time_of_writes(10), time_of_writes(0) + 200ms) << "at least one had to be sent again";
+}
+
+TEST_F(world_test, checks_each_message_and_stops_at_a_violation) {
+  world w({.shape = {.control_plane = 1, .workers = 0}});
+  std::uint64_t checked = 0;
+  w.after_each_step([&] {
+    EXPECT_LE(w.deliveries(), checked + 1);
+    checked = w.deliveries();
+    if (checked == 100) throw invariant_violation("broken on purpose");
+  });
+  w.pass(10s);
+  EXPECT_EQ(w.stuck(), "broken on purpose");
+  EXPECT_EQ(w.deliveries(), 100U);
 }
 
 } // namespace

@@ -25,6 +25,10 @@ struct watch_records : testing::Test {
     json::object o{{"data", {{"x", x}}}, {"metadata", {{"resourceVersion", std::to_string(at)}}}};
     return w.told(at, name, &o);
   }
+  std::string first_problem() const {
+    const auto found = w.verify(h, "/c/");
+    return found.empty() ? w.lag(h, "/c/") : found.front().message;
+  }
   revision last = 0;
 };
 
@@ -34,7 +38,7 @@ TEST_F(watch_records, the_whole_history_of_the_type_holds_and_a_list_spares_what
   EXPECT_EQ(w.seen(), 3);
   w.listed(4);
   EXPECT_EQ(tell(5, "a", nullptr), "");
-  EXPECT_EQ(w.verify(h, "/c/"), "");
+  EXPECT_EQ(first_problem(), "");
 }
 
 TEST_F(watch_records, what_is_left_out_twice_changed_or_in_the_wrong_order_is_found) {
@@ -42,26 +46,26 @@ TEST_F(watch_records, what_is_left_out_twice_changed_or_in_the_wrong_order_is_fo
   EXPECT_EQ(tell(1, "a", "1"), "");
   EXPECT_EQ(tell(4, "b", "3"), "");
   EXPECT_EQ(tell(3, "a", "2"), "revision 3 was delivered after 4");
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 3 of ns/a was not delivered");
+  EXPECT_EQ(first_problem(), "revision 3 of ns/a was not delivered");
   w = {};
   w.listed(3);
   EXPECT_EQ(tell(4, "b", "4"), "");
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 4 of ns/b was delivered with different content");
+  EXPECT_EQ(first_problem(), "revision 4 of ns/b was delivered with different content");
   w = {};
   w.listed(3);
   EXPECT_EQ(tell(4, "b", "3"), "");
   EXPECT_EQ(tell(4, "b", "3"), "");
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 4 was delivered, but does not exist");
+  EXPECT_EQ(first_problem(), "revision 4 was delivered, but does not exist");
 }
 
 TEST_F(watch_records, a_list_does_not_hide_what_was_wrong_before_and_silence_is_wrong) {
   w.listed(0);
   EXPECT_EQ(tell(3, "a", "2"), "");
   w.listed(5);
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 1 of ns/a was not delivered");
+  EXPECT_EQ(first_problem(), "revision 1 of ns/a was not delivered");
   w = {};
   w.listed(4);
-  EXPECT_EQ(w.verify(h, "/c/"), "nothing was delivered after revision 4, but revision 5 exists");
+  EXPECT_EQ(first_problem(), "nothing was delivered after revision 4, but revision 5 exists");
 }
 
 } // namespace

@@ -35,22 +35,22 @@ TEST(live_rules, drop_the_frames_of_all_faults_that_are_under_way) {
   };
   for (auto& c : cases) {
     SCOPED_TRACE(c.name);
-    auto rules = rules_of(c.active, 3);
+    auto rules = packet_filter_script(c.active, 3);
     EXPECT_THAT(rules, HasSubstr(c.lost));
     EXPECT_THAT(rules, HasSubstr("delete table bridge faults"));
   }
 }
 
 TEST(live_rules, lose_a_share_of_the_frames) {
-  auto all = rules_of({{.what = fault_kind::loss, .node = 2, .percent = 20}}, 3);
+  auto all = packet_filter_script({{.what = fault_kind::loss, .node = 2, .percent = 20}}, 3);
   EXPECT_THAT(all, HasSubstr(R"(iifname "p2" numgen random mod 100 < 20 drop)"));
   EXPECT_THAT(all, HasSubstr(R"(oifname "p2" numgen random mod 100 < 20 drop)"));
-  auto pair = rules_of({{.what = fault_kind::loss, .node = 2, .other = 3, .percent = 5}}, 3);
+  auto pair = packet_filter_script({{.what = fault_kind::loss, .node = 2, .other = 3, .percent = 5}}, 3);
   EXPECT_THAT(pair, HasSubstr(R"(iifname "p2" oifname "p3" numgen random mod 100 < 5 drop)"));
   EXPECT_THAT(pair, HasSubstr(R"(iifname "p3" oifname "p2" numgen random mod 100 < 5 drop)"));
 }
 
-TEST(live_rules, are_gone_with_the_last_fault) { EXPECT_THAT(rules_of({}, 3), Not(HasSubstr("drop"))); }
+TEST(live_rules, are_gone_with_the_last_fault) { EXPECT_THAT(packet_filter_script({}, 3), Not(HasSubstr("drop"))); }
 
 struct possible_case {
   fault_kind what;
@@ -79,24 +79,25 @@ TEST(live_faults, have_their_healing) {
   };
   for (auto& c : cases) {
     SCOPED_TRACE(policies::chaos::text(c.what));
-    auto m = measures_of({.what = c.what, .node = 2, .other = 1, .amount_ms = 30}, "abc", 3,
+    auto m = actions_for({.what = c.what, .node = 2, .other = 1, .amount_ms = 30}, "abc", 3,
                          {.netem = true, .containers = true});
     ASSERT_TRUE(m.has_value());
-    EXPECT_EQ(std::tuple(m->kills, m->darkens, m->pauses, m->fills_disk, m->cuts, m->kills_container, m->ordered),
+    EXPECT_EQ(std::tuple(m->kills_process, m->cuts_power, m->pauses_process, m->fills_disk, m->drops_packets,
+                         m->kills_container, m->injected_by_node),
               std::tuple(c.kills, c.darkens, c.pauses, c.fills, c.cuts, c.container, c.ordered));
-    EXPECT_EQ(m->begin.size(), c.begin);
-    EXPECT_EQ(m->end.size(), c.end);
+    EXPECT_EQ(m->inject_commands.size(), c.begin);
+    EXPECT_EQ(m->heal_commands.size(), c.end);
   }
 }
 
 TEST(live_faults, power_goes_with_the_wire_before_the_process) {
-  auto m = measures_of({.what = fault_kind::power, .node = 2}, "abc", 3, {});
-  EXPECT_EQ(m->begin.front(), (words{"ip", "-n", "troupe-chaos-abc-bridge", "link", "set", "p2", "down"}));
+  auto m = actions_for({.what = fault_kind::power, .node = 2}, "abc", 3, {});
+  EXPECT_EQ(m->inject_commands.front(), (words{"ip", "-n", "troupe-chaos-abc-bridge", "link", "set", "p2", "down"}));
 }
 
 TEST(live_faults, say_why_they_are_not_possible) {
   for (auto what : {fault_kind::bit_rot, fault_kind::lost_store, fault_kind::slow, fault_kind::container_kill}) {
-    auto m = measures_of({.what = what, .node = 1}, "abc", 3, {});
+    auto m = actions_for({.what = what, .node = 1}, "abc", 3, {});
     ASSERT_FALSE(m.has_value()) << policies::chaos::text(what);
     EXPECT_FALSE(m.error().message().empty());
   }
