@@ -1,6 +1,7 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/diagnostics/simulation/placement_monitor.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
+#include "actors/diagnostics/simulation/restore.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "policies/framework/components.hpp"
 #include "policies/framework/invariant.hpp"
@@ -126,6 +127,40 @@ void world::restart_for_intact_store(std::uint64_t id) {
   if (!at(id) || !nodes_.at(id).store_files->needs_restart()) return;
   crash(id, false);
   start(id);
+}
+
+std::optional<disk_image> world::copy_disk(std::uint64_t id) const {
+  const auto& n = nodes_.at(id);
+  disk_image image{n.config, n.files, n.store_files->copy(), *n.volumes, n.offline_state->content};
+  if (!image.store_files || !n.is_member || n.gone) return std::nullopt;
+  image.files.restore_power();
+  return image;
+}
+
+void world::replace_disk(std::uint64_t id, disk_image image) {
+  crash(id, false);
+  auto& n = nodes_.at(id);
+  n.config = std::move(image.config);
+  n.files = std::move(image.files);
+  n.store_files = std::move(image.store_files);
+  *n.volumes = std::move(image.volumes);
+  n.offline_state->content = std::move(image.offline_state);
+}
+
+error_or<> world::restore(std::uint64_t id, disk_image backup) {
+  crash(id, false);
+  auto& n = nodes_.at(id);
+  n.files.restore_power();
+  const auto port = std::make_shared<process_port>();
+  port->address = network_.address_of(id);
+  return restore_backup(backup, n, *node_host_of(n, network_, port, [this] { return now_; }));
+}
+
+void world::install_release(std::uint64_t id, bool previous) {
+  const bool was_running = at(id) != nullptr;
+  if (was_running) crash(id, false);
+  nodes_.at(id).has_previous_release = previous;
+  if (was_running) start(id);
 }
 
 void world::slow(std::uint64_t id, const std::string& actor, moment each) {

@@ -112,6 +112,14 @@ public:
   void lose_shard(std::uint64_t node, std::uint32_t shard) { nodes_.at(node).store_files->lose(shard); }
   /// Gives the store back, unless the node has created a new one.
   void return_store(std::uint64_t node);
+  /// Returns nothing at a moment when the node's store cannot be copied.
+  [[nodiscard]] std::optional<disk_image> copy_disk(std::uint64_t node) const;
+  /// Kills the process, and replaces all that the node has saved. The node stays down.
+  void replace_disk(std::uint64_t node, disk_image image);
+  /// Kills the process, and restores the cluster from a copy of the node's store (restore.hpp). The node stays down.
+  [[nodiscard]] error_or<> restore(std::uint64_t node, disk_image backup);
+  /// Installs the previous or the current release, and restarts the process if it runs.
+  void install_release(std::uint64_t node, bool previous);
   /// Actors of that name need so long for each message; 0: no longer.
   void slow(std::uint64_t node, const std::string& actor, moment each);
   [[nodiscard]] const machine_limits& limits_of(std::uint64_t node) const { return nodes_.at(node).limits; }

@@ -113,7 +113,7 @@ TEST_F(world_test, packets_that_are_lost_are_sent_again_and_late_but_none_is_mis
   EXPECT_GT(time_of_writes(10), time_of_writes(0) + 200ms) << "at least one had to be sent again";
 }
 
-TEST(world, checks_each_message_and_stops_at_a_violation) {
+TEST_F(world_test, checks_each_message_and_stops_at_a_violation) {
   world w({.shape = {.control_plane = 1, .workers = 0}});
   std::uint64_t checked = 0;
   w.after_each_step([&] {
