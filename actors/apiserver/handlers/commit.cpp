@@ -247,9 +247,9 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
   const auto term = query(*op->what, policies::election::term_option);
   begin_store_phase(*op, intent);
   std::int64_t revision = 0;
+  bool may_be_stored = false; // A member went away before it responded.
   for (;;) {
-    const auto unavailable = choose_target(c);
-    if (unavailable) {
+    if (const auto unavailable = choose_target(c)) {
       co_await await_move(c, unavailable);
       continue;
     }
@@ -261,7 +261,11 @@ task<std::optional<std::int64_t>> committer::commit(const operation_ptr& op, wri
     const auto pending = stores_.txn(stores_.member(c.shard), next_transaction(c));
     const auto response = co_await pending.or_error();
     if (!response) {
+      may_be_stored |= store::reason_of(response.error()) != mvcc::errc::moved;
       co_await await_move(c, response.error());
+    } else if (may_be_stored && !(*response)->succeeded) { // The conflict may be with that attempt.
+      addresses_.invalidate(op->type->storage);
+      throw request_error(make_error(errc::may_have_happened, "the store member went away"));
     } else if (c.term_failed(**response)) {
       fence_.revoke(c.term.value());
       co_await back_off(*op, op->collisions);

@@ -184,6 +184,20 @@ TEST(simulated_run, a_watch_cache_waits_for_a_lagging_shard_without_a_busy_loop)
     EXPECT_EQ(simulated_run(what, seed).run().violation, "") << "seed " << seed;
 }
 
+/// The API server repeats a transaction whose response was lost, which then conflicts with its own first attempt.
+TEST(simulated_run, a_stored_write_is_not_rejected_when_the_link_to_a_remote_store_breaks) {
+  quiet q;
+  using policies::chaos::fault_kind;
+  policies::chaos::scenario what{.cluster = {.control_plane = 1, .workers = 1}, .run_ms = 10'000};
+  what.load.registers = {.keys = 6, .clients = 6, .every_ms = 20};
+  what.schedule = {
+      {.what = fault_kind::move_component, .node = 2, .other = 1, .component = policies::cluster::component::store}};
+  for (std::uint64_t at_ms = 6'000; at_ms < what.run_ms; at_ms += 1'000)
+    what.schedule.push_back({.at_ms = at_ms, .what = fault_kind::reset, .node = 1});
+  for (std::uint64_t seed = 1; seed <= 8; ++seed)
+    EXPECT_EQ(simulated_run(what, seed).run().violation, "") << "seed " << seed;
+}
+
 /// The second change arrives when the node has dropped its data, but is still a learner.
 TEST(simulated_run, a_node_can_get_the_store_back_at_once) {
   quiet q;
