@@ -22,6 +22,15 @@ bool has_changed(actors::simulation::disk_image& copy, actors::simulation::memor
   return copy.files.load(data_file(file)).value_or("") != current.load(data_file(file)).value_or("");
 }
 
+bool has_only_copy_of_keys(actors::simulation::world& world, std::uint64_t node) {
+  const auto keys_on = [&world](std::uint64_t id) {
+    return world.node_files(id).load(data_file("pki/ca.key")).value_or("");
+  };
+  const auto servers = world.nodes_with(policies::cluster::component::apiserver);
+  const auto has_copy = [&](std::uint64_t other) { return other != node && keys_on(other) == keys_on(node); };
+  return std::ranges::count(servers, node) > 0 && std::ranges::none_of(servers, has_copy);
+}
+
 /// Returns the contents of each shard. The shard that a type has just left may still have its keys, which are omitted.
 std::vector<store_mirror::shard_history> shard_contents(run_context& run, std::uint64_t node) {
   constexpr std::string_view objects = "/registry/";
@@ -106,9 +115,8 @@ void rollback_injector::roll_back(const policies::chaos::fault& f, const std::op
   if (is_server && copy.servers != *servers) return;
   if (f.what == policies::chaos::fault_kind::restore) return restore(f.node, std::move(copy));
   if (is_server && copy.history != history_) return;
-  // No other host could give a sole API server the keys that the cluster has moved to.
-  const bool is_sole_api_server = world.nodes_with(policies::cluster::component::apiserver) == std::vector{f.node};
-  if (is_sole_api_server && has_changed(copy.image, world.node_files(f.node), "pki/ca.key")) return;
+  // The cluster cannot recover keys whose only copy is lost.
+  if (has_changed(copy.image, world.node_files(f.node), "pki/ca.key") && has_only_copy_of_keys(world, f.node)) return;
   if (is_server && servers->size() == 1) return roll_back_sole_server(f.node, std::move(copy), new_address);
   // The cluster lets a host catch up with a CA rotation only if it is a worker that was offline at that time.
   if (has_changed(copy.image, world.node_files(f.node), "pki/ca.crt")) return;

@@ -45,7 +45,8 @@ void election_state::changed(const informer::update& u) {
     auto& o = c.after ? c.after : c.before;
     if (o->name() != key.name || o->ns() != key.ns) continue;
     seen = true;
-    if (c.after) elector->observed(c.after, c.after->revision(), now);
+    // A restore gives the list a higher revision, but leaves the Lease at the revision of the backup.
+    if (c.after) elector->observed(c.after, std::max(c.after->revision(), u.replace ? u.revision : 0), now);
     else elector->observed({}, u.revision, now);
   }
   if (!seen && !u.replace) return; // Most changes are those of the nodes' leases.

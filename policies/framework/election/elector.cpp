@@ -51,6 +51,8 @@ void elector::know(const api::object_ptr& lease, std::int64_t revision, instant 
 
 void elector::observed(const api::object_ptr& lease, std::int64_t revision, instant now) {
   if (known_ && revision <= revision_) return;
+  // A new list of the same version is no sign of life.
+  if (lease && lease_ && lease->revision() == lease_->revision() && lease->spec() == lease_->spec()) return;
   const auto last_renewal = record_.renewed;
   know(lease, revision, now);
   if (!lease || term_of(lease->body()) != term_) leading_ = false;

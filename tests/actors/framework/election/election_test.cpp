@@ -300,6 +300,20 @@ TEST_F(election_test, a_deleted_lease_or_a_failed_gate_starts_a_new_term) {
   EXPECT_EQ(a.running, 1);
 }
 
+/// A restore raises the store's revision, but each object keeps the revision that it had in the backup.
+TEST_F(election_test, follows_a_list_in_which_the_lease_has_an_older_revision) {
+  start();
+  auto& holder = add(1);
+  pass(1s);
+  ASSERT_EQ(holder.running, 1);
+  const auto restored = api::object::make(policies::election::new_lease("kube-scheduler", {.holder = "n2"}), 1);
+  informer::update list{{"coordination.k8s.io", "leases"}, true, 1'000'000, {}};
+  list.changes.push_back({{}, restored});
+  actors::notify(holder.election, changed_atom::value, share(std::move(list)));
+  run();
+  EXPECT_EQ(holder.running, 0);
+}
+
 TEST_F(election_test, reports_a_lease_that_it_cannot_write) {
   start();
   auto& a = add(1);
