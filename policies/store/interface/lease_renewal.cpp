@@ -100,7 +100,9 @@ std::optional<std::string> renewed_lease(std::string_view stored, api::time_poin
   if (!last) return std::nullopt;
   // Candidates restart their timers only if the content changes, so it must change even if the clock is behind.
   const auto renewed = std::max<api::time_point>(now, *last + std::chrono::microseconds(1));
-  document.get_object()["spec"].get_object()["renewTime"] = api::format_micro_time(renewed);
+  const auto text = api::format_micro_time(renewed);
+  if (api::parse_time(text) != renewed) return std::string(stored); // No time follows the year 9999.
+  document.get_object()["spec"].get_object()["renewTime"] = text;
   return api::stored_text(document.get_object());
 }
 

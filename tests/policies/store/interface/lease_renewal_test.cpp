@@ -1,4 +1,6 @@
 #include "policies/store/interface/lease_renewal.hpp"
+#include "policies/store/interface/renewal_invariants.hpp"
+#include "tests/support/violations.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::cluster {
@@ -22,6 +24,17 @@ TEST(lease_renewal, is_plain_only_if_nothing_but_the_time_advances) {
 TEST(lease_renewal, recovery_changes_a_held_lease_even_if_the_clock_is_behind) {
   EXPECT_TRUE(plain_renewal(stored_lease("10"), renewed_lease(stored_lease("10"), api::time_point()).value_or("")));
   EXPECT_FALSE(renewed_lease(stored_lease("10", ""), api::time_point()));
+}
+
+/// A recovery that violated an invariant would do so again under every later leader.
+TEST(lease_renewal, recovery_accepts_every_time_that_a_client_can_store) {
+  for (const std::string time : {"9999-12-31T23:59:59.999999Z", "9999-12-31T23:59:59.000000-10:00",
+                                 "0000-01-01T00:00:00.000000Z", "2030-01-01T00:00:00.9999999Z"}) {
+    const auto stored = R"({"spec":{"holderIdentity":"a","renewTime":")" + time + R"("}})";
+    const auto recovered = renewed_lease(stored, api::time_point());
+    ASSERT_TRUE(recovered) << time;
+    EXPECT_EQ(tests::violation_of([&] { check_recovered_lease(stored, recovered.value()); }), "") << time;
+  }
 }
 
 TEST(lease_renewal, only_nodes_and_elected_components_have_host_leases) {
