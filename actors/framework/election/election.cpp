@@ -37,20 +37,20 @@ void election_state::report_stuck(const std::string& cause) const {
   problems.raise(health::election_stuck, "leases.coordination.k8s.io/kube-system/" + config.rules.lease, cause);
 }
 
+/// Every update shows the Lease as of the update's revision, even if it has no change to it. That matters after a
+/// restore, which raises the store's revision but returns the Lease to a version before the elector's last write.
 void election_state::changed(const informer::update& u) {
-  api::object_key key{"kube-system", config.rules.lease};
-  auto now = self->clock().now();
-  bool seen = false;
-  for (auto& c : u.changes) {
-    auto& o = c.after ? c.after : c.before;
-    if (o->name() != key.name || o->ns() != key.ns) continue;
-    seen = true;
-    // A restore gives the list a higher revision, but leaves the Lease at the revision of the backup.
-    if (c.after) elector->observed(c.after, std::max(c.after->revision(), u.replace ? u.revision : 0), now);
-    else elector->observed({}, u.revision, now);
+  const auto now = self->clock().now();
+  if (u.replace) cached_lease = nullptr;
+  bool has_news = false;
+  for (const auto& change : u.changes) {
+    const auto& object = change.after ? change.after : change.before;
+    if (object->name() != config.rules.lease || object->ns() != "kube-system") continue;
+    cached_lease = change.after;
+    if (cached_lease && elector->observed(cached_lease, cached_lease->revision(), now)) has_news = true;
   }
-  if (!seen && !u.replace) return; // Most changes are those of the nodes' leases.
-  if (!seen) elector->observed({}, u.revision, now);
+  if (elector->observed(cached_lease, u.revision, now)) has_news = true;
+  if (!has_news) return; // Most changes are those of the nodes' Leases.
   if (elector->holder() != config.rules.identity) problems.clear_all(health::election_stuck);
   turn();
 }

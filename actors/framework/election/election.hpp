@@ -55,6 +55,7 @@ struct election_state {
   directory::directory_actor directory;
   election_config config;
   std::optional<policies::election::elector> elector;
+  api::object_ptr cached_lease; ///< As the informer has it, or null
   apiserver::apiserver_actor api;
   std::map<std::uint64_t, std::string> peers; ///< the other candidates: id and name
   std::set<std::uint64_t> watched;            ///< whose role node/<id> is watched

@@ -49,19 +49,19 @@ void elector::know(const api::object_ptr& lease, std::int64_t revision, instant 
   record_ = lease ? record_of(*lease) : lease_record{};
 }
 
-void elector::observed(const api::object_ptr& lease, std::int64_t revision, instant now) {
-  if (known_ && revision <= revision_) return;
-  // A new list of the same version is no sign of life.
-  if (lease && lease_ && lease->revision() == lease_->revision() && lease->spec() == lease_->spec()) return;
+bool elector::observed(const api::object_ptr& lease, std::int64_t revision, instant now) {
+  const auto version_of = [](const api::object_ptr& each) { return each ? each->revision() : 0; };
+  if (known_ && (revision <= revision_ || version_of(lease) == version_of(lease_))) return false;
   const auto last_renewal = record_.renewed;
   know(lease, revision, now);
   if (!lease || term_of(lease->body()) != term_) leading_ = false;
   // A new leader of the store rewrites the Lease, which does not show that its holder is alive.
-  if (record_.renewed == last_renewal) return;
+  if (record_.renewed == last_renewal) return true;
   auto gone = gone_.find(record_.holder);
-  if (gone == gone_.end() || now <= gone->second.at + config_.settle) return;
+  if (gone == gone_.end() || now <= gone->second.at + config_.settle) return true;
   if (gone->second.doubted) gone_.erase(gone);
   else gone->second = {now, true};
+  return true;
 }
 
 void elector::process_gone(const std::string& identity, instant now) {

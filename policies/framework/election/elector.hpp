@@ -82,7 +82,8 @@ public:
   explicit elector(elector_config config) : config_(std::move(config)) {}
 
   /// The Lease as it is at `revision`; null: there is none. What is older than what is known already is passed over.
-  void observed(const api::object_ptr& lease, std::int64_t revision, instant now);
+  /// Returns whether this changes what the elector knows.
+  bool observed(const api::object_ptr& lease, std::int64_t revision, instant now);
   /// The process of that identity ended, or the link to it did; it came back.
   void process_gone(const std::string& identity, instant now);
   void process_back(const std::string& identity) { gone_.erase(identity); }

@@ -314,6 +314,23 @@ TEST_F(election_test, follows_a_list_in_which_the_lease_has_an_older_revision) {
   EXPECT_EQ(holder.running, 0);
 }
 
+/// An informer that lists again sends only the difference, which is empty if it had missed the last renewal.
+TEST_F(election_test, returns_to_the_informers_lease_when_the_revision_passes_its_own_write) {
+  start();
+  auto& holder = add(1);
+  pass(1s);
+  const auto restored = api::object::make(policies::election::new_lease("kube-scheduler", {.holder = "n2"}), 1);
+  const auto send_update = [&](std::int64_t revision, std::vector<informer::change> changes) {
+    actors::notify(holder.election, changed_atom::value,
+                   share(informer::update{{"coordination.k8s.io", "leases"}, false, revision, std::move(changes)}));
+    run();
+  };
+  send_update(1, {{{}, restored}});
+  EXPECT_EQ(holder.running, 1) << "an informer that lags must not end the term";
+  send_update(1'000'000, {});
+  EXPECT_EQ(holder.running, 0);
+}
+
 TEST_F(election_test, reports_a_lease_that_it_cannot_write) {
   start();
   auto& a = add(1);
