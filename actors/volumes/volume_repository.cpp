@@ -100,12 +100,14 @@ task<> volume_repository::scrub(repository_jobs& jobs, scrub_scope scope) {
   }
 }
 
-task<std::optional<std::string>> volume_repository::run_check(repository_jobs& jobs, backup_list visible) const {
+task<volume_repository::check_result> volume_repository::run_check(repository_jobs& jobs, backup_list visible) const {
   volume_job request{volume_job_kind::check, {job()}};
   request.volumes.front().hidden.merge(state_.snapshots_except(visible));
   const auto results = co_await jobs.run(request);
-  if (!results.repository_error) co_return std::nullopt;
-  co_return text::valid_utf8(results.repository_error->substr(0, 500));
+  using enum check_result::verdict;
+  if (!results.repository_error) co_return check_result{unsupported};
+  if (results.repository_error->empty()) co_return check_result{passed};
+  co_return check_result{failed, text::valid_utf8(results.repository_error->substr(0, 500))};
 }
 
 task<> volume_repository::find_problems(repository_jobs& jobs, bool has_new_corruption) {
@@ -120,24 +122,29 @@ task<> volume_repository::find_problems(repository_jobs& jobs, bool has_new_corr
     else
       candidates.push_back(each);
   }
-  std::optional<std::string> error = "";
-  if (!candidates.empty()) error = co_await run_check(jobs, candidates);
-  state_.check.is_partial = !error;
+  using enum check_result::verdict;
+  check_result together;
+  if (!candidates.empty()) together = co_await run_check(jobs, candidates);
+  state_.check.is_partial = together.outcome == unsupported;
   // restic does not say which snapshots are affected. If it fails even without any, there is no need to try each.
-  bool checks_each = error && !error->empty() && candidates.size() > 1;
-  if (checks_each) {
-    const auto general = co_await run_check(jobs, backup_list());
-    checks_each = general == "";
+  bool checks_each = false;
+  if (together.outcome == failed && candidates.size() > 1) {
+    const auto without_snapshots = co_await run_check(jobs, backup_list());
+    checks_each = without_snapshots.outcome == passed;
   }
   for (const auto& each : candidates) {
-    if (checks_each) error = co_await run_check(jobs, backup_list(1, each));
+    auto result = together;
+    if (checks_each) result = co_await run_check(jobs, backup_list(1, each));
     // Without restic's check, a corrupt file counts against the backups that were taken before it was found.
-    const bool is_affected = error ? !error->empty() : has_new_corruption || each.is_damaged();
+    const bool is_affected =
+        result.outcome == failed || (result.outcome == unsupported && (has_new_corruption || each.is_damaged()));
     if (is_affected && !state_.check.corrupt.empty())
       problems[each.id] =
           fmt::format("the file {} of its repository is corrupt or unreadable", *state_.check.corrupt.begin());
-    else if (error)
-      problems[each.id] = *error;
+    else if (result.outcome == failed)
+      problems[each.id] = result.error;
+    else if (result.outcome == passed)
+      problems[each.id] = repository_check::no_problem;
   }
   state_.check.problems = std::move(problems);
 }
@@ -163,9 +170,9 @@ void volume_repository::save_check() const {
     destination_.store->write(check_file(owner_, destination_.lineage.id), state_.check.encode());
   } catch (const destination_full&) {
     // The earlier result must not remain if it passes a backup that is damaged.
-    const auto earlier = newest_check(destination_, owner_).value_or(repository_check()).problems;
+    const auto earlier = newest_check(destination_, owner_).value_or(repository_check());
     for (const auto& each : state_.backups)
-      if (each.is_damaged() && earlier.contains(each.id) && earlier.at(each.id).empty())
+      if (each.is_damaged() && earlier.has_passed(each.id))
         destination_.store->remove(check_file(owner_, destination_.lineage.id));
     throw;
   }
@@ -179,7 +186,7 @@ task<> volume_repository::verify(repository_jobs& jobs, scrub_scope scope) {
 
 task<> volume_repository::record_failed_drill(repository_jobs& jobs, std::string id) {
   co_await inspect(jobs, scrub_scope::all);
-  if (state_.check.problems.contains(id) && state_.check.problems[id].empty()) state_.check.failed_drills.insert(id);
+  if (state_.check.has_passed(id)) state_.check.failed_drills.insert(id);
   state_.check.apply(state_.backups, state_.files, state_.check.key_hash);
   save_check();
 }
@@ -265,8 +272,7 @@ task<job_volume> volume_repository::prepare_backup(repository_jobs& jobs) {
   }
   volume.repairs_index = state_.needs_index_repair();
   // An interrupted repair can break the backups that have passed, so they need a new check.
-  const auto has_passed = [](const auto& each) { return each.second.empty(); };
-  if (volume.repairs_index && std::erase_if(state_.check.problems, has_passed) > 0) save_check();
+  if (volume.repairs_index && state_.check.forget_passed()) save_check();
   co_return volume;
 }
 

@@ -49,11 +49,17 @@ public:
   task<> discard_failed_backup(repository_jobs& jobs);
 
 private:
+  struct check_result {
+    /// The release of the node may have no such job.
+    enum class verdict : std::uint8_t { unsupported, passed, failed };
+    verdict outcome = verdict::passed;
+    std::string error{}; ///< From restic, if it has failed
+  };
+
   void list_files();
   [[nodiscard]] job_volume job() const;
   task<> scrub(repository_jobs& jobs, scrub_scope scope);
-  /// Returns restic's error, or nothing if the node's release has no such job.
-  task<std::optional<std::string>> run_check(repository_jobs& jobs, backup_list visible) const;
+  task<check_result> run_check(repository_jobs& jobs, backup_list visible) const;
   task<> find_problems(repository_jobs& jobs, bool has_new_corruption);
   task<> inspect(repository_jobs& jobs, scrub_scope scope);
   void save_check() const;

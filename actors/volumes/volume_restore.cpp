@@ -12,36 +12,58 @@ namespace troupe::actors::backup {
 
 namespace {
 
-/// Restores one backup. The data is in place before a PersistentVolume points to it, so no pod sees an empty directory.
-struct volume_restorer {
-  /// Restores the data. A volume that changes its node keeps the former one until `finish`.
-  task<> stage();
-  task<> finish(bool has_returned) const;
-  task<> extract(api::object_ptr volume) const;
-  task<> run_job(node_session& session, api::object_ptr volume) const;
-  task<> look_for_data(std::string handle, std::string expected_node);
-  task<std::string> look_for_former_volume(const index_record& saved);
-  task<> into_bound_claim(api::object_ptr claim, api::object_ptr volume);
-  task<bool> has_node_returned(api::object_ptr volume) const;
-  task<> change_node(bool has_returned) const;
-  task<> delete_stranded_pods(api::object_ptr volume) const;
-  task<> into_new_volume(api::object_ptr claim);
-  task<api::object_ptr> find_node() const;
-  task<api::object_ptr> find_class(std::string name) const;
-  task<> wait_until_bound(std::string volume) const;
-  void require_backup() const;
-
+/// What the restores of one command share.
+struct restore_command {
   const volume_operation& operation;
   const volume_destination& source;
   command_report& report;
   backup_list& restored;
-  backup_entry backup{}; ///< Has only the PVC if there is no backup
-  std::string target{}, node{};
-  bool overwrite{}, is_chosen{};
-  bool replaces_node{}; ///< `node` replaces a removed node for all of its volumes.
-  bool reuses_data{};   ///< `node` still has the volume's directory.
-  bool is_staged{};
-  api::object_ptr relocated{}; ///< The volume, if it changes its node
+};
+
+/// One PVC to restore.
+struct restore_order {
+  backup_entry backup{};        ///< Has only the PVC if there is no backup
+  std::string target{};         ///< The name of the PVC that gets the data
+  std::string requested_node{}; ///< If it is empty, the volume stays on its node.
+  bool overwrite = false;
+  bool is_chosen = false;     ///< The user has named the backup.
+  bool replaces_node = false; ///< `requested_node` replaces a removed node for all of its volumes.
+};
+
+/// Where the data of a volume is after the first phase.
+struct staged_restore {
+  std::string node{};
+  bool reuses_data = false;    ///< `node` still had the volume's directory, so nothing was extracted.
+  api::object_ptr relocated{}; ///< The volume, if it must still change its node
+};
+
+/// Restores one backup in two phases. The data is in place before a PersistentVolume points to it, so no pod sees an
+/// empty directory.
+class volume_restorer : restore_command, restore_order {
+public:
+  volume_restorer(const restore_command& command, restore_order order)
+      : restore_command(command), restore_order(std::move(order)) {}
+
+  [[nodiscard]] std::string claim_text() const { return backup.claim.text(); }
+  /// Restores the data. A volume that changes its node keeps the former one until `finish`.
+  task<staged_restore> stage() const;
+  /// Whether the former node of a volume that is to be relocated has joined again with its data
+  task<bool> has_node_returned(staged_restore staged) const;
+  task<> finish(staged_restore staged, bool has_returned) const;
+
+private:
+  task<staged_restore> into_bound_claim(api::object_ptr claim, api::object_ptr volume) const;
+  task<staged_restore> into_new_volume(api::object_ptr claim) const;
+  task<bool> can_reuse_directory(std::string handle, std::string expected_node) const;
+  task<bool> can_reuse_former_volume(const index_record& saved) const;
+  task<> extract(api::object_ptr volume, std::string node) const;
+  task<> run_job(node_session& session, api::object_ptr volume) const;
+  task<> change_node(api::object_ptr volume, std::string node) const;
+  task<> delete_stranded_pods(api::object_ptr volume) const;
+  task<api::object_ptr> find_node(std::string node) const;
+  task<api::object_ptr> find_class(std::string name) const;
+  task<> wait_until_bound(std::string volume) const;
+  void require_backup() const;
 };
 
 void volume_restorer::require_backup() const {
@@ -71,8 +93,7 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
       fmt::format("{}; if backup {} is damaged, an older one may work with --backup", failure, backup.id));
 }
 
-task<> volume_restorer::extract(api::object_ptr volume) const {
-  if (reuses_data) co_return;
+task<> volume_restorer::extract(api::object_ptr volume, std::string node) const {
   require_backup();
   const auto saved = source.record_of(backup).value_or(index_record());
   for (const auto& each : backup_caveats(backup, saved, source.index({backup.claim.ns, ""})))
@@ -82,8 +103,8 @@ task<> volume_restorer::extract(api::object_ptr volume) const {
 }
 
 /// A restored cluster does not know of later moves and PVCs, so a node may have newer data than any backup.
-task<> volume_restorer::look_for_data(std::string handle, std::string expected_node) {
-  if (is_chosen || target != backup.claim.name) co_return;
+task<bool> volume_restorer::can_reuse_directory(std::string handle, std::string expected_node) const {
+  if (is_chosen || target != backup.claim.name) co_return false;
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   const policies::cluster::measure_request request{{handle}};
   std::map<std::string, directory_sizes> sizes;
@@ -97,32 +118,30 @@ task<> volume_restorer::look_for_data(std::string handle, std::string expected_n
   for (const auto& [name, found] : sizes)
     if (found.at(handle).is_present()) holders.push_back(name);
   // The volume is not lost if its own node has the directory, or may have it.
-  if (sizes.contains(expected_node) && !sizes[expected_node].at(handle).is_missing()) co_return;
+  if (sizes.contains(expected_node) && !sizes[expected_node].at(handle).is_missing()) co_return false;
   for (const auto& [name, found] : sizes)
     if (const auto& size = found.at(handle); size.is_unknown())
       report.warnings.emplace_back(
           fmt::format("could not look for newer data of {} on node {}: {}", backup.claim.text(), name, size.error));
-  if (overwrite) std::erase(holders, node);
+  if (overwrite) std::erase(holders, requested_node);
   using policies::cluster::node_choice;
   const auto choice = replaces_node ? node_choice::for_all_claims : node_choice::for_one_claim;
-  const auto existing = unwrap(choose_existing_data(backup, holders, node, choice));
-  reuses_data = existing.is_reused;
+  const auto existing = unwrap(choose_existing_data(backup, holders, requested_node, choice));
   if (!existing.warning.empty()) report.warnings.emplace_back(existing.warning);
+  co_return existing.is_reused;
 }
 
-/// Returns the name of the volume that the PVC had.
-task<std::string> volume_restorer::look_for_former_volume(const index_record& saved) {
-  std::string name(saved.volume_name());
-  if (name.empty() || target != backup.claim.name) co_return name;
+task<bool> volume_restorer::can_reuse_former_volume(const index_record& saved) const {
+  const std::string name(saved.volume_name());
+  if (name.empty() || target != backup.claim.name) co_return false;
   const auto former = co_await operation.find(volumes_path, "", name);
   const std::string handle(saved.handle.empty() ? name : saved.handle);
-  if (!former)
-    co_await look_for_data(handle, "");
-  else if (policies::cluster::must_have_directory(*former) &&
-           corev1::persistent_volume(*former).spec().persistent_volume_reclaim_policy() == "Retain")
+  if (!former) co_return co_await can_reuse_directory(handle, "");
+  if (policies::cluster::must_have_directory(*former) &&
+      corev1::persistent_volume(*former).spec().persistent_volume_reclaim_policy() == "Retain")
     report.warnings.emplace_back(fmt::format("the retained PersistentVolume {} on node {} may have newer data of {}",
                                              name, policies::volumes::node_of(*former), backup.claim.text()));
-  co_return name;
+  co_return false;
 }
 
 task<api::object_ptr> volume_restorer::find_class(std::string name) const {
@@ -134,15 +153,16 @@ task<api::object_ptr> volume_restorer::find_class(std::string name) const {
   co_return type;
 }
 
-task<api::object_ptr> volume_restorer::find_node() const {
+task<api::object_ptr> volume_restorer::find_node(std::string node) const {
   auto found = co_await operation.find(nodes_path, "", node);
   if (!found) throw command_error(fmt::format("node {} does not exist; join it, or choose one with --node", node));
   co_return found;
 }
 
 /// A removed node can join again during a long restore. Its data is then newer, and its pods are writing to it.
-task<bool> volume_restorer::has_node_returned(api::object_ptr volume) const {
-  if (!volume || reuses_data) co_return false;
+task<bool> volume_restorer::has_node_returned(staged_restore staged) const {
+  const auto& volume = staged.relocated;
+  if (!volume || staged.reuses_data) co_return false;
   const std::string former(policies::volumes::node_of(*volume)), handle(policies::volumes::handle_of(*volume));
   const auto rejoined = co_await operation.find(nodes_path, "", former);
   if (!rejoined) co_return false;
@@ -170,47 +190,47 @@ task<> volume_restorer::delete_stranded_pods(api::object_ptr volume) const {
   }
 }
 
-task<> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr volume) {
+task<staged_restore> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr volume) const {
   if (!policies::volumes::is_local(*volume) || !policies::volumes::belongs_to(*volume, *claim))
     throw command_error("the PVC has no local volume; delete it, or use --to NAME to restore into a new PVC");
   const std::string former(policies::volumes::node_of(*volume));
-  co_await look_for_data(std::string(policies::volumes::handle_of(*volume)), former);
-  if (node.empty()) node = former;
+  staged_restore out{.node = requested_node.empty() ? former : requested_node};
+  out.reuses_data = co_await can_reuse_directory(std::string(policies::volumes::handle_of(*volume)), former);
+  if (out.node != former) out.relocated = volume;
   // In a restored cluster, a decided move can be waiting for the data.
-  if (const auto move = policies::volumes::move_of(*volume); move && (!move->decided() || node != former))
+  if (const auto move = policies::volumes::move_of(*volume); move && (!move->decided() || out.relocated))
     throw command_error("the volume is moving; wait, or use --to NAME");
-  co_await find_node();
-  if (node == former) co_return co_await extract(volume);
-  const auto former_node = co_await operation.find(nodes_path, "", former);
-  bool is_in_use = former_node && !reuses_data;
-  if (replaces_node) is_in_use = co_await has_node_returned(volume);
+  co_await find_node(out.node);
+  bool is_in_use = false;
+  if (replaces_node) {
+    is_in_use = co_await has_node_returned(out);
+  } else if (out.relocated && !out.reuses_data) {
+    const auto former_node = co_await operation.find(nodes_path, "", former);
+    is_in_use = former_node != nullptr;
+  }
   if (is_in_use)
     throw command_error(fmt::format("the volume is on node {0}; use --to NAME for a copy, 'troupe volume move' to move "
                                     "it, or 'troupe node remove {0}' if that node is lost",
                                     former));
-  co_await extract(volume);
-  relocated = volume;
+  if (!out.reuses_data) co_await extract(volume, out.node);
+  co_return out;
 }
 
-task<> volume_restorer::change_node(bool has_returned) const {
-  const std::string former(policies::volumes::node_of(*relocated));
-  if (has_returned)
-    throw command_error(fmt::format("node {} joined again during the restore and may have newer data, so the volume "
-                                    "stays there; delete the unused copy {} in the volume directory of node {}",
-                                    former, relocated->name(), node));
-  const auto destination = co_await find_node();
-  auto body = relocated->body();
+task<> volume_restorer::change_node(api::object_ptr volume, std::string node) const {
+  const std::string former(policies::volumes::node_of(*volume));
+  const auto destination = co_await find_node(node);
+  auto body = volume->body();
   policies::volumes::set_node(body, *destination);
   const auto reply = co_await operation.api_client().resource(volumes_path).update(std::move(body));
   if (!reply->ok())
     throw command_error(fmt::format("update the volume: {}; repeat the command with --overwrite", reply->message()));
-  co_await delete_stranded_pods(relocated);
+  co_await delete_stranded_pods(volume);
   const auto former_node = co_await operation.find(nodes_path, "", former);
   if (!former_node)
     report.warnings.emplace_back(
         fmt::format("if the disk of {} still works, its directory {} may have newer data of {}; "
                     "nothing uses or deletes that directory",
-                    former, relocated->name(), backup.claim.text()));
+                    former, volume->name(), backup.claim.text()));
 }
 
 task<> volume_restorer::wait_until_bound(std::string volume) const {
@@ -226,14 +246,14 @@ task<> volume_restorer::wait_until_bound(std::string volume) const {
   throw command_error(fmt::format("the data is in the PersistentVolume {}, but the PVC did not bind to it", volume));
 }
 
-task<> volume_restorer::into_new_volume(api::object_ptr claim) {
+task<staged_restore> volume_restorer::into_new_volume(api::object_ptr claim) const {
   require_backup();
   const auto record = source.record_of(backup);
   if (!record) throw command_error(source.store->location() + index_file(backup) + " is missing or damaged");
   const auto& saved = *record;
-  const auto former = co_await look_for_former_volume(saved);
-  if (node.empty()) node = saved.node;
-  const auto destination = co_await find_node();
+  const std::string former(saved.volume_name()), node = requested_node.empty() ? saved.node : requested_node;
+  const bool reuses_data = co_await can_reuse_former_volume(saved);
+  const auto destination = co_await find_node(node);
   const auto space = co_await operation.find(namespaces_path, "", backup.claim.ns);
   if (!space) throw command_error(fmt::format("run 'kubectl create namespace {}' first", backup.claim.ns));
   const std::string class_name(claim ? policies::volumes::class_of(*claim) : saved.class_name());
@@ -256,26 +276,29 @@ task<> volume_restorer::into_new_volume(api::object_ptr claim) {
     api::erase_at(body, {"metadata", "finalizers"});
   }
   const auto volume = api::object::make(std::move(body));
-  co_await extract(volume);
+  if (!reuses_data) co_await extract(volume, node);
   co_await operation.create(volumes_path, volume->body());
   co_await wait_until_bound(std::string(volume->name()));
+  co_return staged_restore{.node = node, .reuses_data = reuses_data};
 }
 
-task<> volume_restorer::stage() {
+task<staged_restore> volume_restorer::stage() const {
   const auto claim = co_await operation.find(claims_path, backup.claim.ns, target);
   if (claim && claim->deleting()) throw command_error("the PVC is being deleted; wait, or use --to NAME");
   const std::string name(claim ? corev1::persistent_volume_claim(*claim).spec().volume_name() : "");
   api::object_ptr volume;
   if (!name.empty()) volume = co_await operation.find(volumes_path, "", name);
-  if (volume)
-    co_await into_bound_claim(claim, volume);
-  else
-    co_await into_new_volume(claim);
-  is_staged = true;
+  if (volume) co_return co_await into_bound_claim(claim, volume);
+  co_return co_await into_new_volume(claim);
 }
 
-task<> volume_restorer::finish(bool has_returned) const {
-  if (relocated) co_await change_node(has_returned);
+task<> volume_restorer::finish(staged_restore staged, bool has_returned) const {
+  const auto& [node, reuses_data, relocated] = staged;
+  if (relocated && has_returned)
+    throw command_error(fmt::format("node {} joined again during the restore and may have newer data, so the volume "
+                                    "stays there; delete the unused copy {} in the volume directory of node {}",
+                                    policies::volumes::node_of(*relocated), relocated->name(), node));
+  if (relocated) co_await change_node(relocated, node);
   spdlog::info("volume_backup: restored pvc={}/{} id={} node={}", backup.claim.ns, target,
                reuses_data ? "none" : backup.id, node);
   policies::cluster::restored_item item{{backup.claim.ns, target}, node};
@@ -283,19 +306,28 @@ task<> volume_restorer::finish(bool has_returned) const {
   report.items.emplace_back(std::move(item));
 }
 
-/// The volumes of one pod must stay on one node, even if their former node returns between two of them.
-task<> restore_together(std::vector<volume_restorer> group) {
-  for (auto& each : group)
-    co_await attempt_step(each.report, each.backup.claim.text(), each.stage());
-  bool has_returned = false;
-  for (const auto& each : group)
-    if (!has_returned) has_returned = co_await each.has_node_returned(each.relocated);
-  for (const auto& each : group)
-    if (each.is_staged) co_await attempt_step(each.report, each.backup.claim.text(), each.finish(has_returned));
+using staged_restores = std::vector<std::pair<const volume_restorer*, staged_restore>>;
+
+task<> stage_restore(const volume_restorer& restorer, staged_restores& out) {
+  auto staged = co_await restorer.stage();
+  out.emplace_back(&restorer, std::move(staged));
 }
 
-/// `common` has the node that replaces removed ones.
-task<> restore_missing_volumes(const volume_restorer& common, const backup_list& index, std::string ns) {
+/// The volumes of one pod must stay on one node, even if their former node returns between two of them.
+task<> restore_together(command_report& report, const std::vector<volume_restorer>& group) {
+  staged_restores all;
+  for (const auto& each : group)
+    co_await attempt_step(report, each.claim_text(), stage_restore(each, all));
+  bool has_returned = false;
+  for (const auto& [restorer, staged] : all)
+    if (!has_returned) has_returned = co_await restorer->has_node_returned(staged);
+  for (const auto& [restorer, staged] : all)
+    co_await attempt_step(report, restorer->claim_text(), restorer->finish(staged, has_returned));
+}
+
+/// `replacement` is the node for the volumes of removed nodes.
+task<> restore_missing_volumes(const restore_command& common, const backup_list& index, std::string ns,
+                               std::string replacement) {
   const auto& operation = common.operation;
   const auto found = co_await find_local_claims(operation.api_client(), ns);
   if (!ns.empty() && found.claims.empty() && index.empty())
@@ -314,19 +346,18 @@ task<> restore_missing_volumes(const volume_restorer& common, const backup_list&
 
     auto history = index;
     std::erase_if(history, [&](const backup_entry& backup) { return backup.source != each.claim->uid(); });
-    auto restorer = common;
-    restorer.backup = default_backup(history, common.source.lineage).value_or(backup_entry{claim});
-    if (size.bytes == 0 && restorer.backup.bytes > 0)
+    const auto backup = default_backup(history, common.source.lineage).value_or(backup_entry{claim});
+    if (size.bytes == 0 && backup.bytes > 0)
       common.report.warnings.emplace_back(
           claim.text() + " is empty, but its backup has data; to get that data, restore the PVC by name");
     if (has_node && !size.is_missing()) continue;
-    restorer.target = claim.name;
-    if (has_node) restorer.node.clear();
-    restorer.replaces_node = !has_node;
-    groups[{claim.ns, restorer.backup.taken}].push_back(restorer);
+    groups[{claim.ns, backup.taken}].emplace_back(common, restore_order{.backup = backup,
+                                                                        .target = claim.name,
+                                                                        .requested_node = has_node ? "" : replacement,
+                                                                        .replaces_node = !has_node});
   }
   for (const auto& group : groups)
-    co_await attempt_step(common.report, "", restore_together(group.second));
+    co_await attempt_step(common.report, "", restore_together(common.report, group.second));
   for (const auto& each : index)
     if (std::ranges::count(common.source.lineage.ancestors, each.lineage) > 0 && named.insert(each.claim).second)
       common.report.warnings.emplace_back(each.claim.text() + " has a backup but no volume; if it was created after "
@@ -356,32 +387,33 @@ task<command_report> restore_volumes(volume_operation& operation, policies::clus
   const auto index = source.list({claim.ns, ""}, &report.warnings);
 
   backup_list restored;
-  volume_restorer restorer{operation, source, report, restored};
-  restorer.node = request.node;
+  const restore_command command{operation, source, report, restored};
+  const bool is_chosen = !claim.name.empty() && !request.backup.empty();
   if (claim.name.empty()) {
-    co_await restore_missing_volumes(restorer, index, claim.ns);
+    co_await restore_missing_volumes(command, index, claim.ns, request.node);
   } else {
     const auto chosen = choose_backup(index, claim, request.backup, source.lineage);
     if (!chosen)
       throw command_error(
           fmt::format("{} has no such backup of {}; see 'troupe backup list'", source.store->location(), claim.text()));
-    restorer.backup = *chosen;
-    restorer.target = request.target_claim.empty() ? claim.name : request.target_claim;
-    restorer.overwrite = request.overwrites;
-    restorer.is_chosen = !request.backup.empty();
-    co_await restorer.stage();
-    const bool has_returned = co_await restorer.has_node_returned(restorer.relocated);
-    co_await restorer.finish(has_returned);
-    if (restorer.relocated)
+    const volume_restorer restorer(command, {.backup = *chosen,
+                                             .target = request.target_claim.empty() ? claim.name : request.target_claim,
+                                             .requested_node = request.node,
+                                             .overwrite = request.overwrites,
+                                             .is_chosen = is_chosen});
+    const auto staged = co_await restorer.stage();
+    const bool has_returned = co_await restorer.has_node_returned(staged);
+    co_await restorer.finish(staged, has_returned);
+    if (staged.relocated)
       report.warnings.emplace_back(fmt::format(
           "a pod needs all its local volumes on one node; restore any others to {} before the former node joins again",
-          restorer.node));
+          staged.node));
   }
   std::vector<api::object_key> claims;
   for (const auto& each : restored)
     claims.push_back(each.claim);
-  if (!restorer.is_chosen) co_await attempt_step(report, "", warn_of_other_backups(operation, index, claims, report));
-  for (const auto& warning : restore_warnings(index, restored, restorer.is_chosen, operation.env->now()))
+  if (!is_chosen) co_await attempt_step(report, "", warn_of_other_backups(operation, index, claims, report));
+  for (const auto& warning : restore_warnings(index, restored, is_chosen, operation.env->now()))
     report.warnings.emplace_back(warning);
   co_return report;
 }

@@ -68,6 +68,15 @@ std::optional<repository_check> repository_check::decode(std::string_view encode
   return check;
 }
 
+bool repository_check::has_passed(const std::string& id) const {
+  const auto found = problems.find(id);
+  return found != problems.end() && found->second == no_problem;
+}
+
+bool repository_check::forget_passed() {
+  return std::erase_if(problems, [](const auto& each) { return each.second == no_problem; }) > 0;
+}
+
 void repository_check::set_inventory(const repository_files& files) {
   inventory = inventory_of(files);
   std::erase_if(corrupt, [&](const std::string& name) { return !files.contains(name); });

@@ -16,9 +16,11 @@ enum class scrub_scope : std::uint8_t { none, metadata, rotating, all };
 /// The last verification of a repository. restic never changes a file, so the result stays valid for as long as a
 /// listing shows the same files. Only reading them finds changed content.
 struct repository_check {
+  static constexpr std::string_view no_problem{};
+
   api::time_point time{};
   std::string key_hash{};
-  std::map<std::string, std::string> problems{}; ///< For each backup ID that was checked. Empty if it passed.
+  std::map<std::string, std::string> problems{}; ///< For each backup ID that was checked, possibly `no_problem`
   std::vector<std::int64_t> inventory{};         ///< Sorted fingerprints of the files' names and sizes
   std::set<std::string> corrupt{};               ///< Files whose hash differs from their name
   std::string cursor{};                          ///< The last data file that was read
@@ -30,6 +32,11 @@ struct repository_check {
 
   [[nodiscard]] std::string encode() const;
   [[nodiscard]] static std::optional<repository_check> decode(std::string_view encoded);
+
+  /// False for a backup that was not checked.
+  [[nodiscard]] bool has_passed(const std::string& id) const;
+  /// Marks the backups that have passed as not checked. Returns whether there were any.
+  [[nodiscard]] bool forget_passed();
 
   void set_inventory(const repository_files& files);
   [[nodiscard]] bool has_lost(const repository_files& files) const;

@@ -19,6 +19,7 @@ using backup_agent_actor = volume_agent_actor::extend_with<backup_job_listener>;
 
 /// This is half of the caller's timeout.
 constexpr std::chrono::seconds backup_request_wait_max{30};
+constexpr std::chrono::minutes backup_session_silence_max{10};
 /// A copy reports its progress a hundred times per second, and each report would cross the link.
 constexpr std::chrono::milliseconds backup_progress_delay{200};
 constexpr const char* backup_session_interrupted = "the operation was interrupted; try again";
@@ -92,7 +93,7 @@ struct backup_agent_state {
   void begin_session(const std::string& id, caf::strong_actor_ptr sender);
   void admit_next_session();
   void reject_waiting_sessions();
-  task<> close_when_silent(std::string id);
+  void close_if_silent();
   void end_session();
   void close();
 
@@ -112,7 +113,8 @@ struct backup_agent_state {
 
   std::string session;
   caf::strong_actor_ptr caller;
-  bool was_called = false;
+  bool was_called = false; ///< Since `silence_timer` started
+  actor_timer silence_timer{self->core(), "close_if_silent", [this] { close_if_silent(); }};
   std::deque<waiting_backup_session> waiting; ///< In the order of their turns
   actor_timer waiting_timer{self->core(), "reject_waiting_sessions", [this] { reject_waiting_sessions(); }};
 
@@ -144,7 +146,8 @@ void backup_agent_state::begin_session(const std::string& id, caf::strong_actor_
   caller = std::move(sender);
   // This also ends the session at once if the caller has exited while it waited.
   if (caller) self->monitor(caller);
-  start_task(close_when_silent(id));
+  was_called = false;
+  silence_timer.restart(backup_session_silence_max);
 }
 
 void backup_agent_state::admit_next_session() {
@@ -160,13 +163,11 @@ void backup_agent_state::reject_waiting_sessions() {
     each.promise.deliver(policies::cluster::session_grant{.is_busy = true}.encode(), std::string());
 }
 
-task<> backup_agent_state::close_when_silent(std::string id) {
-  constexpr std::chrono::minutes silence_max{10};
-  while (session == id) {
-    was_called = false;
-    co_await wait_for(self->core(), silence_max);
-    if (session == id && !was_called) close();
-  }
+void backup_agent_state::close_if_silent() {
+  if (std::exchange(was_called, false))
+    silence_timer.start(backup_session_silence_max);
+  else
+    close();
 }
 
 void backup_agent_state::end_session() {
@@ -175,6 +176,7 @@ void backup_agent_state::end_session() {
   if (const auto pending = std::exchange(status_request, std::nullopt))
     pending->deliver(make_error(errc::not_found, backup_session_interrupted));
   session.clear();
+  silence_timer.cancel();
   caller = nullptr;
 }
 
