@@ -163,6 +163,7 @@ supervisor::child_spec links_child(const lifecycle_parts& parts, const std::shar
   config.address = listener && listener->loopback() ? node.config.link_address : node.config.node_ip;
   config.port = node.config.link_port;
   config.cluster_id = node.config.cluster_id;
+  if (parts.sends_notices_as_roles) config.own_format = link::notice_format::roles;
   if (node.config.control_plane) config.channels = std::move(channels);
   config.linked = [process = node.process](bool linked) { process->set_linked(linked); };
   auto child = supervisor::child_of("links", link::links, parts.env, node.directory, transport, config);

@@ -16,6 +16,7 @@ struct lifecycle_parts {
   std::shared_ptr<running_node> node;
   /// Adds the steps that only a real process has. May be null.
   std::function<void(std::vector<named_step>&)> add_steps{};
+  bool sends_notices_as_roles = false; ///< Only the simulation sets this, to imitate release 0.3.
 };
 
 /// Returns the links actor. Make it the first child, so that the others' last messages are still sent.

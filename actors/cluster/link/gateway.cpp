@@ -32,6 +32,7 @@ void gateway_state::hello(std::uint32_t protocol, const caf::actor& other) {
 }
 
 void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr& player) {
+  if (own_format == notice_format::roles) open_notice_route(notice_format::roles); // Release 0.3 does not wait.
   if (role == policies::cluster::notice_messages_role(peer.id)) return open_notice_route(notice_format::messages);
   if (const auto notice = policies::cluster::parse_notice_role(role))
     return notice_received({*notice, player != nullptr}, notice_format::roles);
@@ -122,7 +123,7 @@ api::json::object describe(const gateway_state& s) {
 
 gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint64_t link,
                                      policies::cluster::node_identity own, policies::cluster::node_identity peer,
-                                     links_actor links, notice_exchange_actor notices,
+                                     links_actor links, notice_exchange_actor notices, notice_format own_format,
                                      directory::directory_actor directory) {
   auto& s = self->state;
   s.link = link;
@@ -130,6 +131,7 @@ gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint
   s.peer = std::move(peer);
   s.links = std::move(links);
   s.notices = std::move(notices);
+  s.own_format = own_format;
   s.directory = std::move(directory);
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -54,13 +54,14 @@ struct gateway_state {
   policies::cluster::node_identity own, peer;
   links_actor links;
   notice_exchange_actor notices;
+  notice_format own_format = notice_format::messages;
   bool has_notice_route = false;
   directory::directory_actor directory;
 };
 
 gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint64_t link,
                                      policies::cluster::node_identity own, policies::cluster::node_identity peer,
-                                     links_actor links, notice_exchange_actor notices,
+                                     links_actor links, notice_exchange_actor notices, notice_format own_format,
                                      directory::directory_actor directory);
 
 } // namespace troupe::actors::link

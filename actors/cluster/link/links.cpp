@@ -128,8 +128,9 @@ void links_state::add_link(const net::link::channel_ptr& c, const node_identity&
   l.opened_at = self->clock().now();
   if (dialed) l.endpoints.insert(c->address());
   l.ids = std::make_shared<reachable>();
-  l.gateway =
-      any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), notices, directory)).handle();
+  l.gateway = any_actor(self->spawn(gateway, number, config.self, peer, links_actor(self), notices, config.own_format,
+                                    directory))
+                  .handle();
   l.ids->allow(l.gateway.id());
   if (has_channel(peer)) c->hear(config.channels->hearer());
   const weak_handle<links_actor> me(self);
@@ -330,7 +331,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
   directory::offer(s.directory, roles::fitness_notices, s.notices);
-  if (s.config.self.control_plane)
+  if (s.config.self.control_plane && s.config.own_format == notice_format::messages)
     directory::offer(s.directory, typed_role<caf::actor>(policies::cluster::notice_messages_role(s.config.self.id)),
                      s.presence);
   self->send(s.directory, directory::watch_own_atom::value, self->core().subscriber());

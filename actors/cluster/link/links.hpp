@@ -44,6 +44,7 @@ struct links_config {
   std::string address{};    ///< Of this node. With a loopback address or none, the node does not search the LAN.
   std::uint16_t port = 0;   ///< This node's link port
   std::string cluster_id{};
+  notice_format own_format = notice_format::messages; ///< The simulation imitates release 0.3 with `roles`.
 };
 
 /// links.cpp opens and closes links. The other jobs are in dialing.cpp and peer_exchange.cpp.

@@ -206,7 +206,7 @@ void host::spawn_cluster(const cluster::prepared_node& prepared) {
     control_->set_serving();
   };
   parts.restart = [this](const node_list&) { control_->set_reassigned(); };
-  const cluster::lifecycle_parts lifecycle{env_, node_};
+  const cluster::lifecycle_parts lifecycle{env_, node_, nullptr, machine_.has_previous_release};
   supervisor::supervisor_config top{"cluster", {cluster::links_child(lifecycle, transport_, nullptr)}};
   add_children(top.children, cluster::assemble(config, std::move(parts)));
   add_children(top.children, cluster::lifecycle_children(lifecycle));

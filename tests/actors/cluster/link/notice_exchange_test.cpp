@@ -72,7 +72,7 @@ TEST(notice_exchange, an_older_peer_sends_and_receives_roles) {
   server.publish({server_reports});
   const auto exchange = caf::actor_cast<notice_exchange_actor>(server.find(roles::fitness_notices.name()));
   const auto own_end = any_actor(server.sys.spawn(gateway, 1, server.self, node_identity{2, "w", false}, server.minder,
-                                                  exchange, server.dir))
+                                                  exchange, notice_format::messages, server.dir))
                            .handle();
   server.owned.push_back(own_end);
   const caf::scoped_actor older(server.sys);
