@@ -8,7 +8,7 @@ namespace troupe::actors {
 class notice_peers {
 public:
   explicit notice_peers(actor_fixture& fixture) : fixture_(fixture) {
-    exchange_ = fixture.own(link::spawn_notice_exchange(*fixture.self.ptr(), nullptr));
+    exchange_ = fixture.own(link::spawn_notice_exchange(*fixture.self.ptr(), {.control_plane = true}, nullptr));
     directory::offer(fixture.dir, roles::fitness_notices, exchange_);
     connect(0);
   }

@@ -322,7 +322,7 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
   s.presence = any_actor(self->spawn(presence)).handle();
-  s.notices = spawn_notice_exchange(*self, s.presence);
+  s.notices = spawn_notice_exchange(*self, s.config.self, s.presence);
   self->monitor(s.notices);
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down); });
   self->set_exit_handler([=](caf::exit_msg& m) {

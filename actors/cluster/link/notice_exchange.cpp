@@ -33,6 +33,7 @@ struct notice_exchange_state {
   [[nodiscard]] std::string process_of(publisher_id publisher) const;
 
   self_pointer self;
+  policies::cluster::node_identity own;
   caf::actor presence;
   policies::cluster::notice_board board;
   std::map<publisher_id, notice_route> routes;
@@ -95,6 +96,7 @@ void notice_exchange_state::down(const caf::actor_addr& source) {
 
 /// The gateway is the sender, because a worker can address any actor that has written to it.
 void notice_exchange_state::send_to_peer(const notice_route& route, const health::notice_change& change) const {
+  if (!policies::cluster::may_publish(own, change.notice)) return; // It affects only this host's own ranking.
   if (route.format == notice_format::messages)
     return caf::send_as(route.gateway, route.peer_gateway, health::notice_atom::value, change);
   const caf::strong_actor_ptr provider(change.is_active ? presence->ctrl() : nullptr);
@@ -115,8 +117,10 @@ api::json::object describe_exchange(const notice_exchange_state& s) {
 }
 
 notice_exchange_actor::behavior_type notice_exchange(notice_exchange_state::self_pointer self,
+                                                     const policies::cluster::node_identity& own,
                                                      const caf::actor& presence) {
   auto& s = self->state;
+  s.own = own;
   s.presence = presence;
   self->set_down_handler([&s](caf::down_msg& down) { s.down(down.source); });
   tell_state(self, [&s] { return describe_exchange(s); });
@@ -134,8 +138,9 @@ notice_exchange_actor::behavior_type notice_exchange(notice_exchange_state::self
 
 } // namespace
 
-notice_exchange_actor spawn_notice_exchange(caf::local_actor& parent, const caf::actor& presence) {
-  return parent.spawn(notice_exchange, presence);
+notice_exchange_actor spawn_notice_exchange(caf::local_actor& parent, const policies::cluster::node_identity& own,
+                                            const caf::actor& presence) {
+  return parent.spawn(notice_exchange, own, presence);
 }
 
 } // namespace troupe::actors::link

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/health/notices.hpp"
+#include "policies/framework/identity.hpp"
 #include <caf/fwd.hpp>
 
 namespace troupe::actors::link {
@@ -21,7 +22,9 @@ using notice_exchange_actor = health::notice_publisher::extend<
 
 /// Spawns the actor that sends this host's notices to all peers, and all hosts' notices to local subscribers.
 /// `presence` provides the roles for older peers, because every peer may address it already.
-[[nodiscard]] notice_exchange_actor spawn_notice_exchange(caf::local_actor& parent, const caf::actor& presence);
+[[nodiscard]] notice_exchange_actor spawn_notice_exchange(caf::local_actor& parent,
+                                                          const policies::cluster::node_identity& own,
+                                                          const caf::actor& presence);
 
 } // namespace troupe::actors::link
 

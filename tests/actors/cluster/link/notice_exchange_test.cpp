@@ -60,11 +60,25 @@ TEST(notice_exchange, new_hosts_send_messages_that_end_with_the_link) {
   EXPECT_TRUE(worker->sees({server_reports, cut, worker_reports}));
 
   server.publish({server_reports});
-  worker->publish({{1, notice_kind::impaired}, worker_reports, impaired});
-  EXPECT_TRUE(server.sees({server_reports, worker_reports, impaired})) << "a worker cannot accuse the server";
-  EXPECT_TRUE(worker->sees({server_reports, {1, notice_kind::impaired}, worker_reports, impaired}));
+  worker->publish({worker_reports, impaired});
+  EXPECT_TRUE(server.sees({server_reports, worker_reports, impaired}));
+  EXPECT_TRUE(worker->sees({server_reports, worker_reports, impaired}));
   worker.reset();
   EXPECT_TRUE(server.sees({server_reports}));
+}
+
+TEST(notice_exchange, a_worker_keeps_its_notices_about_other_nodes_to_itself) {
+  notice_host worker({2, "w", false});
+  const fitness_notice observed{1, notice_kind::restarting};
+  worker.publish({observed, worker_reports});
+  EXPECT_TRUE(worker.sees({observed, worker_reports}));
+  const caf::scoped_actor server(worker.sys);
+  const auto both_ends = caf::actor_cast<caf::actor>(server);
+  actors::notify(worker.find(roles::fitness_notices.name()), open_atom::value, notice_route{both_ends, both_ends});
+  // Notices are sent in the order of their nodes.
+  server->receive(
+      [](health::notice_atom, const health::notice_change& first) { EXPECT_EQ(first.notice, worker_reports); },
+      caf::after(60s) >> [] { ADD_FAILURE() << "no notice was sent"; });
 }
 
 TEST(notice_exchange, an_older_peer_sends_and_receives_roles) {
@@ -84,8 +98,10 @@ TEST(notice_exchange, an_older_peer_sends_and_receives_roles) {
     return out;
   };
   const auto provider = caf::actor_cast<caf::strong_actor_ptr>(older);
+  older->send(own_end, offer_atom::value, std::string("fitness/1/impaired"), provider);
+  older->send(own_end, health::notice_atom::value, health::notice_change{{1, notice_kind::no_quorum}, true});
   older->send(own_end, offer_atom::value, std::string("fitness/2/reporting"), provider);
-  EXPECT_TRUE(server.sees({server_reports, worker_reports}));
+  EXPECT_TRUE(server.sees({server_reports, worker_reports})) << "a worker cannot accuse the server";
   EXPECT_EQ(next_offer(), "+fitness/1/reporting");
   server.publish({{1, notice_kind::disk_low}});
   EXPECT_EQ(next_offer(), "+fitness/1/disk-low");
