@@ -304,7 +304,8 @@ int run(const run_settings& s) {
   json::array runs, failed;
   std::vector<report> all;
   std::uint64_t violated = 0, unproven = 0;
-  for (std::uint64_t seed = s.seed; seed < s.seed + s.seeds && !interrupted(); ++seed) {
+  // The difference is also right if the seeds wrap around.
+  for (std::uint64_t seed = s.seed; seed - s.seed < s.seeds && !interrupted(); ++seed) {
     auto got = run_once(s, *scenario, seed);
     if (!got) {
       fmt::print(stderr, "Error: {}\n", got.error());
