@@ -72,6 +72,8 @@ def test_a_first_start_rejects_errors_and_a_later_one_only_warns(k):
         node.run("down")
         node.configure({"node-monitor-grace-period": "14s"})
         expect_in("Warning: node-monitor-grace-period", node.up())
+        # An earlier release may have accepted the settings that the node runs with.
+        expect_in("warning: node-monitor-grace-period", node.run("restart"))
 
 
 def test_join_rejects_errors_before_it_becomes_a_member(k):

@@ -24,7 +24,9 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <thread>
+#include <tuple>
 #include <unistd.h>
+#include <utility>
 
 namespace troupe::tools {
 
@@ -99,6 +101,16 @@ void require_own_node(const std::string& data_dir) {
   throw command_error(fmt::format("there is no node in {}; {}", data_dir, advice));
 }
 
+/// The node writes its lock file at each start. Unlike the time of modification, that of a status change also shows
+/// that an older file was moved into place.
+bool has_changed_since_start(const std::string& file, const std::string& data_dir) {
+  struct stat settings{}, lock{};
+  if (file.empty() || ::stat(file.c_str(), &settings) != 0) return false;
+  if (::stat((data_dir + "/lock").c_str(), &lock) != 0) return true;
+  return std::tie(settings.st_ctim.tv_sec, settings.st_ctim.tv_nsec) >=
+         std::tie(lock.st_mtim.tv_sec, lock.st_mtim.tv_nsec);
+}
+
 error_or<> check_next_start(const node_command& command, const std::string& data_dir, bool force) {
   auto next = adopt_settings(command);
   if (!next) return failure(next.error());
@@ -108,8 +120,13 @@ error_or<> check_next_start(const node_command& command, const std::string& data
   if (force || !running_in(data_dir)) return {};
   if (auto valid = settle_components(*next, false); !valid) return valid;
   if (const auto known = load_instance(data_dir)) {
-    const auto plan = plan_next_start(*next, *known);
+    auto plan = plan_next_start(*next, *known);
     if (!plan) return failure(plan.error());
+    // The node already runs with these settings, which an earlier release may have accepted.
+    if (!has_changed_since_start(next->config_file, data_dir) &&
+        !has_changed_since_start(service_settings_file, data_dir))
+      for (const auto& error : std::exchange(plan->config_errors, {}))
+        complain("warning: " + error.message);
     const auto& config = plan->config;
     const auto usable = plan->check().and_then([&] { return check_api_server_inputs(config, *next); });
     if (!usable) return failure(usable.error().message() + "; to restart anyway, pass --force");

@@ -66,11 +66,11 @@ error_or<next_start> plan_next_start(const start_settings& settings,
 
   auto& disk = actors::cluster::local_disk();
   out.config_errors = find_config_errors(preview_settings(config, disk), &disk);
+  out.host_errors = find_host_errors(config, settings.cluster, node);
   const auto is_hollow = [](const auto& each) { return each.container_runtime().selected() == "hollow"; };
   if (config.worker && is_hollow(config) && !is_hollow(running))
-    out.config_errors.push_back(
+    out.host_errors.push_back(
         {"--runtime hollow only simulates pods, so the running containers would be left unmanaged"});
-  out.host_errors = find_host_errors(config, settings.cluster, node);
   return out;
 } catch (const command_error& error) {
   return failure(error.what());
