@@ -70,7 +70,8 @@ TEST(readers, nftables_rules_are_copied_with_their_sets) {
       {"meta protocol ip limit rate 5/second log prefix \"x\" counter", "drop"},
       {"limit rate over 5/second", ""},
       {"ip daddr . tcp dport { 1.1.1.1 . 53 }", "meta l4proto tcp ip daddr 1.1.1.1 th dport 53 drop"},
-      {"oifname . meta l4proto . th dport { eth0 . udp . 10-20 }",
+      // With `meta l4proto` in this place, nft 1.0.6 emits a byte swap that recent kernels reject.
+      {"oifname . ip protocol . th dport { eth0 . udp . 10-20 }",
        "oifname \"eth0\" meta l4proto udp th dport 10-20 drop"},
       {"ip daddr . udp dport vmap { 1.1.1.1 . 53 : accept };",
        "meta l4proto udp ip daddr 1.1.1.1 th dport 53 acceptdrop"},
