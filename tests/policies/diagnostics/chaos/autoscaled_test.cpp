@@ -35,6 +35,15 @@ TEST(autoscaled, people_may_do_anything) {
   EXPECT_EQ(autoscaled::changed(sized("above-0", 6, "6"), sized("above-0", 1, "1")), "");
 }
 
+TEST(autoscaled, a_repeated_manual_patch_is_not_blamed_on_the_autoscaler) {
+  const auto before = sized("within-0", 6, "8 (12)");
+  auto after = sized("within-0", 8, "8 (12)");
+  EXPECT_EQ(autoscaled::changed(before, after), "");
+  EXPECT_NE(autoscaled::changed(before, sized("within-0", 5, "8 (12)")), "");
+  after["metadata"].as_object()["managedFields"] = api::json::parse(R"([{"subresource":"scale"}])");
+  EXPECT_NE(autoscaled::changed(before, after), "");
+}
+
 TEST(autoscaled, at_rest_the_load_decides) {
   EXPECT_EQ(autoscaled::size_at_rest(autoscaled::load::above, 3), 6);
   EXPECT_EQ(autoscaled::size_at_rest(autoscaled::load::below, 3), 2);
