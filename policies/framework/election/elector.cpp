@@ -1,6 +1,7 @@
 #include "policies/framework/election/elector.hpp"
 #include "policies/framework/election/term.hpp"
 #include <algorithm>
+#include <limits>
 
 namespace troupe::policies::election {
 
@@ -106,8 +107,10 @@ election_step elector::next(instant now, api::time_point wall) {
   expire(now);
   auto deadline = renewed_at_ + config_.renew_deadline;
   if (writing_) return {election_step::kind::wait, {}, leading_ ? deadline : now + config_.renew_deadline};
+  // The API rejects a counter that does not fit into 32 bits.
+  const bool can_count = lease_ && record_.transitions < std::numeric_limits<std::int32_t>::max();
   lease_record wanted{config_.identity, config_.lease_duration.count(), wall, wall,
-                      lease_ ? record_.transitions + 1 : 0};
+                      can_count ? record_.transitions + 1 : 0};
   if (resigned_) {
     leading_ = false;
     if (!own() || now < not_before_) return {election_step::kind::wait, {}, std::max(not_before_, now)};

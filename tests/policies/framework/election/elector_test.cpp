@@ -55,6 +55,14 @@ elector leader(world& w, instant now, std::string identity = "n1") {
   return e;
 }
 
+TEST(elector, counts_transitions_within_32_bits) {
+  world w;
+  elector e(config_of("n1"));
+  see(e, w, {.transitions = 2'147'483'647}, zero);
+  EXPECT_EQ(act(e, w, zero), kind::update);
+  EXPECT_EQ(w.record().transitions, 0);
+}
+
 TEST(elector, does_nothing_before_it_knows_the_lease) {
   elector e(config_of("n1"));
   EXPECT_EQ(e.next(zero, wall).what, kind::wait);
