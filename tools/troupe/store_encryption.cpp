@@ -18,7 +18,7 @@ namespace {
 namespace json = api::json;
 constexpr const char* encryption_path = "/troupe/v1/store/encryption";
 
-/// Whoever writes objects has heard of a change by then.
+/// All API servers apply a change of the encryption within this time.
 constexpr std::chrono::seconds settled{2};
 constexpr int passes_max = 20;
 

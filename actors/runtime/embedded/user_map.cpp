@@ -17,8 +17,8 @@ using net::process::fd;
 
 namespace {
 
-/// A copy of what is mounted there, with other users; nothing sees it yet. Who makes a mount read-only as another user
-/// may not take other limits from it, and runc does, so a copy for that has none.
+/// Returns a detached, ID-mapped copy of the mount at `path`. A remount in a user namespace may not clear other flags,
+/// but runc's read-only remount does, so a `read_only` copy has none of them.
 error_or<fd> mapped_copy(const std::string& path, const std::string& users, bool alone, bool read_only = false) {
   fd tree(::open_tree(AT_FDCWD, path.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
   if (!tree) return files::errno_failure("copy the mount of " + path);

@@ -20,7 +20,7 @@ using text::command_line;
 [[nodiscard]] command_line check_command(std::string_view device);
 /// Grows a mounted file system to the size of its disk. Empty if the type does not support that.
 [[nodiscard]] command_line grow_command(std::string_view type, std::string_view device, std::string_view mount_point);
-/// Whether a check has found what it could not mend.
+/// Whether the exit status of a file system check reports errors that it could not repair.
 [[nodiscard]] bool is_broken(int code) noexcept;
 
 } // namespace troupe::policies::volumes
