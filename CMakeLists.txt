@@ -38,7 +38,9 @@ troupe_library(policies API COLD SOURCES policies ${cold_api} EXCEPT policies/te
   LINKS hot_policies text Boost::json OpenSSL::Crypto re2 PkgConfig::YAML)
 
 troupe_library(files COLD SOURCES storage/files LINKS text)
-troupe_library(storage SOURCES storage EXCEPT storage/files LINKS files text troupe_rocksdb OpenSSL::Crypto)
+troupe_library(storage SOURCES storage EXCEPT storage/files storage/restic
+  LINKS files text troupe_rocksdb OpenSSL::Crypto)
+troupe_library(restic API SOURCES storage/restic LINKS storage policies zstd)
 
 set(hot_net net/asio net/dns net/http net/link net/tls)
 set(grpc_clients net/cri net/csi net/devices net/etcd)
@@ -57,7 +59,7 @@ set(cold_apiserver actors/apiserver/audit actors/apiserver/node_api actors/apise
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
   SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp actors/process/version.cpp
-  LINKS hot_actors policies storage net net_adapters net_grpc troupe_caf troupe_libarchive isal)
+  LINKS hot_actors policies storage restic net net_adapters net_grpc troupe_caf troupe_libarchive isal)
 
 # The commands that need no actors, so that their tests can run under sanitizers.
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)

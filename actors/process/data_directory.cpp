@@ -81,10 +81,16 @@ error_or<> close_to_others(const fs::path& path) {
 } // namespace
 
 bool is_troupe_entry(const std::string& name) {
-  constexpr std::string_view directories[] = {
-      "certs.d",  "device-plugins",    "dra",  "images",    "layers",  "logs",  "pki",     scheduled_backups_name,
-      "plugins",  "plugins_registry",  "pods", "restoring", "seccomp", "store", "volumes", "pod-resources",
-      "pods-api", drill_directory_name};
+  constexpr std::string_view directories[] = {"certs.d",     "device-plugins",
+                                              "dra",         "images",
+                                              "layers",      "logs",
+                                              "pki",         scheduled_backups_name,
+                                              "plugins",     "plugins_registry",
+                                              "pods",        "restoring",
+                                              "seccomp",     "store",
+                                              "volumes",     "pod-resources",
+                                              "pods-api",    drill_directory_name,
+                                              "backup-cache"};
   constexpr std::string_view files[] = {"cluster.json",
                                         "config.json",
                                         "image-access.json",

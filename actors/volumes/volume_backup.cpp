@@ -16,9 +16,9 @@
 // the link and applies them to the destination. Each PVC has its own password and a repository per lineage, which a
 // node can use only during a job for that PVC.
 //
-// A running pod can replace a directory with a link, so restic reads a private copy, and restores below a `nosymfollow`
-// mount. A separate process freezes the pod, and thaws it at a timeout or when the node exits. A journal lets the next
-// start run post hooks and delete the copies.
+// A running pod can replace a directory with a link, so the node reads the volume itself, and restic restores below a
+// `nosymfollow` mount. A separate process freezes the pod, and thaws it at a timeout or when the node exits. A journal
+// lets the next start run post hooks and delete temporary files.
 //
 // Unless the repository is verified and unchanged, a backup first rebuilds restic's index from the destination's files,
 // so that it never refers to missing data. The destination's index decides what is due, and a node runs one job at a

@@ -260,6 +260,7 @@ task<job_volume> volume_repository::prepare_backup(repository_jobs& jobs) {
     list_files();
   }
   auto volume = job();
+  volume.free_bytes = folder_->free_bytes("");
   if (state_.needs_creation()) {
     if (!state_.files_in("data/").empty())
       throw command_error(folder_->location() +

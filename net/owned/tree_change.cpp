@@ -4,11 +4,15 @@
 #include "policies/text/varint.hpp"
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <dirent.h>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/magic.h>
 #include <memory>
 #include <stdexcept>
+#include <sys/ioctl.h>
+#include <sys/vfs.h>
 #include <sys/xattr.h>
 
 namespace troupe::net::owned {
@@ -96,6 +100,40 @@ struct stat tree_entry::status() const {
 net::process::fd tree_entry::reopen(int flags) const {
   // _FORTIFY_SOURCE requires a mode, because the flags could include O_CREAT.
   return net::process::fd(::open(path_of_descriptor(handle.number()).c_str(), flags | O_CLOEXEC, 0));
+}
+
+bool tree_entry::is_in_place() const {
+  struct stat named{};
+  const auto opened = status();
+  return ::lstat(path.c_str(), &named) == 0 && named.st_dev == opened.st_dev && named.st_ino == opened.st_ino;
+}
+
+std::string tree_entry::link_target() const {
+  std::string target(PATH_MAX, '\0');
+  const auto size = ::readlinkat(handle.number(), "", target.data(), target.size());
+  require_call(size >= 0, "read the link", path);
+  target.resize(static_cast<std::size_t>(size));
+  return target;
+}
+
+bool tree_entry::settle(const struct stat& before, std::time_t now) const {
+  // Timestamps are coarse, so a second change can get the same one.
+  if (before.st_ctim.tv_sec >= now - 1) return false;
+  if (!S_ISREG(before.st_mode)) return true;
+  struct statfs filesystem{};
+  require_call(::fstatfs(handle.number(), &filesystem) == 0, "statfs", path);
+  const auto type = static_cast<std::uint32_t>(filesystem.f_type);
+  // A write through a mapping updates the timestamps only if the page was clean. These two never clean pages.
+  if (type == TMPFS_MAGIC || type == RAMFS_MAGIC) return false;
+  if (type != EXT4_SUPER_MAGIC && type != XFS_SUPER_MAGIC) return ::fdatasync(handle.number()) == 0;
+  constexpr unsigned write_and_wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  return ::sync_file_range(handle.number(), 0, 0, write_and_wait) == 0;
+}
+
+bool tree_entry::reflink_to(int target) const {
+  // This is FICLONE. Its header, <linux/fs.h>, conflicts with <sys/mount.h>.
+  constexpr unsigned long clone_ioctl = _IOW(0x94, 9, int);
+  return ::ioctl(target, clone_ioctl, handle.number()) == 0;
 }
 
 extended_attributes tree_entry::attributes() const {

@@ -2,6 +2,7 @@
 #include "net/process/fd.hpp"
 #include <array>
 #include <cstdint>
+#include <ctime>
 #include <map>
 #include <string>
 #include <string_view>
@@ -57,6 +58,14 @@ struct tree_entry {
   [[nodiscard]] struct stat status() const;
   /// Opens the same inode for I/O.
   [[nodiscard]] net::process::fd reopen(int flags) const;
+  /// Whether the path still names this inode.
+  [[nodiscard]] bool is_in_place() const;
+  [[nodiscard]] std::string link_target() const;
+  /// Returns whether each later change will also change the timestamps in `before`. A regular file must be open for
+  /// reading, and is written to the disk. `now` is the time of the clock that stamps the files.
+  [[nodiscard]] bool settle(const struct stat& before, std::time_t now) const;
+  /// Makes `target` share the blocks of this open file. Returns false if the file system cannot.
+  [[nodiscard]] bool reflink_to(int target) const;
   /// Omits the SELinux label, which belongs to the host.
   [[nodiscard]] extended_attributes attributes() const;
   /// The names in a directory, in descending order. Their memory is subtracted from `bytes_left`.

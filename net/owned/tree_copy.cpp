@@ -3,13 +3,9 @@
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cerrno>
-#include <climits>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/magic.h>
 #include <stdexcept>
-#include <sys/ioctl.h>
-#include <sys/vfs.h>
 #include <sys/xattr.h>
 
 namespace troupe::net::owned {
@@ -18,8 +14,6 @@ namespace {
 
 constexpr std::int64_t tree_block_bytes = 256 << 10;
 constexpr std::size_t map_node_bytes = 96;
-/// FICLONE. Its header, <linux/fs.h>, conflicts with <sys/mount.h>.
-constexpr unsigned long clone_ioctl = _IOW(0x94, 9, int);
 
 /// A process can set a file's modification time, but not its change time.
 tree_digest inode_version(const struct stat& s) {
@@ -39,22 +33,10 @@ tree_change change_with_status(tree_change::kind type, const std::string& name, 
           .nanoseconds = status.st_mtim.tv_nsec};
 }
 
-std::string symlink_target(const tree_entry& link) {
-  std::string target(PATH_MAX, '\0');
-  const auto size = ::readlinkat(link.handle.number(), "", target.data(), target.size());
-  require_call(size >= 0, "read the link", link.path);
-  target.resize(static_cast<std::size_t>(size));
-  return target;
-}
-
 } // namespace
 
 tree_reader::tree_reader(const std::string& path, std::size_t table_bytes)
-    : root_(open_tree(path)), table_bytes_(table_bytes) {
-  struct statfs filesystem{};
-  require_call(::fstatfs(root_.handle.number(), &filesystem) == 0, "statfs", path);
-  filesystem_ = filesystem.f_type;
-}
+    : root_(open_tree(path)), table_bytes_(table_bytes) {}
 
 void tree_reader::start(copy_mode mode, std::time_t now) {
   if (!done()) throw std::runtime_error("the previous pass has not finished");
@@ -65,12 +47,6 @@ void tree_reader::start(copy_mode mode, std::time_t now) {
   previous_ = std::exchange(current_, {});
   first_links_.clear();
   index_bytes_ = link_bytes_ = 0;
-}
-
-bool tree_reader::is_in_place() const {
-  struct stat named{};
-  const auto opened = root_.status();
-  return ::lstat(root_.path.c_str(), &named) == 0 && named.st_dev == opened.st_dev && named.st_ino == opened.st_ino;
 }
 
 tree_change tree_reader::next() {
@@ -132,27 +108,17 @@ tree_change tree_reader::visit(const std::string& name) {
     return change_with_status(tree_change::kind::keep, name, status);
   }
   auto* record = reserve_index(map_node_bytes) ? &current_[key] : nullptr;
-  if (record && detects_next_change(entry, status)) record->version = version;
+  // An exact pass does not wait for the disk.
+  if (record && mode_ == copy_mode::live && entry.settle(status, started_)) record->version = version;
   if (!S_ISREG(status.st_mode)) {
     auto change = metadata(tree_change::kind::special, entry, status);
     change.name = name;
-    if (S_ISLNK(status.st_mode)) change.data = symlink_target(entry);
+    if (S_ISLNK(status.st_mode)) change.data = entry.link_target();
     return change;
   }
   file_ = {std::move(entry), status, std::move(before.blocks), record};
   return change_with_status(file_.previous.empty() ? tree_change::kind::create : tree_change::kind::patch, name,
                             status);
-}
-
-bool tree_reader::detects_next_change(const tree_entry& entry, const struct stat& status) const {
-  // Timestamps are coarse, so a second change can get the same one. An exact pass does not wait for the disk.
-  if (mode_ == copy_mode::exact || status.st_ctim.tv_sec >= started_ - 1) return false;
-  if (!S_ISREG(status.st_mode)) return true;
-  // A write through a mapping updates the timestamps only if the page was clean. These two never clean pages.
-  if (filesystem_ == TMPFS_MAGIC || filesystem_ == RAMFS_MAGIC) return false;
-  if (filesystem_ != EXT4_SUPER_MAGIC && filesystem_ != XFS_SUPER_MAGIC) return ::fdatasync(entry.handle.number()) == 0;
-  constexpr unsigned write_and_wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-  return ::sync_file_range(entry.handle.number(), 0, 0, write_and_wait) == 0;
 }
 
 tree_change tree_reader::read_block() {
@@ -195,7 +161,7 @@ tree_change tree_reader::read_block() {
 }
 
 void tree_reader::try_reflink(int target) {
-  if (::ioctl(target, clone_ioctl, file_.entry.handle.number()) != 0) return;
+  if (!file_.entry.reflink_to(target)) return;
   // The file may have grown since its size was read.
   require_call(::ftruncate(target, file_.status.st_size) == 0, "resize the copy of", file_.entry.path);
   file_.offset = file_.status.st_size;

@@ -35,7 +35,7 @@ public:
   /// After a `create` change, tries to share the file's blocks with `target` instead of reading them.
   void try_reflink(int target);
   /// Whether the path that was opened still names the tree.
-  [[nodiscard]] bool is_in_place() const;
+  [[nodiscard]] bool is_in_place() const { return root_.is_in_place(); }
 
 private:
   struct block {
@@ -65,13 +65,11 @@ private:
   tree_change visit(const std::string& name);
   tree_change read_block();
   [[nodiscard]] tree_change metadata(tree_change::kind type, const tree_entry& entry, const struct stat& status) const;
-  [[nodiscard]] bool detects_next_change(const tree_entry& entry, const struct stat& status) const;
   void tolerate_change(const std::string& path) const;
   bool reserve_index(std::size_t bytes);
 
   tree_entry root_;
   std::size_t table_bytes_;
-  std::int64_t filesystem_{};
   copy_mode mode_{};
   std::time_t started_{};
   bool starting_ = false;

@@ -40,6 +40,7 @@ MODULES = {
         "real_images": 30,
         "volume_move_faults": 10,
         "backup_model": 25,
+        "backup_cost": 15,
     },
     "soak": {"leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 10, "soak": 125},
 }

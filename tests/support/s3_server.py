@@ -110,6 +110,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def respond(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         with self.server.lock:
+            self.server.request_count += 1
+            self.server.uploaded_bytes += len(body)
             try:
                 response = self.execute(body)
             except RequestError as error:
@@ -145,7 +147,7 @@ class S3Server(socketserver.ThreadingTCPServer):
         self.lock = threading.Lock()
         self.objects: dict[str, bytes] = {}
         self.last_key_by_token: dict[str, str] = {}
-        self.continued_listings = 0
+        self.continued_listings = self.request_count = self.uploaded_bytes = 0
         self.page_size = 1
         self.is_read_only = False
         self.archived: set[str] = set()

@@ -35,6 +35,9 @@ public:
   }
   void write(const std::string& name, std::string_view content) override { parent_->write(folder_ + name, content); }
   void remove(const std::string& name) override { parent_->remove(folder_ + name); }
+  [[nodiscard]] std::optional<std::int64_t> free_bytes(const std::string& folder) const override {
+    return parent_->free_bytes(folder_ + folder);
+  }
 
 private:
   std::shared_ptr<object_store> parent_;
@@ -240,6 +243,14 @@ public:
     unwrap(storage::files::sync((path_ / name).parent_path()));
   }
 
+  [[nodiscard]] std::optional<std::int64_t> free_bytes(const std::string& folder) const override {
+    auto directory = std::filesystem::absolute(path_ / folder);
+    while (!std::filesystem::exists(directory))
+      directory = directory.parent_path();
+    const auto disk = std::filesystem::space(directory);
+    return disk.available - std::min(disk.available, reserve_for_volumes(directory, disk));
+  }
+
   error_or<std::unique_ptr<draft>> create(const std::string& name) override {
     auto file = whole_file::create(path_ / name);
     if (!file) return tl::unexpected(file.error());
@@ -259,9 +270,14 @@ private:
   }
 
   /// The store and the pods often share this disk.
+  [[nodiscard]] std::uintmax_t reserve_for_volumes(const std::filesystem::path& directory,
+                                                   const std::filesystem::space_info& disk) const {
+    return std::max(reserve_(directory), std::min(disk.capacity / 10, std::uintmax_t{1} << 30));
+  }
+
   void require_room(const std::filesystem::path& directory, std::size_t bytes) const {
     const auto disk = std::filesystem::space(directory);
-    const auto reserved = std::max(reserve_(directory), std::min(disk.capacity / 10, std::uintmax_t{1} << 30));
+    const auto reserved = reserve_for_volumes(directory, disk);
     if (disk.available < reserved + bytes)
       throw destination_full(fmt::format("the disk of {} has only {} MiB free, and {} MiB must stay free; free some "
                                          "space, or lower backup-retention",

@@ -39,6 +39,10 @@ public:
   /// Is atomic and durable.
   virtual void write(const std::string& name, std::string_view content) = 0;
   virtual void remove(const std::string& name) = 0;
+  /// Returns how many more bytes of volume backups fit into a folder, if that is known.
+  [[nodiscard]] virtual std::optional<std::int64_t> free_bytes(const std::string& /*folder*/) const {
+    return std::nullopt;
+  }
 };
 
 /// `folder` ends with a slash.

@@ -1,4 +1,5 @@
 #include "actors/kubelet/backup/restic.hpp"
+#include "actors/kubelet/backup/rest_backend.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/certificates/random.hpp"
 #include "net/owned/process.hpp"
@@ -29,7 +30,8 @@ namespace {
 
 restic_runner::restic_runner(const backup_job& job, std::size_t repository, const job_volume& volume,
                              std::string directory)
-    : channel_(job.channel), disk_(job.config.disk), directory_(std::move(directory)) {
+    : channel_(job.channel), disk_(job.config.disk), directory_(std::move(directory)),
+      cache_directory_(directory_ + "/cache") {
   if (net::process::find_program("restic").empty())
     throw command_error("restic is not installed; run 'apt install restic' on this node");
   // Other processes of the host can connect to the port.
@@ -54,15 +56,19 @@ restic_runner::restic_runner(const backup_job& job, std::size_t repository, cons
     account.set(request.body.capacity(), 1);
     to->forward({std::move(request), std::move(responder), account});
   };
+  url_path_ = secret;
   server_ = unwrap(net::http::server::start(std::move(config), enqueue));
   environment_ = {fmt::format("RESTIC_REPOSITORY=rest:http://127.0.0.1:{}{}", server_->port(), secret),
                   fmt::format("RESTIC_PASSWORD={}", volume.password),
-                  "RESTIC_CACHE_DIR=" + directory_ + "/cache",
                   "TMPDIR=" + directory_,
                   "RESTIC_PACK_SIZE=8",
                   "RESTIC_PROGRESS_FPS=0.5",
                   fmt::format("GOMEMLIMIT={}", budget->share(4, 128 << 20, std::size_t{2} << 30)),
                   "GOMAXPROCS=2"};
+}
+
+std::unique_ptr<storage::restic::backend> restic_runner::connect() const {
+  return connect_rest_backend(server_->port(), url_path_, [channel = channel_] { channel->throw_if_canceled(); });
 }
 
 void restic_runner::check_can_continue(restic_reserve reserve) const {
@@ -74,8 +80,7 @@ void restic_runner::check_can_continue(restic_reserve reserve) const {
 policies::cluster::restic_output restic_runner::read_output(int descriptor, std::string_view verb,
                                                             restic_reserve reserve) const {
   constexpr int check_interval_ms = 10;
-  // restic retries for minutes, but the proxy has no transient errors. A backup or a repair can succeed without the
-  // file.
+  // restic retries for minutes, but the proxy has no transient errors. A repair can succeed without the file.
   const bool needs_all_files = verb == "check" || verb == "restore" || verb == "stats" || verb == "prune";
   policies::cluster::restic_output output;
   std::string line;
@@ -120,6 +125,7 @@ policies::cluster::restic_summary restic_runner::run(const text::command_line& a
   const net::process::fd output(ends[0]);
   net::process::fd input(ends[1]);
   net::process::launch launch{.argv = std::move(command), .env = environment_, .files = {{ends[1], 1}, {ends[1], 2}}};
+  launch.env.push_back("RESTIC_CACHE_DIR=" + cache_directory_);
   launch.directory = directory_;
   const auto child = unwrap(net::process::start(launch));
   input.reset();

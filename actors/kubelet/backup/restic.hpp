@@ -3,6 +3,7 @@
 #include "net/http/server.hpp"
 #include "policies/text/command_line.hpp"
 #include "policies/volumes/interface/restic_output.hpp"
+#include "storage/restic/backend.hpp"
 
 namespace troupe::actors::kubelet {
 
@@ -27,6 +28,11 @@ public:
   /// `directory` is restic's working directory, and gets its cache and temporary files.
   restic_runner(const backup_job& job, std::size_t repository, const job_volume& volume, std::string directory);
 
+  /// Makes the later commands use this cache instead of a temporary one.
+  void use_cache(std::string directory) { cache_directory_ = std::move(directory); }
+  /// Returns the repository's files, for as long as this object exists.
+  [[nodiscard]] std::unique_ptr<storage::restic::backend> connect() const;
+
   /// Throws a `disk_space_error` when the disk reaches the reserve.
   policies::cluster::restic_summary run(const text::command_line& arguments,
                                         restic_reserve reserve = restic_reserve::eviction) const;
@@ -41,7 +47,7 @@ private:
 
   std::shared_ptr<backup_channel> channel_;
   disk_guard disk_;
-  std::string directory_;
+  std::string directory_, cache_directory_, url_path_;
   std::vector<std::string> environment_;
   std::unique_ptr<net::http::server> server_;
 };

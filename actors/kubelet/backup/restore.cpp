@@ -1,3 +1,4 @@
+#include "actors/kubelet/backup/cache.hpp"
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/kubelet/backup/restic.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
@@ -109,10 +110,18 @@ task<bool> restore_volume(backup_job& job, job_volume volume) {
 
 std::string check_repository(backup_job& job, const job_volume& volume) {
   job.channel->report_progress("checking the repository");
-  const restic_runner restic(job, 0, volume, create_scratch_beside(job, volume));
+  restic_runner restic(job, 0, volume, create_scratch_beside(job, volume));
+  const auto check_with_cache = [&] {
+    const backup_cache cache(job.config.disk, volume.password);
+    restic.use_cache(cache.path());
+    const text::command_line command{"check", "--no-lock", "--quiet", "--with-cache"};
+    if (restic_verification_result([&] { restic.run(command); }).empty()) return;
+    cache.clear(); // The damage may be in the cache.
+    restic.run(command);
+  };
   return restic_verification_result([&] {
     try {
-      restic.run({"check", "--no-lock", "--quiet"});
+      check_with_cache();
     } catch (const disk_space_error&) {
       // Expired backups may be what fills this disk, and they are deleted only after a check.
       restic.run({"check", "--no-lock", "--quiet", "--no-cache"}, restic_reserve::none);

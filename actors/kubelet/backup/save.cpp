@@ -1,31 +1,18 @@
+#include "actors/kubelet/backup/cache.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/kubelet/backup/restic.hpp"
+#include "actors/kubelet/backup/snapshot_group.hpp"
 #include "actors/kubelet/volumes/volume_space.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/mounts.hpp"
-#include "net/owned/tree_change.hpp"
-#include "net/owned/tree_copy.hpp"
-#include "policies/framework/health/problems/volume_backup_data_lost.hpp"
 #include "policies/kubelet/volumes/backup_rules.hpp"
-#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <sys/stat.h>
 
 namespace troupe::actors::kubelet {
 
 namespace {
-
-/// A volume and its private copy, which restic reads. No pod can replace a directory of the copy with a link.
-struct staged_volume {
-  std::string scratch;
-  net::owned::tree_copy copy;
-  restic_runner restic;
-  std::uintmax_t free_bytes_min = 0;
-  std::string warning{};
-  policies::cluster::volume_origin origin{};
-};
 
 struct volume_writer {
   std::string uid{}, name{}, freezer{}, hook_container{};
@@ -107,34 +94,7 @@ std::string check_pod_mounts(const backup_job& job, const job_volumes& volumes,
   return caveat;
 }
 
-/// Updates the copies. With a `freeze`, it fails unless the pods were frozen throughout.
-void update_staged_copies(const backup_job& job, std::vector<staged_volume>& staged, net::owned::copy_mode mode,
-                          const cgroup_freeze* freeze) {
-  for (auto& volume : staged) {
-    std::chrono::steady_clock::time_point next_check;
-    bool is_full = false;
-    const auto copied = volume.copy.run(mode, [&](const net::owned::copy_totals& totals) {
-      const auto now = std::chrono::steady_clock::now();
-      if (now < next_check) return true;
-      next_check = now + std::chrono::milliseconds(10);
-      job.channel->report_progress(fmt::format("copying, {} MiB", totals.copied_bytes >> 20));
-      job.config.disk.require_eviction_reserve(volume.scratch);
-      is_full = std::filesystem::space(volume.scratch).available < volume.free_bytes_min;
-      return !is_full && !job.channel->canceled && (!freeze || freeze->is_frozen());
-    });
-    job.channel->throw_if_canceled();
-    if (is_full)
-      throw command_error("the temporary copy would use more than half of the disk's free space; free some space, or "
-                          "keep the volume on XFS or Btrfs");
-    if (freeze && !freeze->is_frozen())
-      throw command_error("the pod was thawed before its last changes were copied; raise its annotation "
-                          "troupe.dev/backup-freeze-timeout");
-    unwrap(copied);
-  }
-}
-
-task<> copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged,
-                         const std::vector<volume_writer>& writers) {
+task<> record_while_frozen(backup_job& job, snapshot_group& group, const std::vector<volume_writer>& writers) {
   std::vector<std::string> freezers;
   auto timeout = std::chrono::milliseconds::max();
   for (const auto& writer : writers) {
@@ -147,9 +107,8 @@ task<> copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged,
     freezers.push_back(writer.freezer);
     job.thaw_later(writer.freezer);
   }
-  // This pass leaves little work for the last one.
-  update_staged_copies(job, staged, net::owned::copy_mode::live, nullptr);
-  const auto mode = freezers.size() == writers.size() ? net::owned::copy_mode::exact : net::owned::copy_mode::live;
+  group.stage_changes();
+  const bool freezes_all = freezers.size() == writers.size();
   const auto pause_probes = [&](std::chrono::milliseconds length) {
     for (const auto& writer : writers)
       if (writer.rules.freeze_timeout.count() != 0)
@@ -161,75 +120,19 @@ task<> copy_while_frozen(backup_job& job, std::vector<staged_volume>& staged,
   {
     const cgroup_freeze freeze(std::move(freezers), timeout);
     co_await freeze.wait_until_frozen(job.core());
-    update_staged_copies(job, staged, mode, &freeze);
+    group.record(freeze, freezes_all);
   }
   pause_probes(thaw_margin);
 }
 
-/// restic does not upload data that its index lists, so a lost file would also ruin all later backups. Returns a
-/// warning if files were lost.
-std::string repair_repository(const backup_job& job, const restic_runner& restic, const job_volume& volume) {
-  if (!volume.repairs_index) return {};
-  text::command_line command{"repair", "index"};
-  if (!restic.accepts(command)) command = {"rebuild-index"};
-  if (!restic.run(command).found_damage) return {};
-  std::string warning = "files in the destination were deleted or truncated, so earlier backups may be unusable";
-  job.problems().record(health::volume_backup_data_lost,
-                        fmt::format("persistentvolumeclaims/{}/{}", volume.target.ns, volume.target.claim), warning);
-  return warning;
-}
-
-policies::cluster::volume_origin origin_of_volume(const backup_job& job, const std::string& path) {
-  struct statx status{};
-  net::owned::require_call(::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME | STATX_CTIME, &status) == 0, "stat", path);
-  const auto created = (status.stx_mask & STATX_BTIME) != 0 ? status.stx_btime : status.stx_ctime;
-  const auto now = job.config.node->env->now().time_since_epoch();
-  return {.mount_path_length = std::ssize(net::owned::mount_of(std::filesystem::canonical(path)).mount_point),
-          .created = (created.tv_sec * 1'000'000) + (created.tv_nsec / 1'000),
-          .seen = std::chrono::duration_cast<std::chrono::microseconds>(now).count()};
-}
-
-std::vector<staged_volume> prepare_staging(backup_job& job, const job_volumes& volumes) {
-  std::vector<staged_volume> staged;
-  const auto memory_bytes = copy_memory_bytes(*job.config.node->env) / std::max<std::size_t>(volumes.size(), 1);
-  for (const auto& volume : volumes) {
-    const auto path = job.path_of(volume);
-    if (!std::filesystem::exists(path))
-      throw command_error(path + " does not exist; run 'troupe backup restore --all'");
-    const auto scratch = job.create_scratch_directory(path);
-    restic_runner restic(job, staged.size(), volume, scratch);
-    if (volume.creates_repository) restic.run({"init"});
-    if (volume.is_locked) restic.run({"unlock"}); // It removes only stale locks.
-    auto warning = repair_repository(job, restic, volume);
-    staged.push_back({scratch, net::owned::tree_copy(path, scratch + "/data", memory_bytes), std::move(restic),
-                      std::filesystem::space(scratch).available / 2, std::move(warning), origin_of_volume(job, path)});
-  }
-  return staged;
-}
-
-std::vector<policies::cluster::saved_snapshot>
-upload_staged_copies(const backup_job& job, const std::vector<staged_volume>& staged, const std::string& caveat) {
-  std::vector<policies::cluster::saved_snapshot> results;
-  job.channel->report_progress("saving");
-  for (const auto& volume : staged) {
-    // A copy has new inodes, and modification times alone do not show every change. restic therefore reads all files.
-    const auto summary = volume.restic.run({"backup", "--force", "--host=troupe", "data"});
-    results.push_back({.id = summary.snapshot,
-                       .bytes = summary.processed_bytes,
-                       .added_bytes = summary.added_bytes,
-                       .warning = volume.warning,
-                       .caveat = caveat,
-                       .origin = volume.origin});
-  }
-  return results;
-}
-
-void prune_repository(const restic_runner& restic, const job_volume& volume) {
+void prune_repository(const backup_job& job, restic_runner restic, const job_volume& volume) {
   const text::command_line unlock{"unlock", "--no-cache"};
   if (volume.is_locked) restic.run(unlock, restic_reserve::none);
   text::command_line command{"prune"};
   if (!volume.repacks) command.add({"--max-repack-size=0"});
   try {
+    const backup_cache cache(job.config.disk, volume.password);
+    restic.use_cache(cache.path());
     restic.run(command);
   } catch (const disk_space_error&) {
     // Expired backups may be what fills this disk. This slower prune writes no local files.
@@ -241,8 +144,8 @@ void prune_repository(const restic_runner& restic, const job_volume& volume) {
 } // namespace
 
 task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& job, job_volumes volumes) {
-  auto staged = prepare_staging(job, volumes);
-  update_staged_copies(job, staged, net::owned::copy_mode::live, nullptr);
+  snapshot_group group(job, volumes);
+  group.upload_live_files();
   const auto writers = co_await find_volume_writers(job, volumes);
   auto caveat = check_pod_mounts(job, volumes, writers);
   const auto pods = co_await job.pods_using(volumes);
@@ -256,7 +159,7 @@ task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& jo
     job.channel->report_progress("running " + hook.label);
     co_await job.run_pre_hook(hook);
   }
-  co_await copy_while_frozen(job, staged, writers);
+  co_await record_while_frozen(job, group, writers);
   const auto afterwards = co_await find_volume_writers(job, volumes);
   for (const auto& writer : afterwards)
     if (std::ranges::find(writers, writer.uid, &volume_writer::uid) == writers.end())
@@ -269,7 +172,7 @@ task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& jo
   const auto resumed = co_await job.resume_pods();
   job.save_journal();
   unwrap(resumed);
-  auto results = upload_staged_copies(job, staged, caveat);
+  auto results = group.commit(caveat);
   // A debug pod has no hook, so a volume needs its hook until a pod sets the annotation to an empty value.
   const bool has_hook = std::ranges::any_of(writers, [](const auto& each) { return !each.rules.pre_hook.empty(); });
   const bool waives_hook = std::ranges::any_of(pods, [](const auto& pod) {
@@ -286,7 +189,7 @@ void prune_repositories(backup_job& job, const job_volumes& volumes) {
   for (std::size_t i = 0; i < volumes.size(); ++i) {
     if (volumes[i].is_skipped) continue;
     const auto scratch = job.create_scratch_directory(job.path_of(volumes[i]));
-    prune_repository(restic_runner(job, i, volumes[i], scratch), volumes[i]);
+    prune_repository(job, restic_runner(job, i, volumes[i], scratch), volumes[i]);
   }
 }
 

@@ -37,6 +37,7 @@ api::json::object encode_job_volume(const job_volume& volume, volume_job_kind ki
       document["create"] = true;
     else
       document["repair"] = volume.repairs_index;
+    if (volume.free_bytes) document["freeBytes"] = *volume.free_bytes;
     break;
   case volume_job_kind::restore:
     document["overwrite"] = volume.overwrites;
@@ -64,6 +65,7 @@ job_volume decode_job_volume(const api::json::value& document) {
   volume.password = api::string_at(document, {"password"});
   volume.is_locked = api::bool_at(document, {"locked"});
   volume.creates_repository = api::bool_at(document, {"create"});
+  if (api::find(document, {"freeBytes"})) volume.free_bytes = api::int_at(document, {"freeBytes"});
   volume.snapshot = api::string_at(document, {"snapshot"});
   volume.bytes = api::int_at(document, {"bytes"});
   volume.overwrites = api::bool_at(document, {"overwrite"});

@@ -40,6 +40,7 @@ struct job_volume {
 
   // For a backup
   bool creates_repository = false, repairs_index = false;
+  std::optional<std::int64_t> free_bytes{}; ///< What the destination can still take, if that is known
   // For a restore or a drill
   std::string snapshot{};
   std::int64_t bytes{};

@@ -29,14 +29,9 @@ void restic_output::read_line(std::string_view line) {
   const auto type = api::string_at(fields, {"message_type"});
   if (type == "status") {
     const auto total = api::int_at(fields, {"total_bytes"}) >> 20;
-    if (fields.contains("bytes_done"))
-      progress = fmt::format("saving, {} of {} MiB read", api::int_at(fields, {"bytes_done"}) >> 20, total);
     if (fields.contains("bytes_restored"))
       progress = fmt::format("restoring, {} of {} MiB written", api::int_at(fields, {"bytes_restored"}) >> 20, total);
   } else if (type == "summary" || fields.contains("total_size")) { // The result of `stats` has no type.
-    summary.snapshot = api::string_at(fields, {"snapshot_id"});
-    summary.processed_bytes = api::int_at(fields, {"total_bytes_processed"});
-    summary.added_bytes = api::int_at(fields, {"data_added"});
     summary.unique_bytes =
         std::max(api::int_at(fields, {"total_size"}), api::int_at(fields, {"total_uncompressed_size"}));
   } else {

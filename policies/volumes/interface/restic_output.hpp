@@ -7,10 +7,8 @@ namespace troupe::policies::cluster {
 
 /// The result of one restic command.
 struct restic_summary {
-  std::string snapshot{};                        ///< Of `backup`
-  std::int64_t processed_bytes{}, added_bytes{}; ///< Of `backup`
-  std::int64_t unique_bytes{};                   ///< Of `stats`, before compression
-  bool found_damage = false;                     ///< An index rebuild found missing or truncated files.
+  std::int64_t unique_bytes{}; ///< Of `stats`, before compression
+  bool found_damage = false;   ///< An index rebuild found missing or truncated files.
 };
 
 /// Collects the output of one restic command. Depending on the version and the command, a line is text or JSON.

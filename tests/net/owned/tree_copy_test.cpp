@@ -1,11 +1,10 @@
 #include "net/owned/tree_copy.hpp"
+#include "tests/support/file_tree.hpp"
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <gtest/gtest.h>
 #include <random>
-#include <sstream>
 #include <sys/mman.h>
 #include <sys/xattr.h>
 #include <thread>
@@ -14,6 +13,7 @@ namespace troupe::net::owned {
 namespace {
 
 namespace fs = std::filesystem;
+using file_tree::change_randomly, file_tree::content, file_tree::describe, file_tree::put, file_tree::status_of;
 
 struct tree_copy_test : testing::Test {
   using kind = tree_change::kind;
@@ -32,73 +32,10 @@ struct tree_copy_test : testing::Test {
     EXPECT_EQ(describe(outside), outside_before);
     EXPECT_TRUE(directory(top).remove_self());
   }
-  static bool put(const fs::path& path, const std::string& data, off_t offset = 0) {
-    const net::process::fd opened(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW, 0644));
-    return ::pwrite(opened.number(), data.data(), data.size(), offset) == std::ssize(data);
-  }
-  static struct stat status_of(const fs::path& path) {
-    struct stat status{};
-    EXPECT_EQ(::lstat(path.c_str(), &status), 0) << path;
-    return status;
-  }
-  static std::string content(const fs::path& path) {
-    std::ostringstream text;
-    text << std::ifstream(path).rdbuf();
-    return text.str();
-  }
-  static std::map<std::string, std::string> describe(const fs::path& root) {
-    std::vector<fs::path> paths{root};
-    paths.insert(paths.end(), fs::recursive_directory_iterator(root), {});
-    std::map<std::string, std::string> all;
-    for (const auto& path : paths) {
-      const auto s = status_of(path);
-      std::array<char, 16> note{};
-      ::lgetxattr(path.c_str(), "user.note", note.data(), note.size() - 1);
-      auto& text = all[path.lexically_relative(root)];
-      text = fmt::format("{:o} {}:{} {} {}.{} {} ", s.st_mode, s.st_uid, s.st_gid, s.st_nlink, s.st_mtim.tv_sec,
-                         s.st_mtim.tv_nsec, note.data());
-      if (S_ISLNK(s.st_mode)) text += fs::read_symlink(path);
-      if (S_ISREG(s.st_mode)) text += std::to_string(std::hash<std::string>()(content(path)));
-    }
-    return all;
-  }
   void pass() {
     const auto totals = copy.run(copy_mode::exact);
     EXPECT_TRUE(totals) << totals.error();
     EXPECT_EQ(describe(to), describe(from));
-  }
-  void change_randomly(std::mt19937& random) const {
-    const auto pick = [&] {
-      auto path = from;
-      for (auto depth = random() % 2 + 1; depth > 0; --depth)
-        path /= std::to_string(random() % 4);
-      return path;
-    };
-    const auto path = pick(), other = pick();
-    const auto size = random() % 600'000, offset = random() % 600'000;
-    std::error_code ignored;
-    switch (random() % 9) {
-    case 0:
-      fs::create_directory(path, ignored);
-      break;
-    case 1:
-      fs::remove_all(path, ignored);
-      break;
-    case 2:
-      fs::rename(path, other, ignored);
-      break;
-    case 3:
-      fs::create_hard_link(path, other, ignored);
-      break;
-    case 4:
-      fs::create_symlink("missing", path, ignored);
-      break;
-    case 5:
-      fs::resize_file(path, size, ignored);
-      break;
-    default:
-      put(path, std::string(size, static_cast<char>(random())), static_cast<off_t>(offset));
-    }
   }
 };
 
@@ -161,7 +98,7 @@ TEST_F(tree_copy_test, copies_only_changes_even_if_they_hide_from_the_modificati
 TEST_F(tree_copy_test, an_exact_pass_repairs_any_changes_during_a_live_pass) {
   std::mt19937 random(1);
   const auto disturb = [&](const copy_totals&) {
-    change_randomly(random);
+    change_randomly(from, random);
     return true;
   };
   for (int round = 0; round < 60 && !HasFailure(); ++round) {

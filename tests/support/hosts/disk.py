@@ -42,9 +42,9 @@ class Disk:
         self.image = pathlib.Path(host_directory, "disk.img")
         self.mount_point = pathlib.Path(host_directory, "disk")
 
-    def create(self) -> None:
+    def create(self, size: int | None = None) -> None:
         with open(self.image, "xb") as image:
-            image.truncate(SIZE)
+            image.truncate(size or SIZE)
         run(f"mkfs.{self.file_system}", "-q", *MKFS_OPTIONS[self.file_system].split(), self.image)
         self.mount()
 

@@ -114,7 +114,7 @@ class Host:
         self.pid, self.started, self.processes = None, 0, []
         os.makedirs(os.path.join(self.folder, "etc"))
         if self.has_disk:
-            hosts.ask({"do": "create_disk", "name": name, "file_system": hosts.file_system})
+            hosts.ask({"do": "create_disk", "name": name, "file_system": hosts.file_system, "size": hosts.disk_bytes})
         if not bare:
             self.write_etc("machine-id", f"{number + 1:032x}\n")
             self.write_etc("hostname", name + "\n")

@@ -22,8 +22,8 @@ class Hosts:
 
     here = pathlib.Path(__file__).resolve().parent
 
-    def __init__(self, count, subnets=1, beside=None, families=("IPv4",), disks=False, file_system="ext4"):
-        self.families, self.disks, self.file_system = families, disks, file_system
+    def __init__(self, count, subnets=1, beside=None, families=("IPv4",), disks=False, file_system="ext4", disk_bytes=None):
+        self.families, self.disks, self.file_system, self.disk_bytes = families, disks, file_system, disk_bytes
         self.lock, self.hosts = threading.Lock(), []
         self.keeper = subprocess.Popen([sys.executable, "-E", "-s", str(self.here / "keeper.py"), beside or tempfile.gettempdir()],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

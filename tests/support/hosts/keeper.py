@@ -111,9 +111,9 @@ class Keeper:
                     pass
         return {}
 
-    def create_disk(self, name, file_system):
+    def create_disk(self, name, file_system, size):
         self.disks[name] = Disk(os.path.join(self.home, name), file_system)
-        self.disks[name].create()
+        self.disks[name].create(size)
         return {}
 
     def crash(self, name):

@@ -1,0 +1,1 @@
+troupe_test(storage_restic_test LINKS restic)
