@@ -121,7 +121,7 @@ def test_thirty_backups_of_a_photo_library_with_a_busy_database(c):
         files = [path / f"{number % 1000}" / f"{number}.jpg" for number in range(100_000)]
         for number, file in enumerate(files):
             file.parent.mkdir(exist_ok=True)
-            file.write_bytes(os.urandom(16 << 10 if number % 2 else 12 << 10))
+            file.write_bytes(os.urandom(16 << 10 if number % 5 < 3 else 12 << 10))
         size = sum(file.stat().st_size for file in [*files, path / "db"])
         expect(size >= 0.7 * shutil.disk_usage(path).total, f"the volume has only {size} bytes")
 
