@@ -87,7 +87,7 @@ def start_database(lab, rows):
     if not (program := shutil.which("sqlite3")):
         raise Skipped("sqlite3 is not installed")
     lab.k.run("delete", "pod", "writer")
-    with sqlite3.connect(lab.path("a") / "db") as database:
+    with contextlib.closing(sqlite3.connect(lab.path("a") / "db")) as database, database:
         database.executescript("create table accounts(id integer primary key, balance, note); create table transfers(id)")
         database.executemany("insert into accounts values (?, 0, randomblob(900))", ((row,) for row in range(rows)))
     shared = {program: "/host/sqlite3", **{path: path for path in ("/usr/lib", "/lib", "/lib64") if os.path.exists(path)}}
