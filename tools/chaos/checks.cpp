@@ -2,7 +2,6 @@
 #include "actors/diagnostics/simulation/observer.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "policies/diagnostics/chaos/autoscaled.hpp"
-#include "policies/framework/health/problems/cache_inconsistent.hpp"
 #include "policies/store/interface/lease_renewal.hpp"
 #include "policies/store/interface/shard_map.hpp"
 #include "policies/store/interface/volatile_group.hpp"
@@ -136,13 +135,6 @@ void checker::pod_changed(std::uint64_t node, const actors::runtime::sandbox_con
   }
 }
 
-/// A watch cache that has skipped a round trip notices that if a later event deletes an object that it has missed.
-std::optional<chaos::known_bug> checker::bug_behind(std::string_view reason, const std::string& type) const {
-  if (reason != policies::health::cache_inconsistent.reason) return std::nullopt;
-  if (!run_.store().merged().has_round_trip(api::storage_prefix(api::parse_group_resource(type)))) return std::nullopt;
-  return chaos::known_bug::watch_skips_round_trip;
-}
-
 /// An informer may lag, but it must show exactly the revision that it claims.
 void checker::check_caches() {
   if (!policies::chaos::checks(run_.scenario(), "informers") || run_.store().history().all().empty()) return;
@@ -158,8 +150,7 @@ void checker::check_caches() {
     for (const auto& problem : actors::health::problems_of(process->system()))
       if (problem.reason.ends_with("Inconsistent"))
         run_.report_violation("informers", {fmt::format("{} reported {} for {}: {}", process->name(), problem.reason,
-                                                        problem.subject, problem.cause),
-                                            bug_behind(problem.reason, problem.subject)});
+                                                        problem.subject, problem.cause)});
   }
 }
 

@@ -32,8 +32,6 @@ public:
   [[nodiscard]] std::uint64_t pods_bound() const { return bindings_.bound(); }
 
 private:
-  [[nodiscard]] std::optional<policies::chaos::known_bug> bug_behind(std::string_view reason,
-                                                                     const std::string& type) const;
   void check_job_pod(const json::object* object);
   void check_short_pod(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started);
 

@@ -53,6 +53,10 @@ mvcc::revision watch_table::next_of(const watch& w) const noexcept {
   return w.behind ? w.next : std::max(w.next, published_ + 1);
 }
 
+mvcc::revision watch_table::reportable(const watch& w, mvcc::revision reached) const {
+  return fenced_.empty() ? reached : fenced_.reportable(ranges_.keys(w.range), reached);
+}
+
 watch_table::slot watch_table::subscribe(const subscriber_actor& who) {
   auto address = who.address();
   if (auto known = addresses_.find(address); known != addresses_.end()) return known->second;
@@ -67,7 +71,8 @@ caf::error watch_table::open(const watch_request& r, const subscriber_actor& sub
   if (!subscriber || r.keys.key.empty() || r.from < 0)
     return make_error(errc::invalid_argument, "invalid watch request");
   if (watches_.size() >= limits_.watches_max) return make_error(errc::overloaded, "too many watches");
-  if (auto first = kv.readable_from(r.keys); r.from > 0 && r.from < first)
+  fenced_.update(kv);
+  if (auto first = fenced_.first_watchable(r.keys, kv); r.from > 0 && r.from < first)
     return to_error(mvcc::error{mvcc::errc::compacted, {}, first});
   if (find(subscriber.address(), r.id) != none)
     return make_error(errc::invalid_argument, "the watch id is in use");
@@ -120,7 +125,7 @@ void watch_table::end_watch(slot at, event_batch::end why, mvcc::revision compac
   auto& w = watches_[at];
   event_batch last;
   last.watch = w.id;
-  last.revision = next_of(w) - 1;
+  last.revision = reportable(w, next_of(w) - 1);
   last.ended = why;
   last.compact_revision = compacted;
   out_.send(subscribers_[w.subscriber].handle, std::move(last));
@@ -166,7 +171,7 @@ void watch_table::tell_progress(watch& w, mvcc::revision current) {
 void watch_table::deliver(watch& w, std::vector<mvcc::event> events, mvcc::revision upto, bool progress) {
   event_batch batch;
   batch.watch = w.id;
-  batch.revision = upto;
+  batch.revision = reportable(w, upto);
   batch.events = std::move(events);
   batch.progress = progress;
   w.next = upto + 1;
@@ -220,11 +225,22 @@ void watch_table::fall_behind(slot at, mvcc::revision next) {
 }
 
 void watch_table::replaced(mvcc::revision current) {
+  fenced_ = {}; // A fence of the new state may belong to a later move.
   for (slot at = 0; at < watches_.end(); ++at) {
     auto& w = watches_[at];
     if (w.subscriber != none && !w.behind && next_of(w) <= current) fall_behind(at, next_of(w));
   }
   published_ = current;
+}
+
+void watch_table::placement_changed(const storage::mvcc::state& kv) {
+  fenced_.update(kv);
+  for (slot at = 0; at < watches_.end(); ++at) {
+    const auto& w = watches_[at];
+    if (w.subscriber == none) continue;
+    const auto first = fenced_.first_watchable(ranges_.keys(w.range), kv);
+    if (next_of(w) < first) end_watch(at, event_batch::end::compacted, first);
+  }
 }
 
 /// Those that can't read on and never will: the furthest behind are in front.
@@ -245,7 +261,7 @@ storage::mvcc::result<void> watch_table::catch_up(storage::mvcc::state& kv, cons
     auto at = *it;
     turn_ = at + 1;
     // The history of a type that has moved here begins later than that of the shard.
-    const auto first = kv.readable_from(ranges_.keys(watches_[at].range));
+    const auto first = fenced_.first_watchable(ranges_.keys(watches_[at].range), kv);
     if (watches_[at].next < first) end_watch(at, event_batch::end::compacted, first);
     else if (auto ok = read_page(at, kv, renewals); !ok) return ok;
   }

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/store/interface/interface.hpp"
+#include "actors/store/member/fenced_prefixes.hpp"
 #include "actors/store/member/range_index.hpp"
 #include "storage/mvcc/overlay.hpp"
 #include <caf/actor_addr.hpp>
@@ -46,6 +47,9 @@ public:
   void publish(std::span<const mvcc::event> events, mvcc::revision current);
   /// The state became `current` without events, by a snapshot: every watch reads on in its history.
   void replaced(mvcc::revision current);
+  /// Ends the watches whose keys have left the shard. Call this after each placement command, once the events before
+  /// it are published, and after `replaced`.
+  void placement_changed(const storage::mvcc::state& kv);
   /// One page for each of some watches that are behind and have credit. The error means that the state can't be read.
   [[nodiscard]] storage::mvcc::result<void> catch_up(storage::mvcc::state& kv, const mvcc::overlay& renewals = {});
   void close_all() { end_all(event_batch::end::closed); }
@@ -113,6 +117,7 @@ private:
   [[nodiscard]] storage::mvcc::result<void> read_page(slot at, storage::mvcc::state& kv, const mvcc::overlay& renewals);
   /// What a watch that is not behind has not been sent yet starts here, whether it was touched lately or not.
   [[nodiscard]] mvcc::revision next_of(const watch& w) const noexcept;
+  [[nodiscard]] mvcc::revision reportable(const watch& w, mvcc::revision reached) const;
   template <link watch::*List> void enlist(slot& first, slot at);
   template <link watch::*List> void delist(slot& first, slot at);
 
@@ -121,6 +126,7 @@ private:
   slab<watch> watches_;
   boost::unordered_flat_set<slot, name_hash, name_equal> names_;
   range_index ranges_;
+  fenced_prefixes fenced_;
   slab<receiver> subscribers_;
   std::unordered_map<caf::actor_addr, slot> addresses_; ///< of the subscribers
   std::set<slot> every_turn_;                           ///< watches that every turn is told to

@@ -151,8 +151,12 @@ bool shard::apply(const raft::entries& committed) {
     return false;
   };
   auto& kv = member_.kv();
-  const auto revision_before = member_.revision();
   std::vector<mvcc::event> events;
+  auto published = member_.revision();
+  const auto publish = [&] {
+    if (std::exchange(published, member_.revision()) != member_.revision()) watches_.publish(events, published);
+    events.clear();
+  };
   response_list responses;
   for (const auto& entry : committed) {
     invariant(entry.index.value == kv.applied_index() + 1, "each log entry is applied once, in order");
@@ -179,6 +183,11 @@ bool shard::apply(const raft::entries& committed) {
         tracing::note_cause(event_key(each));
     events.insert(events.end(), std::make_move_iterator(out.events.begin()), std::make_move_iterator(out.events.end()));
     leases_.applied(*command, result);
+    if (std::holds_alternative<mvcc::placement_request>(*command)) {
+      // A member that catches up can apply a type's departure and its return in one batch.
+      publish();
+      watches_.placement_changed(kv);
+    }
     if (!caller) continue;
     caller->set_cause(tracing::current());
     responses.emplace_back(std::move(*caller),
@@ -188,7 +197,7 @@ bool shard::apply(const raft::entries& committed) {
   member_.fsm().applied(committed.back().index);
   proposals_.committed();
   // Publish before responding, so that a subscriber has a write's events before the caller's next request.
-  if (member_.revision() != revision_before) watches_.publish(events, member_.revision());
+  publish();
   for (auto& [caller, response] : responses)
     caller.deliver(std::move(response));
   const bool was_recovering = renewals_.is_recovering();
@@ -222,6 +231,7 @@ bool shard::install_snapshot(raft::batch_number durable) {
   if (!snapshots_.install(durable)) return false;
   renewed_.load();
   watches_.replaced(member_.kv().current());
+  watches_.placement_changed(member_.kv());
   trimmer_.mark_flushed();
   compactor_.state_replaced();
   return true;

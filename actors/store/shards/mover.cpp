@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/store/interface/move_margin.hpp"
 #include "policies/framework/health/problems/shard_move_failing.hpp"
 #include "policies/framework/health/problems/shard_move_stalled.hpp"
 #include <caf/send.hpp>
@@ -196,7 +197,9 @@ task<> mover_state::copy(const cluster::shard_step& step, const std::string& pre
   // The target's revisions must continue above the source's.
   const auto source = member(step.shard, "read_source");
   const auto newest = co_await source.committed_revision();
-  const auto first_revision = std::max(newest, fenced_at) + config.margin;
+  // They must also pass the floor that `forget` has just raised, or the type's next fence would end its watches.
+  const auto forgotten_at = co_await member(step.to, "read_target").committed_revision();
+  const auto first_revision = std::max(std::max(newest, fenced_at) + store::move_margin, forgotten_at + 1);
   const auto reserved = share(cluster::with_reserved(*map, step.to, first_revision));
   if (*reserved != *map) {
     // A volatile shard must stay within its reserved revisions. Its members need a moment to learn the new limit.

@@ -12,9 +12,6 @@ struct mover_config {
   caf::timespan timeout{std::chrono::seconds(5)};
   /// From the change of the map that places a type until its old shard forgets it: whoever watches there has all of it.
   caf::timespan grace{std::chrono::seconds(5)};
-  /// The new shard begins so many revisions above the old one: as many as a reader may have told who had not heard of
-  /// the fence yet.
-  store::mvcc::revision margin = 16384;
   std::int64_t page_keys = 200;
   std::size_t import_bytes = 2 << 20;
 };

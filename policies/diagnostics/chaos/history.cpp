@@ -34,15 +34,6 @@ bool same(const change& a, const change& b) {
 
 bool opens_renewal_window(const change& c) { return c.value && c.key.starts_with(cluster::renewal_window_prefix); }
 
-/// Whether `changes[first, end)` are exactly those of a type between leaving a shard and returning to it. A watch that
-/// has omitted them has delivered the change at `end`.
-bool is_round_trip(std::span<const change* const> changes, std::size_t first, std::size_t end) {
-  if (first == 0 || end == changes.size()) return false;
-  const auto home = changes[end]->shard;
-  const auto is_home = [home](const change* c) { return c->shard == home; };
-  return is_home(changes[first - 1]) && std::ranges::none_of(changes.subspan(first, end - first), is_home);
-}
-
 std::vector<const change*> changes_below(const store_history& h, const std::string& prefix) {
   std::vector<const change*> out;
   for (const auto& c : h.all())
@@ -181,16 +172,6 @@ revision store_history::unused_reservations(revision after, revision upto) const
   return reserved - std::ranges::count_if(renewals_, [=](const auto& r) { return after < r.first && r.first <= upto; });
 }
 
-bool store_history::has_round_trip(const std::string& prefix) const {
-  std::vector<std::uint32_t> visited;
-  for (const auto* c : changes_below(*this, prefix)) {
-    if (!visited.empty() && visited.back() == c->shard) continue;
-    if (std::ranges::count(visited, c->shard) > 0) return true;
-    visited.push_back(c->shard);
-  }
-  return false;
-}
-
 std::string write_ledger::verify(const store_history& h) const {
   for (auto& e : done_) {
     auto* c = h.at(e.key, e.at);
@@ -296,11 +277,7 @@ void watch_record::verify(const stretch& s, std::span<const change* const> chang
                                                 changes.subspan(next).begin()) + next;
     if (found == changes.size() && (next == found || changes[next]->at >= e.at))
       return out.push_back({fmt::format("revision {} was delivered, but does not exist", e.at)});
-    if (found > next) {
-      out.push_back({describe(next, "was not delivered")});
-      if (!is_round_trip(changes, next, found)) return;
-      out.back().bug = known_bug::watch_skips_round_trip;
-    }
+    if (found > next) return out.push_back({describe(next, "was not delivered")});
     if (!has_content(*changes[found], e.content))
       return out.push_back({describe(found, "was delivered with different content")});
     next = found + 1;

@@ -61,8 +61,6 @@ public:
   [[nodiscard]] bool is_reserved(revision r) const;
   /// Counts the revisions in (`after`, `upto`] that a renewal window has reserved and no renewal has used.
   [[nodiscard]] revision unused_reservations(revision after, revision upto) const;
-  /// Whether the keys below `prefix` have changed in one shard, then in others, and then again in the first.
-  [[nodiscard]] bool has_round_trip(const std::string& prefix) const;
 
 private:
   void append(const change& c);

@@ -144,15 +144,24 @@ TEST(combined_seeds, find_a_worker_that_follows_an_old_copy_of_its_server) {
   });
 }
 
-TEST(combined_seeds, find_a_watch_that_skips_events_after_a_move_and_back) {
-  using policies::chaos::fault_kind;
-  expect_combined_seeds_to_find(policies::chaos::known_bug::watch_skips_round_trip, "watches", [](auto& plan) {
+TEST(combined_seeds, no_watch_skips_events_after_a_move_and_back) {
+  quiet q;
+  const auto what = load("combined");
+  int remaining = 8;
+  for (std::uint64_t seed = 1; seed <= 1'000 && remaining > 0; ++seed) {
+    const auto plan = policies::chaos::combine_features(what, seed);
     const auto starts_round_trip = [&](const policies::chaos::fault& stall) {
-      return stall.what == fault_kind::pause && stall.for_ms > 7'000 && stall.at_ms < plan.run_ms / 2 &&
+      return stall.what == policies::chaos::fault_kind::pause && stall.for_ms > 7'000 &&
+             stall.at_ms < plan.run_ms / 2 &&
              count_faults(plan, [&](auto& f) { return !f.resource.empty() && f.at_ms == stall.at_ms; }) == 2;
     };
-    return plan.cluster.control_plane == 3 && is_mostly_idle(plan) && count_faults(plan, starts_round_trip) > 0;
-  });
+    if (plan.cluster.control_plane != 3 || !is_mostly_idle(plan) || count_faults(plan, starts_round_trip) == 0)
+      continue;
+    const auto result = simulated_run(what, seed).run();
+    ASSERT_EQ(result.violation, "") << text_of(result, what.name);
+    --remaining;
+  }
+  EXPECT_EQ(remaining, 0) << "too few seeds stall a host during a move and back";
 }
 
 TEST(combined_seeds, use_every_feature_and_repeat_exactly) {
