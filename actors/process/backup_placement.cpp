@@ -6,8 +6,10 @@
 #include "policies/text/address_span.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
+#include <mntent.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <set>
@@ -227,6 +229,23 @@ survived_loss directory_survives(const std::string& destination, const std::stri
   return original.untraced || original.in_pool ? survived_loss::unknown : survived_loss::disk;
 } catch (const std::exception&) {
   return survived_loss::unknown;
+}
+
+bool is_below_missing_mount(const std::string& directory, const placement_host& host) {
+  const auto mounted = policies::volumes::parse_mount_table(kubelet::text_of_file(host.mountinfo));
+  const std::unique_ptr<FILE, int (*)(FILE*)> table(::setmntent(host.fstab.c_str(), "re"), ::endmntent);
+  if (!table || mounted.empty()) return false;
+  std::error_code unresolved;
+  const auto path = fs::weakly_canonical(directory, unresolved).string() + '/';
+  std::array<char, 8192> line{};
+  for (mntent entry{}; ::getmntent_r(table.get(), &entry, line.data(), line.size()) != nullptr;) {
+    // The other mount points are not resolved, because one of them may belong to a server that does not respond.
+    auto point = fs::path(entry.mnt_dir).lexically_normal() / "";
+    if (point == "/" || (!path.starts_with(point.string()) && !(directory + '/').starts_with(point.string()))) continue;
+    point = fs::weakly_canonical(point.parent_path(), unresolved);
+    if (std::ranges::count(mounted, point.string(), &policies::volumes::mount_entry::path) == 0) return true;
+  }
+  return false;
 }
 
 survived_loss bucket_survives(const std::string& endpoint_url, const std::string& data,

@@ -10,7 +10,7 @@
 namespace troupe::actors::cluster {
 
 struct placement_host {
-  std::string sysfs = "/sys", mountinfo = "/proc/self/mountinfo";
+  std::string sysfs = "/sys", mountinfo = "/proc/self/mountinfo", fstab = "/etc/fstab";
   /// Returns the addresses of this host, or none if they are unknown.
   std::function<std::vector<text::ip_address>()> own_addresses;
   /// Returns the addresses of a hostname, or none if the lookup fails.
@@ -22,6 +22,10 @@ struct placement_host {
 [[nodiscard]] policies::cluster::survived_loss directory_survives(const std::string& destination,
                                                                   const std::string& data,
                                                                   const placement_host& host = local_placement_host());
+
+/// Whether the host's fstab lists a mount point at or above `directory` that is not mounted.
+[[nodiscard]] bool is_below_missing_mount(const std::string& directory,
+                                          const placement_host& host = local_placement_host());
 
 /// `cluster_cidrs` has the pod and service CIDRs, separated by commas.
 [[nodiscard]] policies::cluster::survived_loss bucket_survives(const std::string& endpoint_url, const std::string& data,

@@ -66,6 +66,7 @@ public:
     const bool is_with_data = device == device_for(config_.data_dir);
     if (is_with_data && config_.options.get<backup_options>().directory.empty())
       return backup::directory_kind::disposable;
+    if (is_below_missing_mount(backup_directory_of(config_))) return backup::directory_kind::unmounted;
     return is_with_data || device == device_for("/") ? backup::directory_kind::plain : backup::directory_kind::mounted;
   }
 

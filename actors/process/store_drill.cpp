@@ -3,6 +3,7 @@
 #include "actors/process/restored_store.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "net/owned/directory.hpp"
+#include "net/process/fd.hpp"
 #include "policies/api/json.hpp"
 #include "policies/backup/interface/backup_history.hpp"
 #include "policies/cluster/interface/join_identity.hpp"
@@ -11,10 +12,11 @@
 #include "policies/text/base64.hpp"
 #include "storage/backup/writer.hpp"
 #include <algorithm>
+#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <mutex>
 #include <spdlog/spdlog.h>
+#include <sys/file.h>
 
 namespace troupe::actors::cluster {
 
@@ -62,6 +64,24 @@ public:
 private:
   storage::encryption::cipher_ptr cipher_;
   drilled_store found_;
+};
+
+/// Reserves the drill directory. An actor cannot do that, because the thread of a canceled drill outlives its actor.
+class drill_directory_lock {
+public:
+  explicit drill_directory_lock(const std::string& data_dir)
+      : parent_(::open(data_dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
+    if (parent_ && ::flock(parent_.number(), LOCK_EX | LOCK_NB) == 0) return;
+    if (errno != EWOULDBLOCK) throw std::system_error(errno, std::generic_category(), "lock " + data_dir);
+    throw command_error("another restore drill is running on this node; try again when it has finished");
+  }
+  drill_directory_lock(const drill_directory_lock&) = delete;
+  drill_directory_lock& operator=(const drill_directory_lock&) = delete;
+  /// A child process may have inherited the descriptor, so closing it is not enough.
+  ~drill_directory_lock() { ::flock(parent_.number(), LOCK_UN); }
+
+private:
+  net::process::fd parent_;
 };
 
 /// The temporary store of one shard. Only one exists at a time, which limits the use of memory and disk space.
@@ -135,10 +155,7 @@ private:
 
 drilled_store drill_store(storage::backup::reader::source from, const std::string& data_dir,
                           std::uintmax_t free_bytes_min) try {
-  // A drill's thread may outlive the actor that started it. The lock on the data directory excludes other processes.
-  static std::mutex running;
-  const std::unique_lock lock(running, std::try_to_lock);
-  if (!lock) throw command_error("another restore drill is running on this node; try again when it has finished");
+  const drill_directory_lock lock(data_dir);
   unwrap(net::owned::directory(data_dir).remove(drill_directory_name));
 
   storage::backup::reader input(std::move(from));

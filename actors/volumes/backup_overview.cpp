@@ -1,6 +1,7 @@
 #include "actors/backup/interface/cluster_backups.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/volumes/operations.hpp"
+#include "actors/volumes/stored_records.hpp"
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/backup/interface/retirement.hpp"
@@ -19,12 +20,6 @@ struct listed_place {
   backup_list backups;
   std::function<void(const backup_entry&)> remove;
 };
-
-task<> add_unrecorded_damage(const volume_operation& operation, const object_store& place, backup_list& backups) {
-  const auto known = destinations_of(operation);
-  const auto damage = co_await known.unrecorded_damage();
-  damage.apply(backups, place.location());
-}
 
 task<> list_volume_place(const volume_operation& operation, api::object_key scope, command_report& report,
                          std::vector<listed_place>& places) {
@@ -99,6 +94,7 @@ task<> report_volume_protection(const volume_operation& operation, policies::clu
     facts.selected = each.selected;
     facts.excluded = each.excluded;
     facts.supported = policies::volumes::is_local(*each.volume);
+    facts.has_node = nodes.find({"", std::string(policies::volumes::node_of(*each.volume))}) != nullptr;
     if (!facts.backups.empty()) facts.survives = survived_by_volume(operation.settings, *each.volume, nodes);
     if (const auto last = default_backup(facts.backups, facts.lineage); last && !last->caveat.empty())
       report.warnings.emplace_back(fmt::format("in the last backup of {}, {}", last->claim.text(), last->caveat));
@@ -126,6 +122,14 @@ bool retire_backups(const volume_operation& operation, const listed_place& place
 
 } // namespace
 
+bool has_volume_on_backup_disk(const schedule_config& settings, const std::vector<local_claim>& claims) {
+  const api::object_table no_nodes; // Their addresses matter only for a bucket.
+  return !settings.open_remote && std::ranges::any_of(claims, [&](const local_claim& each) {
+    return each.selected &&
+           survived_by_volume(settings, *each.volume, no_nodes) == policies::cluster::survived_loss::nothing;
+  });
+}
+
 task<command_report> list_backups(volume_operation& operation, policies::cluster::list_request request) {
   const auto known = destinations_of(operation);
   const auto lineage = co_await known.lineage();
@@ -146,6 +150,7 @@ task<command_report> report_protection(volume_operation& operation, policies::cl
   common.interval = settings.interval;
   auto facts = common;
   std::string location;
+  command_report report;
   try {
     const auto place = co_await known.open_primary(destination_use::read);
     location = place->location();
@@ -154,10 +159,13 @@ task<command_report> report_protection(volume_operation& operation, policies::cl
     facts.survives = settings.host->survives("store", {});
     const auto key = co_await read_backup_key(operation);
     facts.needs_key = !key.empty();
+    const api::object_key cluster;
+    const auto last = co_await known.last_backup(cluster);
+    if (const auto warning = last ? last->missing_from(facts.backups, cluster) : std::nullopt)
+      report.warnings.push_back(*warning);
   } catch (const std::runtime_error& error) {
     facts.error = error.what();
   }
-  command_report report;
   report.items.emplace_back(
       policies::cluster::protection_item{.node = settings.node_name, .facts = facts, .now = operation.env->now()});
   co_await attempt_step(report, "", report_volume_protection(operation, common, report));
@@ -185,6 +193,12 @@ task<command_report> accept_destinations(volume_operation& operation, policies::
   const auto opened = co_await known.open_all(destination_use::accept, report.errors);
   for (const auto& place : opened)
     report.items.emplace_back(policies::cluster::destination_item{place->location()});
+  const auto& settings = operation.settings;
+  const auto kind = settings.host->kind_of_directory();
+  if (kind == directory_kind::plain || kind == directory_kind::unmounted)
+    report.warnings.emplace_back(settings.local->location() +
+                                 " is on this host's root or data file system; if it belongs on a share or another "
+                                 "disk, mount that, and run 'troupe backup init' again");
   co_return report;
 }
 

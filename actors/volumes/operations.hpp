@@ -27,6 +27,9 @@ task<std::vector<policies::cluster::move_item>> move_volumes(volume_operation& o
 
 /// Prepares the key, and finds the work that is due. It sends no request to a node.
 task<policies::cluster::volume_backup_plan> plan_volume_backups(volume_operation& operation);
+/// Whether the backups of a selected volume would not survive the loss of its disk.
+[[nodiscard]] bool has_volume_on_backup_disk(const schedule_config& settings,
+                                             const std::vector<policies::cluster::local_claim>& claims);
 /// Does the work that is due on one node.
 task<command_report> back_up_node_volumes(volume_operation& operation, std::string node);
 

@@ -5,6 +5,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/volumes/node_session.hpp"
 #include "actors/volumes/operations.hpp"
+#include "actors/volumes/stored_records.hpp"
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/framework/health/problems/volume_backup_damaged.hpp"
@@ -146,6 +147,7 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
       throw command_error(
           "the volume contains backup-dir, so a restore would delete the backups; choose another directory");
     volumes.push_back({repository_of(each), describe_claim(each, group)});
+    co_await record_known_damage(operation_, destination, volumes.back().repository, session);
     const api::object_key key = each.claim->key();
     const auto last = co_await places.last_backup(key);
     volumes.back().record.needs_hook = last && last->needs_hook;
@@ -186,6 +188,7 @@ task<> volume_backup_round::maintain_in(node_session& session, const backup_entr
   co_await open();
   const bool has_claim = target.has_claim();
   volume_repository repository(destination, owner, std::move(target));
+  co_await record_known_damage(operation_, destination, repository, session);
   if (repository.time_to_maintenance(has_claim).count() > 0) co_return;
   co_await repository.maintain(session, has_claim);
   report_damage(repository);
@@ -260,7 +263,13 @@ task<policies::cluster::volume_backup_plan> plan_volume_backups(volume_operation
       facts.errors.push_back(fmt::format("{}: {}", owner.claim.text(), error.what()));
     }
   }
-  co_return plan_backups(facts, now);
+  const auto known = destinations_of(operation);
+  facts.damage = co_await known.unrecorded_damage();
+  if (!operation.settings.open_remote) facts.listing_period = policies::cluster::directory_listing_period;
+  co_await delete_unused_records(operation, round.destination);
+  auto plan = plan_backups(facts, now);
+  plan.is_on_same_disk = has_volume_on_backup_disk(operation.settings, facts.selection.claims);
+  co_return plan;
 }
 
 task<command_report> back_up_node_volumes(volume_operation& operation, std::string node) {

@@ -1,10 +1,12 @@
 #include "policies/volumes/volume_restore.hpp"
 #include "actors/volumes/node_session.hpp"
 #include "actors/volumes/operations.hpp"
+#include "actors/volumes/stored_records.hpp"
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/local_volume.hpp"
 #include "policies/volumes/move_group.hpp"
+#include "policies/volumes/unrestored_backups.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -28,6 +30,7 @@ struct restore_order {
   bool overwrite = false;
   bool is_chosen = false;     ///< The user has named the backup.
   bool replaces_node = false; ///< `requested_node` replaces a removed node for all of its volumes.
+  bool is_optional = false;   ///< The PVC is excluded and has no backup, so its loss is only a warning.
 };
 
 /// Where the data of a volume is after the first phase.
@@ -45,6 +48,7 @@ public:
       : restore_command(command), restore_order(std::move(order)) {}
 
   [[nodiscard]] std::string claim_text() const { return backup.claim.text(); }
+  using restore_order::is_optional;
   /// Restores the data. A volume that changes its node keeps the former one until `finish`.
   task<staged_restore> stage() const;
   /// Whether the former node of a volume that is to be relocated has joined again with its data
@@ -54,6 +58,7 @@ public:
 private:
   task<staged_restore> into_bound_claim(api::object_ptr claim, api::object_ptr volume) const;
   task<staged_restore> into_new_volume(api::object_ptr claim) const;
+  task<> discard_copy(api::object_ptr claim) const;
   task<bool> can_reuse_directory(std::string handle, std::string expected_node) const;
   task<bool> can_reuse_former_volume(const index_record& saved) const;
   task<> extract(api::object_ptr volume, std::string node) const;
@@ -190,6 +195,16 @@ task<> volume_restorer::delete_stranded_pods(api::object_ptr volume) const {
   }
 }
 
+/// A PVC that keeps its name stays after a failure, because its pods would otherwise get an empty volume.
+task<> volume_restorer::discard_copy(api::object_ptr claim) const {
+  api::json::object options;
+  api::ensure_object(options, {"preconditions"})["uid"] = claim->uid();
+  const auto call = apiserver::remove(apiserver::admin(), claims_path, claim->key(), std::move(options));
+  const auto reply = co_await operation.api_client().execute(call);
+  if (!reply->ok() && reply->code != 404 && reply->code != 409)
+    spdlog::warn("volume_backup: copy_not_deleted pvc={} error={:?}", claim->key().text(), reply->message());
+}
+
 task<staged_restore> volume_restorer::into_bound_claim(api::object_ptr claim, api::object_ptr volume) const {
   if (!policies::volumes::is_local(*volume) || !policies::volumes::belongs_to(*volume, *claim))
     throw command_error("the PVC has no local volume; delete it, or use --to NAME to restore into a new PVC");
@@ -259,6 +274,7 @@ task<staged_restore> volume_restorer::into_new_volume(api::object_ptr claim) con
   const std::string class_name(claim ? policies::volumes::class_of(*claim) : saved.class_name());
   const auto type = co_await find_class(class_name);
   auto name = reuses_data ? former : fmt::format("restored-{:016x}", operation.env->random()());
+  const bool creates_copy = !claim && target != backup.claim.name;
   if (!claim) {
     // A new PVC names its volume, so its pods wait instead of getting an empty one.
     policies::cluster::restore_target wanted{{backup.claim.ns, target}, name, node, target != backup.claim.name};
@@ -276,7 +292,14 @@ task<staged_restore> volume_restorer::into_new_volume(api::object_ptr claim) con
     api::erase_at(body, {"metadata", "finalizers"});
   }
   const auto volume = api::object::make(std::move(body));
-  if (!reuses_data) co_await extract(volume, node);
+  std::exception_ptr failure;
+  try {
+    if (!reuses_data) co_await extract(volume, node);
+  } catch (const std::runtime_error&) {
+    failure = std::current_exception();
+  }
+  if (failure && creates_copy) co_await discard_copy(claim);
+  if (failure) std::rethrow_exception(failure);
   co_await operation.create(volumes_path, volume->body());
   co_await wait_until_bound(std::string(volume->name()));
   co_return staged_restore{.node = node, .reuses_data = reuses_data};
@@ -304,25 +327,43 @@ task<> volume_restorer::finish(staged_restore staged, bool has_returned) const {
   policies::cluster::restored_item item{{backup.claim.ns, target}, node};
   if (!reuses_data) item.source = backup_item{restored.emplace_back(backup), source.store->location()};
   report.items.emplace_back(std::move(item));
+  const auto known = destinations_of(operation);
+  if (!backup.source.empty()) co_await known.add_restored_claim(backup.source);
 }
 
 using staged_restores = std::vector<std::pair<const volume_restorer*, staged_restore>>;
 
-task<> stage_restore(const volume_restorer& restorer, staged_restores& out) {
-  auto staged = co_await restorer.stage();
-  out.emplace_back(&restorer, std::move(staged));
+task<> stage_restore(const volume_restorer& restorer, command_report& report, staged_restores& out) {
+  try {
+    auto staged = co_await restorer.stage();
+    out.emplace_back(&restorer, std::move(staged));
+  } catch (const command_error& error) {
+    if (!restorer.is_optional) throw;
+    report.warnings.emplace_back(fmt::format("{} is excluded from backups, and was not restored: {}; to get an empty "
+                                             "volume, delete and recreate the PVC",
+                                             restorer.claim_text(), error.what()));
+  }
 }
 
 /// The volumes of one pod must stay on one node, even if their former node returns between two of them.
 task<> restore_together(command_report& report, const std::vector<volume_restorer>& group) {
   staged_restores all;
   for (const auto& each : group)
-    co_await attempt_step(report, each.claim_text(), stage_restore(each, all));
+    co_await attempt_step(report, each.claim_text(), stage_restore(each, report, all));
   bool has_returned = false;
   for (const auto& [restorer, staged] : all)
     if (!has_returned) has_returned = co_await restorer->has_node_returned(staged);
   for (const auto& [restorer, staged] : all)
     co_await attempt_step(report, restorer->claim_text(), restorer->finish(staged, has_returned));
+}
+
+policies::cluster::existing_volume existing_volume_of(const local_claim& bound,
+                                                      policies::cluster::existing_volume::content data) {
+  return {.claim = bound.claim->key(),
+          .uid = std::string(bound.claim->uid()),
+          .created =
+              corev1::persistent_volume(*bound.volume).metadata().creation_timestamp().value_or(api::time_point()),
+          .data = data};
 }
 
 /// `replacement` is the node for the volumes of removed nodes.
@@ -334,34 +375,40 @@ task<> restore_missing_volumes(const restore_command& common, const backup_list&
     common.report.warnings.emplace_back(fmt::format("namespace {:?} has no local volumes and no backups", ns));
   const auto nodes = co_await list_table(operation.api_client(), nodes_path, "");
   const auto sizes = co_await measure_volumes(operation, found.claims, 0);
-  std::set<api::object_key> named;
+  using content = policies::cluster::existing_volume::content;
+  std::vector<policies::cluster::existing_volume> volumes;
+  for (const auto& each : found.unsupported)
+    volumes.push_back(existing_volume_of(each, content::not_local));
   // The backups of one pod have the same namespace and time.
   std::map<std::pair<std::string, api::time_point>, std::vector<volume_restorer>> groups;
   for (const auto& each : found.claims) {
-    const auto claim = *named.insert(each.claim->key()).first;
+    const api::object_key claim = each.claim->key();
     const auto& size = sizes.at(std::string(policies::volumes::handle_of(*each.volume)));
     const bool has_node = nodes.find({"", std::string(policies::volumes::node_of(*each.volume))}) != nullptr;
-    if (has_node && size.is_unknown())
-      common.report.errors.emplace_back(fmt::format("{}: {}", claim.text(), size.error));
-
     auto history = index;
     std::erase_if(history, [&](const backup_entry& backup) { return backup.source != each.claim->uid(); });
+    const bool is_optional = each.excluded && history.empty();
+    if (has_node && size.is_unknown())
+      (is_optional ? common.report.warnings : common.report.errors)
+          .emplace_back(fmt::format("{}: {}", claim.text(), size.error));
+    if (has_node && !size.is_missing()) {
+      volumes.push_back(existing_volume_of(each, size.bytes == 0 ? content::empty : content::present));
+      continue;
+    }
+    volumes.push_back(existing_volume_of(each, content::missing));
     const auto backup = default_backup(history, common.source.lineage).value_or(backup_entry{claim});
-    if (size.bytes == 0 && backup.bytes > 0)
-      common.report.warnings.emplace_back(
-          claim.text() + " is empty, but its backup has data; to get that data, restore the PVC by name");
-    if (has_node && !size.is_missing()) continue;
     groups[{claim.ns, backup.taken}].emplace_back(common, restore_order{.backup = backup,
                                                                         .target = claim.name,
                                                                         .requested_node = has_node ? "" : replacement,
-                                                                        .replaces_node = !has_node});
+                                                                        .replaces_node = !has_node,
+                                                                        .is_optional = is_optional});
   }
   for (const auto& group : groups)
     co_await attempt_step(common.report, "", restore_together(common.report, group.second));
-  for (const auto& each : index)
-    if (std::ranges::count(common.source.lineage.ancestors, each.lineage) > 0 && named.insert(each.claim).second)
-      common.report.warnings.emplace_back(each.claim.text() + " has a backup but no volume; if it was created after "
-                                                              "the cluster backup, restore it by name");
+  const auto known = destinations_of(operation);
+  const auto restored = co_await known.restored_claims();
+  for (auto& each : find_unrestored_backups(index, volumes, common.source.lineage, restored))
+    (each.is_lost ? common.report.errors : common.report.warnings).push_back(std::move(each.message));
 }
 
 /// A copy of the destination may lack the hidden marker, and that must not prevent a recovery.
@@ -384,7 +431,8 @@ task<command_report> restore_volumes(volume_operation& operation, policies::clus
   const auto& claim = request.scope;
   command_report report;
   const auto source = co_await open_restore_source(operation, report);
-  const auto index = source.list({claim.ns, ""}, &report.warnings);
+  auto index = source.list({claim.ns, ""}, &report.warnings);
+  co_await add_unrecorded_damage(operation, *source.store, index);
 
   backup_list restored;
   const restore_command command{operation, source, report, restored};

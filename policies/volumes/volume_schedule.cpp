@@ -9,20 +9,24 @@ namespace troupe::policies::cluster {
 
 volume_backup_plan plan_backups(const volume_backup_facts& facts, api::time_point now) {
   std::set<std::string> due;
-  auto quiet = std::min<api::duration>(facts.interval, backup_listing_period);
+  auto quiet = std::min(facts.interval, facts.listing_period);
   for (const auto& each : facts.maintenance) {
     if (each.remaining.count() <= 0) due.insert(each.node);
     quiet = std::min(quiet, each.remaining);
   }
-  auto oldest = now;
+  auto oldest = now, oldest_verified = now;
   for (const auto& each : facts.selection.claims) {
     if (!each.selected) continue;
     const auto found = facts.histories.find(each.claim->uid());
-    const auto history = found == facts.histories.end() ? backup_list() : found->second;
+    auto history = found == facts.histories.end() ? backup_list() : found->second;
+    if (facts.damage.changes(history, {})) due.emplace(volumes::node_of(*each.volume));
+    facts.damage.apply(history, {});
     if (is_backup_due(history, facts.interval, now)) due.emplace(volumes::node_of(*each.volume));
     oldest = std::min(oldest, last_success(history, now).value_or(api::time_point()));
+    std::erase_if(history, [](const backup_entry& backup) { return !backup.is_verified(); });
+    oldest_verified = std::min(oldest_verified, last_success(history, now).value_or(api::time_point()));
   }
-  volume_backup_plan plan{.nodes = {due.begin(), due.end()}, .errors = facts.errors, .oldest_backup = oldest};
+  volume_backup_plan plan{.nodes = {due.begin(), due.end()}, .errors = facts.errors, .oldest_backup = oldest_verified};
   plan.errors.insert(plan.errors.end(), facts.selection.errors.begin(), facts.selection.errors.end());
   if (due.empty() && plan.errors.empty())
     plan.quiet_period = std::chrono::floor<std::chrono::seconds>(std::min(quiet, oldest + facts.interval - now));

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/backup/interface/backup_records.hpp"
 #include "policies/backup/interface/backup_schedule.hpp"
 #include "policies/volumes/volume_backup.hpp"
 
@@ -8,8 +9,9 @@ namespace troupe::policies::cluster {
 struct volume_backup_plan {
   std::vector<std::string> nodes{}; ///< On which a backup or a verification is due
   std::vector<std::string> errors{};
-  std::optional<api::time_point> oldest_backup{}; ///< Among the newest backups of the selected volumes
+  std::optional<api::time_point> oldest_backup{}; ///< Among the newest verified backups of the selected volumes
   api::duration quiet_period{};                   ///< Until more work is due
+  bool is_on_same_disk = false; ///< The backups of a selected volume would not survive the loss of its disk.
 };
 
 struct pending_maintenance {
@@ -23,6 +25,8 @@ struct volume_backup_facts {
   std::vector<pending_maintenance> maintenance{};              ///< For each repository that a node can reach
   std::vector<std::string> errors{};                           ///< Of the repositories that could not be listed
   api::duration interval{};
+  api::duration listing_period = bucket_listing_period;
+  unrecorded_damage damage{};
 };
 [[nodiscard]] volume_backup_plan plan_backups(const volume_backup_facts& facts, api::time_point now);
 

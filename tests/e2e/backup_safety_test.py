@@ -133,7 +133,7 @@ def test_a_restored_cluster_finds_a_pvc_that_is_newer_than_its_backup(c):
         site.backup("create", "late")
         volume.file.write_text("second")
         site.restore_cluster(share.path)
-        expect_in("default/late has a backup but no volume", site.run("backup", "restore", "--all")["stderr"])
+        site.fails("default/late has a backup but no volume", "restore", "--all")
         site.fails(f"--node {site.node}", "restore", "late")
         (row,) = site.backup("restore", "late", "--node", site.node)
         expect_equal((row["reused"], site.volume("late").file.read_text()), (True, "second"))

@@ -326,7 +326,7 @@ error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const clu
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
-  out.lineage = known.lineage.child(actors::system_chance());
+  out.lineage = known.lineage.child(actors::system_chance(), known.taken);
   editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard,
               last_skipped_id(nodes, known.last_id), out.lineage);
   out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
@@ -369,6 +369,7 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
   if (!identity) return fail(err, fmt::format("{}: {}", s.file, identity.error()));
   if (!unreadable.empty()) return fail(err, fmt::format("{}: {}", s.file, unreadable));
   known.identity = std::move(*identity);
+  known.taken = api::time_point(std::chrono::seconds(found->head.taken_seconds));
   tell(unwrap(restore_cluster(s, known, now_seconds)), *found, out);
   return 0;
 } catch (const command_error& error) {

@@ -16,6 +16,7 @@ struct cluster_facts {
   std::uint64_t last_id = 0; ///< the highest id ever given to a node that joined
   policies::cluster::shard_map shards;
   policies::cluster::backup_lineage lineage;
+  std::optional<api::time_point> taken{}; ///< When the backup was taken
 };
 
 /// What became of a cluster's backup.

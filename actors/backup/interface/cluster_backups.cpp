@@ -75,6 +75,20 @@ backup_series::backup_series(archive& place, const schedule_config& config, std:
     : place_(place), config_(config), lineage_(std::move(lineage)), all_(place, config.cluster_id),
       history_(policies::cluster::backups_of(all_.list(config.node_name), lineage_)) {}
 
+void backup_series::add_damage(const policies::cluster::unrecorded_damage& damage, api::time_point now) {
+  const auto before = history_;
+  damage.apply(history_, place_.location());
+  for (std::size_t i = 0; i < history_.size(); ++i) {
+    if (before[i].is_damaged() || !history_[i].is_damaged()) continue;
+    history_[i].verified = now;
+    try {
+      all_.record(history_[i]);
+    } catch (const std::runtime_error& error) {
+      spdlog::warn("backup: damage_not_recorded name={} error={:?}", history_[i].id, std::string(error.what()));
+    }
+  }
+}
+
 void backup_series::expire(api::time_point now) {
   // Nothing is deleted until a backup that stays has been read again.
   for (auto each = history_.rbegin(); each != history_.rend(); ++each) {
@@ -203,6 +217,7 @@ struct round_state {
   schedule_config config;
   round_request request;
   std::optional<policies::cluster::backup_lineage> lineage;
+  policies::cluster::unrecorded_damage damage;
   std::optional<backup_series> local;
   backup_entry next;
   std::shared_ptr<draft_outlet> output;
@@ -226,6 +241,10 @@ task<> round_state::begin() {
   co_await known.open_directory(use);
   auto& own = local.emplace(series(*config.local));
   if (request.list_only) co_return;
+  damage = co_await known.unrecorded_damage();
+  own.add_damage(damage, env->now());
+  result.is_on_same_disk = config.host && !config.open_remote &&
+                           config.host->survives("store", {}) == policies::cluster::survived_loss::nothing;
   if (const auto problem = env->clock_problem(); !problem.empty()) throw command_error(problem);
   try {
     own.maintain(env->now());
@@ -246,19 +265,24 @@ task<> round_state::commit() {
   result.created = config.local->location() + next.id;
   spdlog::info("backup: saved name={}", next.id);
   local.value().add(next, env->now());
-  co_return;
+  const auto known = places();
+  if (!config.open_remote) co_await known.remember_last_backup(*config.local, next, false);
 }
 
 task<> round_state::upload() {
   const auto known = places();
   const auto bucket = co_await known.open_bucket(destination_use::write);
   auto own = series(*bucket);
+  own.add_damage(damage, env->now());
   result.uploaded = policies::cluster::last_success(own.history(), env->now());
   own.upload(*bucket, local.value(), !result.created.empty(), env->now());
   result.uploaded = policies::cluster::last_success(own.history(), env->now());
+  const auto newest = policies::cluster::newest_usable(own.history());
+  if (newest && !result.created.empty()) co_await known.remember_last_backup(*bucket, *newest, false);
 }
 
 task<> round_state::start() {
+  result.is_on_same_disk = request.last.is_on_same_disk;
   result.saved = request.last.saved;
   result.uploaded = request.last.uploaded;
   co_await attempt("BackupFailed", begin());

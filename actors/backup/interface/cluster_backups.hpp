@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/backup/interface/settings.hpp"
+#include "policies/backup/interface/backup_records.hpp"
 #include "policies/backup/interface/backup_schedule.hpp"
 
 // All calls block, and throw a `std::runtime_error` if the destination fails.
@@ -34,6 +35,8 @@ public:
   backup_series(archive& place, const schedule_config& config, std::string lineage);
 
   [[nodiscard]] const backup_list& history() const { return history_; }
+  /// Marks the backups whose damage only the store knows, and tries to record that in the destination.
+  void add_damage(const policies::cluster::unrecorded_damage& damage, api::time_point now);
   /// Verifies one backup if that is due, and deletes expired and partial ones. This frees space for the next backup.
   void maintain(api::time_point now);
   /// Names the next backup.

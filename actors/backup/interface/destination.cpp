@@ -13,9 +13,15 @@ namespace {
 
 constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
 
+constexpr const char* restored_claims_key = "/troupe/backup/restored";
 constexpr const char* unrecorded_damage_key = "/troupe/backup/damage";
 
-std::string last_backup_key(const api::object_key& claim) { return "/troupe/backup/last/" + claim.text(); }
+constexpr std::string_view last_backup_prefix = "/troupe/backup/last/";
+
+std::string last_backup_key(const destinations& places, const api::object_key& claim) {
+  if (claim.name.empty()) return "/troupe/backup/last-cluster/" + places.config.node_name;
+  return std::string(last_backup_prefix) + claim.text();
+}
 
 std::string destination_key(const std::string& owner, const object_store& place) {
   return "/troupe/backup/destinations/" + owner + place.location();
@@ -57,6 +63,11 @@ task<> check_identity(const destinations& places, object_store& place, std::stri
   if (use == destination_use::unchecked) co_return;
   const auto key = destination_key(owner, place), mounted_key = destination_key("*:", place);
   const auto remembered = co_await read_backup_record(places, key);
+  if (remembered.empty() && kind == directory_kind::unmounted && use == destination_use::write)
+    throw unknown_destination(
+        fmt::format("{} is below a mount point in /etc/fstab that is not mounted; mount it, or run "
+                    "'troupe backup init' to use the directory anyway",
+                    place.location()));
   auto expected = remembered;
   // Another host has a file system mounted here, so this one has probably not mounted it yet.
   if (expected.empty() && kind == directory_kind::plain) expected = co_await read_backup_record(places, mounted_key);
@@ -161,12 +172,52 @@ task<> destinations::remember_last_backup(const object_store& place, const polic
                                           bool needs_hook) const {
   const policies::cluster::last_backup_record record{backup.sequence, api::format_time(backup.taken), place.location(),
                                                      needs_hook};
-  return write_backup_record(*this, last_backup_key(backup.claim), record.encode());
+  return write_backup_record(*this, last_backup_key(*this, backup.claim), record.encode());
 }
 
 task<std::optional<policies::cluster::last_backup_record>> destinations::last_backup(api::object_key claim) const {
-  const auto encoded = co_await read_backup_record(*this, last_backup_key(claim));
+  const auto encoded = co_await read_backup_record(*this, last_backup_key(*this, claim));
   co_return policies::cluster::last_backup_record::decode(encoded);
+}
+
+task<std::vector<stored_last_backup>> destinations::last_backups() const {
+  storage::mvcc::range_request query;
+  query.keys = storage::mvcc::key_range::prefix(last_backup_prefix);
+  query.limit = 1000;
+  query.skip_count = true;
+  const auto client = co_await connect_to_store(*this);
+  std::vector<stored_last_backup> found;
+  for (;;) {
+    const auto page = co_await client.range(query);
+    for (const auto& each : page->kvs) {
+      auto name = std::string_view(each->key).substr(last_backup_prefix.size());
+      const std::string ns(text::take_until(name, '/'));
+      if (auto record = policies::cluster::last_backup_record::decode(*each->value))
+        found.push_back({{ns, std::string(name)}, std::move(*record), each->mod_revision});
+    }
+    if (!next_page(query, *page)) co_return found;
+  }
+}
+
+task<> destinations::forget_last_backup(stored_last_backup stored) const {
+  const storage::mvcc::key_range key{last_backup_key(*this, stored.claim), {}};
+  storage::mvcc::txn_request change;
+  change.compares.push_back(
+      {key, storage::mvcc::compare_target::mod_revision, storage::mvcc::compare_operator::equal, stored.revision, {}});
+  change.success.emplace_back(storage::mvcc::delete_range_request{key});
+  const auto client = co_await connect_to_store(*this);
+  co_await client.txn(change);
+}
+
+task<policies::cluster::restored_claims> destinations::restored_claims() const {
+  const auto encoded = co_await read_backup_record(*this, restored_claims_key);
+  co_return policies::cluster::restored_claims::decode(encoded);
+}
+
+task<> destinations::add_restored_claim(std::string uid) const {
+  auto claims = co_await restored_claims();
+  claims.add(uid);
+  co_await write_backup_record(*this, restored_claims_key, claims.encode());
 }
 
 task<policies::cluster::unrecorded_damage> destinations::unrecorded_damage() const {

@@ -27,6 +27,12 @@ public:
 /// Keeps a bucket's lifecycle rule, which expires old backups, from deleting the markers.
 void renew_markers(object_store& place, std::string_view cluster_id);
 
+struct stored_last_backup {
+  api::object_key claim{};
+  policies::cluster::last_backup_record record{};
+  std::int64_t revision{}; ///< Of its key
+};
+
 /// Opens a host's destinations. The store has their IDs, so a restored cluster knows them too. Its methods block, and
 /// throw a `command_error`.
 struct destinations {
@@ -41,10 +47,17 @@ struct destinations {
 
   /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
   task<std::vector<std::string>> separate_hosts() const;
-  // The store keeps these records, because a new or failing destination cannot.
+  // The store keeps these records, because a new or failing destination cannot. An empty `claim` means the
+  // cluster backups of this host.
   task<std::optional<policies::cluster::last_backup_record>> last_backup(api::object_key claim) const;
   task<> remember_last_backup(const object_store& place, const policies::cluster::backup_entry& backup,
                               bool needs_hook) const;
+  /// Returns the records of all PVC names.
+  task<std::vector<stored_last_backup>> last_backups() const;
+  /// Keeps a record that has changed since it was read.
+  task<> forget_last_backup(stored_last_backup stored) const;
+  task<policies::cluster::restored_claims> restored_claims() const;
+  task<> add_restored_claim(std::string uid) const;
   task<policies::cluster::unrecorded_damage> unrecorded_damage() const;
   task<> set_unrecorded_damage(const policies::cluster::unrecorded_damage& damage) const;
 

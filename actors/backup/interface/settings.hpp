@@ -14,7 +14,8 @@ struct drill_result {
 enum class directory_kind : std::uint8_t {
   disposable, ///< The default, which is deleted and created with the data directory
   plain,
-  mounted, ///< On neither the root file system nor that of the data directory
+  mounted,   ///< On neither the root file system nor that of the data directory
+  unmounted, ///< Below a mount point in /etc/fstab that is not mounted
 };
 
 /// What backups need from the real machine. All calls block.

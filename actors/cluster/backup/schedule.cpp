@@ -47,7 +47,7 @@ struct schedule_state {
   std::vector<response_promise<std::string, std::string>> waiting, served;
   std::optional<api::time_point> next_round; ///< Unset until the first listing has ended
   actor_timer timer{self->core(), "check", [this] { check(); }};
-  std::shared_ptr<metrics::cell> saved_at, uploaded_at, failures;
+  std::shared_ptr<metrics::cell> saved_at, uploaded_at, on_same_disk, failures;
 };
 
 void schedule_state::start_round(bool list_only) {
@@ -75,9 +75,12 @@ void schedule_state::round_ended(const caf::error& reason) {
     return time ? std::chrono::floor<std::chrono::seconds>(*time).time_since_epoch().count() : 0;
   };
   *saved_at = seconds(last.saved);
+  *on_same_disk = last.is_on_same_disk ? 1 : 0;
   if (uploaded_at) *uploaded_at = seconds(last.uploaded);
   const auto now = env->now();
-  next_round = next_round ? policies::cluster::next_backup_round(last, config.interval, now)
+  const auto listing_period =
+      config.open_remote ? policies::cluster::bucket_listing_period : policies::cluster::directory_listing_period;
+  next_round = next_round ? policies::cluster::next_backup_round(last, config.interval, now, listing_period)
                           : now + policies::cluster::backup_retry_delay(config.interval);
   check();
 }
@@ -130,6 +133,7 @@ schedule_actor::behavior_type backup_schedule(schedule_state::self_pointer self,
   auto& instruments = metrics::instruments::instance();
   s.failures = instruments.count(failures_metric, {});
   s.saved_at = instruments.count(last_success_metric, {{"target", "directory"}});
+  s.on_same_disk = instruments.count(same_disk_metric, {{"target", "cluster"}});
   if (s.config.open_remote) s.uploaded_at = instruments.count(last_success_metric, {{"target", "s3"}});
   self->set_down_handler([&s](caf::down_msg& down) { s.round_ended(down.reason); });
   tell_state(self, [&s] { return describe(s); });

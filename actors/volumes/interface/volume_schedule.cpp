@@ -36,6 +36,8 @@ public:
     };
     left_out_metric_ = found.left_out().empty() ? nullptr : series("unselected-volumes");
     oldest_metric_ = selected.empty() ? nullptr : series("volumes");
+    same_disk_metric_ =
+        selected.empty() ? nullptr : metrics::instruments::instance().count(same_disk_metric, {{"target", "volumes"}});
     if (oldest_metric_ && !std::ranges::includes(selected_, selected)) *oldest_metric_ = 0;
     if (selected != selected_ || !found.errors.empty()) quiet_since_.reset();
     selected_ = std::move(selected);
@@ -53,8 +55,12 @@ public:
     queue_.set_due(plan.nodes);
     std::erase_if(node_errors_, [&](const auto& each) { return std::ranges::count(plan.nodes, each.first) == 0; });
     plan_errors_ = plan.errors;
-    if (oldest_metric_ && plan.oldest_backup)
-      *oldest_metric_ = std::chrono::floor<std::chrono::seconds>(*plan.oldest_backup).time_since_epoch().count();
+    if (oldest_metric_ && plan.oldest_backup) {
+      const auto seconds = std::chrono::floor<std::chrono::seconds>(*plan.oldest_backup).time_since_epoch().count();
+      // The backups of a repository are unverified while its node prunes it.
+      if (queue_.running().empty() || seconds > *oldest_metric_) *oldest_metric_ = seconds;
+      *same_disk_metric_ = plan.is_on_same_disk ? 1 : 0;
+    }
     quiet_for_ = plan.quiet_period;
     start_next_node();
     report(!plan_errors_.empty());
@@ -115,7 +121,7 @@ private:
   api::duration quiet_for_{};
   std::optional<api::time_point> quiet_since_;
   std::set<std::string> selected_; ///< The UIDs of the PVCs
-  std::shared_ptr<metrics::cell> oldest_metric_, left_out_metric_;
+  std::shared_ptr<metrics::cell> oldest_metric_, left_out_metric_, same_disk_metric_;
   std::vector<std::string> plan_errors_;
   policies::cluster::volume_backup_queue queue_;
   std::map<std::string, std::vector<std::string>> node_errors_;

@@ -8,6 +8,9 @@ namespace troupe::actors::backup {
 inline constexpr metrics::family last_success_metric{
     "troupe_backup_last_success_timestamp_seconds", "gauge",
     "When the newest usable backup of each target was taken, or 0. For volumes, this is the oldest such time."};
+inline constexpr metrics::family same_disk_metric{
+    "troupe_backup_on_same_disk", "gauge",
+    "1 if the backups of the cluster, or of a selected volume, are on the same disk as the data, or in memory."};
 
 /// The part of the backup schedule's state that backs up volumes. It starts no actor if that is not in use.
 struct volume_schedule {

@@ -8,8 +8,8 @@
 
 namespace troupe::policies::cluster {
 
-backup_lineage backup_lineage::child(std::uint32_t random) const {
-  backup_lineage next{fmt::format("{:08x}", random), ancestors};
+backup_lineage backup_lineage::child(std::uint32_t random, std::optional<api::time_point> backup_taken) const {
+  backup_lineage next{fmt::format("{:08x}", random), ancestors, backup_taken};
   next.ancestors.insert(next.ancestors.begin(), id);
   return next;
 }
@@ -19,13 +19,15 @@ bool backup_lineage::includes(std::string_view other) const {
 }
 
 std::string backup_lineage::encode() const {
-  return api::json::serialize(
-      api::json::object{{"id", id}, {"ancestors", api::json::array(ancestors.begin(), ancestors.end())}});
+  api::json::object record{{"id", id}, {"ancestors", api::json::array(ancestors.begin(), ancestors.end())}};
+  if (restored_from) record["restoredFrom"] = api::format_time(*restored_from);
+  return api::json::serialize(record);
 }
 
 error_or<backup_lineage> backup_lineage::decode(std::string_view encoded) {
   const auto record = api::parse_or_null(encoded);
-  backup_lineage lineage{std::string(api::string_at(record, {"id"})), api::strings_at(record, {"ancestors"})};
+  backup_lineage lineage{std::string(api::string_at(record, {"id"})), api::strings_at(record, {"ancestors"}),
+                         api::parse_time(api::string_at(record, {"restoredFrom"}))};
   if (lineage.id == initial_lineage || is_restored_lineage(lineage.id)) return lineage;
   return failure(fmt::format("the key {} does not contain a lineage", backup_lineage_key));
 }

@@ -20,8 +20,10 @@ inline constexpr std::string_view initial_lineage = "initial";
 struct backup_lineage {
   std::string id{initial_lineage};      ///< After a restore, eight hexadecimal digits
   std::vector<std::string> ancestors{}; ///< The parent is first.
+  /// When the cluster backup that started this lineage was taken. Release 0.3.0 does not record it.
+  std::optional<api::time_point> restored_from{};
 
-  [[nodiscard]] backup_lineage child(std::uint32_t random) const;
+  [[nodiscard]] backup_lineage child(std::uint32_t random, std::optional<api::time_point> backup_taken = {}) const;
   /// Whether `other` is this lineage or one of its ancestors.
   [[nodiscard]] bool includes(std::string_view other) const;
   [[nodiscard]] std::string encode() const;

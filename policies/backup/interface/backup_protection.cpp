@@ -31,6 +31,9 @@ protection assess_history(const protection_facts& facts, bool is_restorable, api
     return {"Damaged", fmt::format("The newest backup is damaged: {}. Check the destination, and run 'troupe backup "
                                    "create'.",
                                    history.back().problem)};
+  if (!facts.has_node)
+    return {"Stale", "The volume's node was removed, so its data may exist only in the backups. Join the node again, "
+                     "or run 'troupe backup restore --all --node NODE'."};
   if (is_from_the_future(history.back().taken, now))
     return {"Stale", "The newest backup is dated in the future. Check the clock, and run 'troupe backup create'."};
   if (facts.needs_key && history.back().is_verified() && history.back().key_revision == 0)

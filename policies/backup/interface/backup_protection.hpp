@@ -16,6 +16,7 @@ struct protection_facts {
   survived_loss survives{};
   std::string error{};    ///< Why the backups could not be listed
   bool needs_key = false; ///< The cluster has a key for volume backups, so its own backup must contain it.
+  bool has_node = true;   ///< False for a volume whose node was removed
 };
 
 struct protection {

@@ -14,6 +14,8 @@ constexpr auto last_backup_fields = [](auto& record, auto field) {
   field("hook", record.needs_hook);
 };
 
+constexpr auto restored_claims_fields = [](auto& claims, auto field) { field("uids", claims.uids); };
+
 constexpr auto unrecorded_damage_fields = [](auto& damage, auto field) { field("backups", damage.backups); };
 
 } // namespace
@@ -54,8 +56,33 @@ std::optional<std::string> last_backup_record::missing_from(const backup_list& i
                                                             const api::object_key& claim) const {
   const auto is_as_new = [&](const backup_entry& each) { return each.sequence >= sequence && each.claim == claim; };
   if (std::ranges::any_of(index, is_as_new)) return std::nullopt;
-  return fmt::format("the last backup of {} went to {} at {}, but is not in this destination", claim.text(), location,
-                     time);
+  return fmt::format("the last backup of {} went to {} at {}, but is not in this destination",
+                     claim.name.empty() ? "the cluster" : claim.text(), location, time);
+}
+
+bool last_backup_record::is_obsolete(const backup_list& index, const api::object_key& claim,
+                                     std::string_view destination, api::time_point now) const {
+  if (std::ranges::count(index, claim, &backup_entry::claim) > 0) return false;
+  // Another host, or a former destination, may still have the backups.
+  constexpr std::chrono::days other_destination_age_max{30};
+  return location == destination || now - api::parse_time(time).value_or(api::time_point()) > other_destination_age_max;
+}
+
+void restored_claims::add(const std::string& uid) {
+  constexpr std::size_t uids_max = 1000;
+  std::erase(uids, uid);
+  uids.push_back(uid);
+  if (uids.size() > uids_max) uids.erase(uids.begin());
+}
+
+bool restored_claims::contains(std::string_view uid) const { return std::ranges::count(uids, uid) > 0; }
+
+std::string restored_claims::encode() const {
+  return api::json::serialize(api::encode_fields(*this, restored_claims_fields));
+}
+
+restored_claims restored_claims::decode(std::string_view encoded) {
+  return api::decode_fields<restored_claims>(api::parse_or_empty(encoded), restored_claims_fields);
 }
 
 std::string unrecorded_damage::name_of(const backup_entry& backup, std::string_view location) {
@@ -72,6 +99,12 @@ std::string unrecorded_damage::encode() const {
 
 unrecorded_damage unrecorded_damage::decode(std::string_view encoded) {
   return api::decode_fields<unrecorded_damage>(api::parse_or_empty(encoded), unrecorded_damage_fields);
+}
+
+bool unrecorded_damage::changes(const backup_list& listed, std::string_view location) const {
+  return std::ranges::any_of(listed, [&](const backup_entry& each) {
+    return !each.is_damaged() && std::ranges::count(backups, name_of(each, location)) > 0;
+  });
 }
 
 void unrecorded_damage::apply(backup_list& listed, std::string_view location) const {

@@ -31,9 +31,10 @@ api::duration backup_retry_delay(api::duration interval) {
   return std::min<api::duration>(interval, std::chrono::minutes(5));
 }
 
-api::time_point next_backup_round(const backup_result& last, api::duration interval, api::time_point now) {
+api::time_point next_backup_round(const backup_result& last, api::duration interval, api::time_point now,
+                                  api::duration listing_period) {
   if (!last.saved || !last.failure.reason.empty()) return now + backup_retry_delay(interval);
-  return std::min(*last.saved + interval, now + std::min<api::duration>(interval, backup_listing_period));
+  return std::min(*last.saved + interval, now + std::min(interval, listing_period));
 }
 
 node::component_failure backup_problem(const backup_result& last, api::duration interval, api::time_point now) {

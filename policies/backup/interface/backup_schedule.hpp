@@ -29,17 +29,19 @@ private:
 struct backup_result {
   std::optional<api::time_point> saved, uploaded; ///< When the newest backup in each place was taken
   node::component_failure failure;
-  std::string created{}; ///< The path of the backup that this round took, if any
+  std::string created{};        ///< The path of the backup that this round took, if any
+  bool is_on_same_disk = false; ///< The backups would not survive the loss of the store's disk.
 };
 
-/// How often the schedule looks at the destination while nothing is due.
-inline constexpr std::chrono::hours backup_listing_period{1};
+/// How often the schedule looks for lost files while nothing is due. Listing a bucket costs money.
+inline constexpr std::chrono::minutes bucket_listing_period{60}, directory_listing_period{5};
 
 /// Returns the delay before the first round, and after a failed one.
 [[nodiscard]] api::duration backup_retry_delay(api::duration interval);
 
 /// Returns the time of the round after the one that has just ended.
-[[nodiscard]] api::time_point next_backup_round(const backup_result& last, api::duration interval, api::time_point now);
+[[nodiscard]] api::time_point next_backup_round(const backup_result& last, api::duration interval, api::time_point now,
+                                                api::duration listing_period = bucket_listing_period);
 
 /// Returns the last failure, or else whether the newest backup is older than two intervals.
 [[nodiscard]] node::component_failure backup_problem(const backup_result& last, api::duration interval,

@@ -51,6 +51,20 @@ struct backup_placement_test : testing::Test {
   int last_id = 1;
 };
 
+TEST_F(backup_placement_test, finds_a_share_that_is_not_mounted) {
+  host.fstab = dir / "fstab";
+  const auto root = fs::canonical(dir.path).string();
+  EXPECT_FALSE(is_below_missing_mount(root + "/my share", host));
+  put("fstab",
+      fmt::format("/dev/sda1 / ext4 defaults\n# nas:/old {0}/old nfs\nnas:/b {0}/my\\040share/ nfs rw\n", root));
+  EXPECT_TRUE(is_below_missing_mount(root + "/my share", host));
+  EXPECT_TRUE(is_below_missing_mount(root + "/my share/backups", host));
+  EXPECT_FALSE(is_below_missing_mount(root + "/my shares", host));
+  EXPECT_FALSE(is_below_missing_mount(root + "/old", host));
+  put("mountinfo", fmt::format("2 1 0:50 / {}/my\\040share rw - nfs nas:/b rw\n", root));
+  EXPECT_FALSE(is_below_missing_mount(root + "/my share/backups", host));
+}
+
 TEST_F(backup_placement_test, classifies_file_systems) {
   const auto check = [&](const char* device, const char* details, loss for_local_data, loss for_remote_data) {
     const auto path = mounted(device, details);

@@ -21,6 +21,7 @@ TEST(backup_protection_test, each_gap_has_its_state_and_a_message) {
       {"Stale", [](auto& facts) { facts.backups[0].taken -= 16h; }},
       {"Stale", [](auto& facts) { facts.backups[0].taken += 1h; }},
       {"Stale", [](auto& facts) { facts.needs_key = true; }},
+      {"Stale", [](auto& facts) { facts.has_node = false; }},
       {"Unverified", [](auto& facts) { facts.backups[0].health = backup_health::unverified; }},
       {"SameDisk", [](auto& facts) { facts.survives = survived_loss::nothing; }}};
   const api::time_point now(100h);

@@ -25,6 +25,25 @@ TEST(backup_records_test, a_destination_without_the_last_backup_gets_a_warning) 
   EXPECT_FALSE(last.missing_from({{.claim = claim, .sequence = 2}}, claim));
 }
 
+TEST(backup_records_test, the_record_of_a_deleted_pvc_stays_while_a_destination_may_have_its_backups) {
+  const api::time_point saved(std::chrono::years(50));
+  const last_backup_record last{.time = api::format_time(saved), .location = "/l/"};
+  const api::object_key claim{"shop", "data"};
+  EXPECT_FALSE(last.is_obsolete({{.claim = claim}}, claim, "/l/", saved + std::chrono::days(99)));
+  EXPECT_TRUE(last.is_obsolete({{.claim = {"shop", "other"}}}, claim, "/l/", saved));
+  EXPECT_FALSE(last.is_obsolete({}, claim, "/new/", saved + std::chrono::days(29)));
+  EXPECT_TRUE(last.is_obsolete({}, claim, "/new/", saved + std::chrono::days(31)));
+}
+
+TEST(backup_records_test, the_list_of_restored_pvcs_is_bounded) {
+  restored_claims claims;
+  for (int uid = 0; uid <= 1000; ++uid)
+    claims.add(std::to_string(uid));
+  claims = restored_claims::decode(claims.encode());
+  EXPECT_FALSE(claims.contains("0"));
+  EXPECT_TRUE(claims.contains("1") && claims.contains("1000"));
+}
+
 TEST(backup_records_test, unrecorded_damage_applies_only_to_its_destination) {
   const unrecorded_damage damage{{"/a/x.backup"}};
   backup_list listed{{.id = "x.backup"}};

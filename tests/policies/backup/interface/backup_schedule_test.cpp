@@ -33,6 +33,7 @@ TEST_F(backup_schedule_test, other_files_are_not_backups) {
 
 TEST_F(backup_schedule_test, a_failure_is_retried_before_the_next_interval) {
   EXPECT_EQ(next_backup_round({noon, {}, {}}, 12h, noon + 1min), noon + 61min);
+  EXPECT_EQ(next_backup_round({noon, {}, {}}, 12h, noon + 1min, directory_listing_period), noon + 6min);
   EXPECT_EQ(next_backup_round({noon, {}, {}}, 12h, noon + 700min), noon + 12h);
   EXPECT_EQ(next_backup_round({noon, {}, {"UploadFailed", ""}}, 12h, noon + 1min), noon + 6min);
   EXPECT_EQ(next_backup_round({}, 10s, noon), noon + 10s);
