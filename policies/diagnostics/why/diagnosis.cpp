@@ -42,6 +42,19 @@ std::set<std::string> lacking_sources(std::set<std::string>& unreadable, std::se
   return unavailable;
 }
 
+/// Removes the escape sequences that set colors and text styles. `printable` makes all others visible.
+std::string without_color_codes(std::string_view log) {
+  constexpr std::string_view introducer = "\x1b[";
+  std::string plain;
+  for (auto start = log.find(introducer); start != std::string_view::npos; start = log.find(introducer)) {
+    const auto end = std::min(log.find_first_not_of("0123456789;:", start + introducer.size()), log.size());
+    const bool is_color = log.substr(end).starts_with('m');
+    plain += log.substr(0, is_color ? start : end);
+    log.remove_prefix(is_color ? end + 1 : end);
+  }
+  return plain.append(log);
+}
+
 /// There are no lines if the log cannot be read. It illustrates a cause, and no check depends on it.
 log_sample read_log(const reason& cause, notebook& notes) {
   if (!cause.log) return {};
@@ -59,7 +72,8 @@ log_sample read_log(const reason& cause, notebook& notes) {
     log = api::string_at(**response, {"text"});
     if (log.size() < log_bytes_max) break;
   }
-  auto all = parse_logged_lines(log);
+  const auto plain = without_color_codes(log);
+  auto all = parse_logged_lines(plain);
   std::erase_if(all, [](const auto& line) { return text::trim(line.content).empty(); });
   std::vector<std::string> lines;
   for (const auto& line : std::span(all).last(std::min(all.size(), shown_lines_max)))

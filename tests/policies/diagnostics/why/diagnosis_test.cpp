@@ -60,6 +60,14 @@ TEST(diagnosis, blank_lines_do_not_displace_the_end_of_a_log) {
   EXPECT_THAT(api.diagnose("pod/p").log.lines, testing::ElementsAre("panic"));
 }
 
+TEST(diagnosis, a_log_loses_its_colors_and_shows_other_escape_sequences) {
+  fake_api api;
+  api.log = "2026-01-01T00:00:00Z \x1b[1;31mpanic\x1b[m \x1b[2J\x1b[";
+  api.ready_node("n").add("Pod", "p", R"("spec": {"nodeName": "n"},
+    "status": {"containerStatuses": [{"name": "app", "state": {"terminated": {"exitCode": 1}}}]})");
+  EXPECT_THAT(api.diagnose("pod/p").log.lines, testing::ElementsAre("panic ^[[2J^[["));
+}
+
 TEST(diagnosis, a_state_that_may_be_intended_is_a_notice) {
   fake_api api;
   api.add("CronJob", "a", R"("spec": {"suspend": true})").add("Job", "b", R"("spec": {"suspend": true})");
