@@ -2,6 +2,7 @@
 import json
 
 from api_client import NotSent, Unknown
+from cluster_settings_test import problems
 from fleet import Fleet, three
 from harness import expect, expect_in, wait_for
 from hosts import Hosts
@@ -152,3 +153,4 @@ def test_a_single_voter_is_warned_about_and_its_loss_is_logged(c):
         expect("volatile_data_lost" not in fleet.processes[host].text(), "nothing was lost yet")
         fleet.processes[host].stop()
         fleet.again(host).says("volatile_data_lost shard=1", 30)
+        wait_for("the problem", lambda: "VolatileDataLost" in str(problems(fleet, host)))
