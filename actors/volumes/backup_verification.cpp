@@ -109,8 +109,9 @@ task<> backup_verifier::verify_repository(node_session& session, const backup_en
 task<> backup_verifier::verify_on_node(const backup_entry& backup, const std::vector<local_claim>& claims) {
   const auto placement = co_await place_jobs(operation, destination, claims, backup);
   if (placement.node.empty()) throw command_error("its node is not connected, and this host runs no kubelet");
-  node_session session(operation, *destination.store, placement.node, backup.claim.text());
-  co_await session.hold(verify_repository(session, backup, placement.target));
+  node_session session(operation, *destination.store, placement.node,
+                       {policies::cluster::job_class::regular, backup.claim.ns, {backup.claim.name}});
+  co_await session.hold([&] { return verify_repository(session, backup, placement.target); });
 }
 
 task<> backup_verifier::verify_volumes(api::object_key scope) {

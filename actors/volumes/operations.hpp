@@ -27,8 +27,9 @@ task<std::vector<policies::cluster::move_item>> move_volumes(volume_operation& o
 
 /// Prepares the key, and finds the work that is due. It sends no request to a node.
 task<policies::cluster::volume_backup_plan> plan_volume_backups(volume_operation& operation);
-/// Does the work that is due on one node.
-task<command_report> back_up_node_volumes(volume_operation& operation, std::string node);
+/// Does the work that is still due. `result` gets the group first, so that it is known if the operation is canceled.
+task<> run_scheduled_job(volume_operation& operation, policies::cluster::scheduled_job job,
+                         policies::cluster::scheduled_job_result& result);
 
 /// Runs one part of a command, and adds its error to the report. `subject` starts the message unless it is empty.
 task<> attempt_step(command_report& report, std::string subject, task<> step);

@@ -3,6 +3,7 @@
 #include "actors/framework/base/completion.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/health/reporter.hpp"
+#include "actors/framework/node/volume_agent.hpp"
 #include "actors/volumes/node_session.hpp"
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
@@ -21,8 +22,8 @@
 // start run post hooks and delete the copies.
 //
 // Unless the repository is verified and unchanged, a backup first rebuilds restic's index from the destination's files,
-// so that it never refers to missing data. The destination's index decides what is due, and a node runs one job at a
-// time, so API servers need no election.
+// so that it never refers to missing data. The destination's index decides what is due, and a node runs one job of a
+// namespace at a time, so API servers need no election.
 
 namespace troupe::actors::backup {
 
@@ -83,9 +84,12 @@ public:
   task<> open() { destination = co_await open_volume_destination(operation_, destination_use::write); }
   task<> prepare_key();
   [[nodiscard]] volume_repository repository_of(const local_claim& local) const;
+  /// Returns the PVCs to back up with `first`, or none if it is not due or was part of an earlier group.
+  task<std::vector<local_claim>> next_group(const local_claim& first, const std::vector<local_claim>& candidates);
+  task<> back_up_group(const std::vector<local_claim>& group);
   task<> back_up(const local_claim& first, const std::vector<local_claim>& candidates);
-  /// Verifies a repository and deletes its expired backups, if that is due on `node`.
-  task<> maintain(const backup_entry& owner, const std::vector<local_claim>& claims, std::string node);
+  /// Verifies a repository and deletes its expired backups, if that is due.
+  task<> maintain(const backup_entry& owner, const std::vector<local_claim>& claims);
 
   volume_destination destination;
 
@@ -170,16 +174,29 @@ task<> volume_backup_round::save(node_session& session, const std::vector<local_
   }
 }
 
-task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {
-  if (attempted_.contains(first.claim) || !is_due(first)) co_return;
-  const auto claim = first.claim->key();
-  const auto pods = co_await list_table(operation_.api_client(), pods_path, claim.ns);
-  const auto group = policies::cluster::consistency_group(first, candidates, pods);
+task<std::vector<local_claim>> volume_backup_round::next_group(const local_claim& first,
+                                                               const std::vector<local_claim>& candidates) {
+  if (attempted_.contains(first.claim) || !is_due(first)) co_return std::vector<local_claim>();
+  const auto pods = co_await list_table(operation_.api_client(), pods_path, std::string(first.claim->ns()));
+  auto group = policies::cluster::consistency_group(first, candidates, pods);
   for (const auto& each : group)
     attempted_.insert(each.claim);
+  co_return group;
+}
+
+task<> volume_backup_round::back_up_group(const std::vector<local_claim>& group) {
+  if (group.empty()) co_return;
+  policies::cluster::job_scope scope{policies::cluster::job_class::regular, std::string(group.front().claim->ns())};
+  for (const auto& each : group)
+    scope.claims.emplace_back(each.claim->name());
   const auto files = destination.store; // `open` replaces the member.
-  node_session session(operation_, *files, std::string(policies::volumes::node_of(*first.volume)), claim.text());
-  co_await session.hold(save(session, group));
+  node_session session(operation_, *files, std::string(policies::volumes::node_of(*group.front().volume)), scope);
+  co_await session.hold([&] { return save(session, group); });
+}
+
+task<> volume_backup_round::back_up(const local_claim& first, const std::vector<local_claim>& candidates) {
+  const auto group = co_await next_group(first, candidates);
+  co_await back_up_group(group);
 }
 
 task<> volume_backup_round::maintain_in(node_session& session, const backup_entry& owner, job_target target) {
@@ -191,13 +208,73 @@ task<> volume_backup_round::maintain_in(node_session& session, const backup_entr
   report_damage(repository);
 }
 
-task<> volume_backup_round::maintain(const backup_entry& owner, const std::vector<local_claim>& claims,
-                                     std::string node) {
+task<> volume_backup_round::maintain(const backup_entry& owner, const std::vector<local_claim>& claims) {
   const auto placement = co_await place_jobs(operation_, destination, claims, owner);
-  if (placement.node != node) co_return;
+  if (placement.node.empty()) co_return;
   const auto files = destination.store;
-  node_session session(operation_, *files, node, owner.claim.text());
-  co_await session.hold(maintain_in(session, owner, placement.target));
+  node_session session(operation_, *files, placement.node,
+                       {policies::cluster::job_class::regular, owner.claim.ns, {owner.claim.name}});
+  co_await session.hold([&] { return maintain_in(session, owner, placement.target); });
+}
+
+/// Backs up the PVCs of one command. Namespaces run concurrently, so that a hook or a large volume delays only its own.
+class requested_backups {
+public:
+  requested_backups(const volume_operation& operation, bool only_due, const std::vector<local_claim>& wanted,
+                    std::vector<local_claim> candidates)
+      : operation_(operation), only_due_(only_due), candidates_(std::move(candidates)) {
+    for (const auto& each : wanted)
+      tenants_[std::string(each.claim->ns())].wanted.push_back(each);
+    next_ = tenants_.begin();
+  }
+
+  task<> run(command_report& report) {
+    volume_backup_round first(operation_, report, only_due_);
+    co_await first.open();
+    co_await first.prepare_key();
+    std::vector<task<>> workers;
+    while (workers.size() < concurrent_jobs_max(*operation_.env))
+      workers.push_back(work(first.destination));
+    co_await when_all(std::move(workers));
+    for (const auto& [ns, each] : tenants_) {
+      std::ranges::copy(each.report.items, std::back_inserter(report.items));
+      std::ranges::copy(each.report.errors, std::back_inserter(report.errors));
+      std::ranges::copy(each.report.warnings, std::back_inserter(report.warnings));
+    }
+  }
+
+private:
+  struct tenant {
+    std::vector<local_claim> wanted{};
+    command_report report{};
+  };
+
+  task<> work(const volume_destination& destination) {
+    while (next_ != tenants_.end()) {
+      auto& current = (next_++)->second;
+      volume_backup_round round(operation_, current.report, only_due_);
+      round.destination = destination;
+      for (const auto& each : current.wanted)
+        co_await attempt_step(current.report, each.claim->key().text(), round.back_up(each, candidates_));
+    }
+  }
+
+  const volume_operation& operation_;
+  bool only_due_;
+  std::vector<local_claim> candidates_;
+  std::map<std::string, tenant> tenants_; ///< By namespace
+  std::map<std::string, tenant>::iterator next_;
+};
+
+task<> back_up_if_due(volume_backup_round& round, const std::string& uid, std::vector<local_claim> claims,
+                      std::vector<std::string>& group_uids) {
+  std::erase_if(claims, [](const local_claim& each) { return !each.selected; });
+  const auto first = std::ranges::find(claims, uid, [](const local_claim& each) { return each.claim->uid(); });
+  if (first == claims.end()) co_return;
+  const auto group = co_await round.next_group(*first, claims);
+  for (const auto& each : group)
+    group_uids.emplace_back(each.claim->uid());
+  co_await round.back_up_group(group);
 }
 
 /// Returns whether the request selects a volume.
@@ -219,11 +296,8 @@ task<bool> back_up_requested(const volume_operation& operation, policies::cluste
       report.warnings.emplace_back(name + " is not backed up; see 'troupe backup status'");
   }
   if (wanted.empty()) co_return !found.errors.empty();
-  volume_backup_round round(operation, report, request.only_due);
-  co_await round.open();
-  co_await round.prepare_key();
-  for (const auto& each : wanted)
-    co_await attempt_step(report, each.claim->key().text(), round.back_up(each, candidates));
+  requested_backups backups(operation, request.only_due, wanted, std::move(candidates));
+  co_await backups.run(report);
   co_return true;
 }
 
@@ -255,29 +329,38 @@ task<policies::cluster::volume_backup_plan> plan_volume_backups(volume_operation
       const volume_repository repository(round.destination, owner);
       facts.histories[owner.source] = repository.backups();
       if (!placement.node.empty())
-        facts.maintenance.push_back({placement.node, repository.time_to_maintenance(placement.target.has_claim())});
+        facts.maintenance.push_back(
+            {owner.claim, owner.source, placement.node, repository.time_to_maintenance(placement.target.has_claim())});
     } catch (const std::runtime_error& error) {
       facts.errors.push_back(fmt::format("{}: {}", owner.claim.text(), error.what()));
     }
   }
+  const directory::client providers(*operation.core, operation.host_directory, std::chrono::minutes(1));
+  for (const auto& each : facts.selection.claims) {
+    if (!each.selected) continue;
+    const std::string node(policies::volumes::node_of(*each.volume));
+    const auto agent = co_await providers.current(roles::volume_agent_of(node));
+    if (!agent) facts.disconnected_nodes.insert(node);
+  }
   co_return plan_backups(facts, now);
 }
 
-task<command_report> back_up_node_volumes(volume_operation& operation, std::string node) {
-  const auto found = co_await find_local_claims(operation.api_client(), "");
-  std::vector<local_claim> wanted;
-  for (const auto& each : found.claims)
-    if (each.selected && policies::volumes::node_of(*each.volume) == node) wanted.push_back(each);
+task<> run_scheduled_job(volume_operation& operation, policies::cluster::scheduled_job job,
+                         policies::cluster::scheduled_job_result& result) {
+  const auto found = co_await find_local_claims(operation.api_client(), job.claim.ns);
   command_report report;
   volume_backup_round round(operation, report, true);
   co_await round.open();
-  if (!wanted.empty()) co_await round.prepare_key();
-  for (const auto& each : wanted)
-    co_await attempt_step(report, each.claim->key().text(), round.back_up(each, wanted));
-  const auto owners = backups_of(round.destination.repositories({}), round.destination.lineage.id);
-  for (const auto& owner : owners)
-    co_await attempt_step(report, owner.claim.text(), round.maintain(owner, found.claims, node));
-  co_return report;
+  if (job.needs_backup) {
+    co_await round.prepare_key();
+    co_await attempt_step(report, job.claim.text(), back_up_if_due(round, job.uid, found.claims, result.group));
+  }
+  if (job.needs_maintenance && !operation.status->canceled) {
+    const auto owners = backups_of(round.destination.repositories(job.claim), round.destination.lineage.id, job.uid);
+    for (const auto& owner : owners)
+      co_await attempt_step(report, job.claim.text(), round.maintain(owner, found.claims));
+  }
+  result.errors = std::move(report.errors);
 }
 
 task<command_report> back_up_volumes(volume_operation& operation, policies::cluster::backup_request request) {

@@ -1,5 +1,6 @@
 #include "actors/volumes/operations.hpp"
 #include "actors/volumes/volume_catalog.hpp"
+#include "policies/framework/invariant.hpp"
 #include "policies/volumes/interface/move_messages.hpp"
 #include "policies/volumes/move_coordinator.hpp"
 #include "policies/volumes/move_group.hpp"
@@ -43,18 +44,9 @@ public:
   }
 
   task<error_or<>> run() {
-    while (move_.step() != move_step::done) {
-      try {
-        const auto started = now();
-        co_await perform_step();
-        while (!move_.awaited().empty()) {
-          co_await pause(started, move_.awaited());
-          co_await perform_step();
-        }
-      } catch (const std::runtime_error& error) {
-        move_.failed(error.what());
-      }
-    }
+    operation_.on_cancel = [this] { return roll_back(*this); };
+    co_await run_until(move_step::done);
+    operation_.on_cancel = nullptr;
     co_return move_.outcome();
   }
 
@@ -67,6 +59,33 @@ private:
   [[nodiscard]] const std::string& target() const { return move_.record().to; }
   [[nodiscard]] const std::string& current_volume() const { return move_.record().volumes[move_.position()]; }
   void report(std::string_view text) const { operation_.progress(fmt::format("{}: {}", title_, text)); }
+
+  /// Without this, the pods would stay down until the controller notices that the move is no longer renewed. It works
+  /// on a copy, because the canceled task may still wait for a node, and destroys its mover when it ends.
+  static task<> roll_back(group_mover mover) {
+    mover.move_.canceled();
+    co_await mover.run_until(move_step::release_nodes);
+    // The controller does the rest. The nodes only free memory, so the user need not wait for one that hangs.
+    mover.operation_.status->finish(failure(mover.move_.has_moved()
+                                                ? "the operation was canceled after the volume had switched nodes"
+                                                : "the operation was canceled"));
+    co_await mover.run_until(move_step::await_cleanup);
+  }
+
+  task<> run_until(move_step end) {
+    while (move_.step() < end) {
+      try {
+        const auto started = now();
+        co_await perform_step();
+        while (!move_.awaited().empty()) {
+          co_await pause(started, move_.awaited());
+          co_await perform_step();
+        }
+      } catch (const std::runtime_error& error) {
+        move_.failed(error.what());
+      }
+    }
+  }
 
   task<> perform_step() {
     switch (move_.step()) {

@@ -98,8 +98,9 @@ task<> volume_restorer::extract(api::object_ptr volume, std::string node) const 
   const auto saved = source.record_of(backup).value_or(index_record());
   for (const auto& each : backup_caveats(backup, saved, source.index({backup.claim.ns, ""})))
     report.warnings.emplace_back(each);
-  node_session session(operation, *source.store, node, fmt::format("{}/{}", backup.claim.ns, target));
-  co_await session.hold(run_job(session, volume));
+  node_session session(operation, *source.store, node,
+                       {policies::cluster::job_class::restore, backup.claim.ns, {target, backup.claim.name}});
+  co_await session.hold([&] { return run_job(session, volume); });
 }
 
 /// A restored cluster does not know of later moves and PVCs, so a node may have newer data than any backup.

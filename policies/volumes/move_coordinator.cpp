@@ -137,6 +137,10 @@ void move_coordinator::failed(std::string_view reason) {
                                  : std::string(reason));
 }
 
+void move_coordinator::canceled() {
+  if (step_ <= move_step::commit) failed("the move was canceled");
+}
+
 void move_coordinator::advance_volume(move_step next) {
   if (position_ + 1 == known_.size()) return enter(next);
   ++position_;

@@ -69,6 +69,8 @@ public:
   void released(bool both_responded);
   /// The step may or may not have had its effect.
   void failed(std::string_view reason);
+  /// The user has canceled the move during any step. It rolls back unless it is decided.
+  void canceled();
 
 private:
   void enter(move_step next);

@@ -127,20 +127,8 @@ std::string check_file(const backup_entry& backup, std::string_view verifier) {
                      verifier == backup.lineage ? "" : fmt::format(".by-{}", verifier));
 }
 
-void volume_backup_queue::set_due(const std::vector<std::string>& nodes) {
-  std::erase_if(waiting_, [&](const std::string& each) { return std::ranges::count(nodes, each) == 0; });
-  for (const auto& name : nodes)
-    if (!running_.contains(name) && std::ranges::count(waiting_, name) == 0) waiting_.push_back(name);
-}
-
-std::optional<std::string> volume_backup_queue::start_next(api::duration now, std::size_t running_max) {
-  if (waiting_.empty() || running_.size() >= running_max) return std::nullopt;
-  for (const auto& each : running_)
-    if (now - each.second < next_node_delay) return std::nullopt;
-  auto name = std::move(waiting_.front());
-  waiting_.erase(waiting_.begin());
-  running_[name] = now;
-  return name;
+bool was_deleted_since(const api::object& before, const api::object_ptr& current) {
+  return !current || current->uid() != before.uid() || (current->deleting() && !before.deleting());
 }
 
 api::duration volume_transfer_timeout(std::uint64_t transferred_bytes) {

@@ -57,25 +57,8 @@ struct volume_selection {
 /// The file with that repository's `repository_check`, as the lineage `verifier` has written it.
 [[nodiscard]] std::string check_file(const backup_entry& backup, std::string_view verifier);
 
-/// Decides when the scheduled backup of each node starts. A slow node looks like a stuck one, so it keeps running while
-/// the next node starts. All times are readings of a steady clock.
-class volume_backup_queue {
-public:
-  /// How long a running node delays the next one.
-  static constexpr std::chrono::minutes next_node_delay{1};
-
-  /// Nodes that already wait keep their place, and running nodes are not added.
-  void set_due(const std::vector<std::string>& nodes);
-  /// Returns the node whose backup must start now, if there is one.
-  [[nodiscard]] std::optional<std::string> start_next(api::duration now, std::size_t running_max);
-  void finish(const std::string& name) { running_.erase(name); }
-  /// When each running node started
-  [[nodiscard]] const std::map<std::string, api::duration>& running() const { return running_; }
-
-private:
-  std::vector<std::string> waiting_;
-  std::map<std::string, api::duration> running_;
-};
+/// Whether a PVC or a namespace was deleted, or began to terminate, since it was `before`. `current` may be null.
+[[nodiscard]] bool was_deleted_since(const api::object& before, const api::object_ptr& current);
 
 /// How long a job of a node, or one pass of a move, may take. The caller must count the bytes itself.
 [[nodiscard]] api::duration volume_transfer_timeout(std::uint64_t transferred_bytes);

@@ -279,11 +279,6 @@ class Model:
         self.note(f"{name} from {volume.node}")
         content = volume.file.read_bytes()
         expect(self.site.move(name, self.other_node(volume)).file.read_bytes() == content, "the move changed the content")
-        # restic treats the lock of an interrupted job on another host as valid for 30 minutes. This skips that wait.
-        for file in self.destination.names():
-            if volume.uid in file and "/locks/" in file:
-                self.note(f"expire {file}")
-                self.destination.remove(file)
 
     @action
     def delete_pvc(self):

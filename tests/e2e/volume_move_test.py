@@ -44,6 +44,22 @@ def test_a_pod_moves_with_its_volumes(c: Any) -> None:
         expect_equal(after.with_name("outside").readlink(), db.log)
 
 
+def test_a_canceled_move_rolls_back_at_once(c: Any) -> None:
+    with Hosts(2) as hosts:
+        target, source = hosts
+        db = Database(c, hosts)
+        # The move waits until this pod is gone.
+        db.k.run("patch", "pod", "db-0", "-p", '{"metadata":{"finalizers":["example.com/hold"]}}')
+        move = db.move("data-db-0", "--to", target.name)
+        move.says("waiting for pod db-0 to stop", 120)
+        db.fleet.of(target, "volume", "cancel")
+        db.k.run("patch", "pod", "db-0", "-p", '{"metadata":{"finalizers":null}}')
+        # The controller would wait for at least 65 seconds.
+        wait_for("the rollback", lambda: not db.phases(), 40)
+        fails(move, "canceled")
+        expect_equal(db.settled(), source)
+
+
 @long_only("volume_move.a_pod_moves_with_its_volumes")
 def test_a_node_is_emptied_and_other_commands_point_to_the_move(c: Any) -> None:
     with Hosts(2) as hosts:

@@ -43,9 +43,11 @@ command_runner declare_cancel(CLI::App& parent) {
   const auto choice = std::make_shared<cluster_choice>();
   auto* command = parent.add_subcommand("cancel", "Cancel the running backups, restores and moves");
   declare_choice(*command, choice);
-  command->footer("Cancels all operations that commands have started on this API server. Scheduled backups continue.\n"
-                  "A move that has not switched nodes yet is rolled back within 75 seconds.\n\n"
-                  "Examples:\n  troupe volume cancel");
+  command->footer(
+      "Cancels the operations that commands have started on this API server, and all scheduled volume jobs.\n"
+      "The schedule tries again after an hour, or after backup-interval if that is shorter.\n"
+      "A move that has not switched nodes yet is rolled back.\n\n"
+      "Examples:\n  troupe volume cancel");
   return [=]() -> std::optional<int> {
     if (!*command) return std::nullopt;
     const auto result = post_volume_request(*connect_cluster(*choice), "/troupe/v1/volumes/cancel", {});

@@ -37,7 +37,7 @@ void backup_state::serve(const apiserver::http_exchange_ptr& x, const apiserver:
     spdlog::info("backup: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={}", net::http::percent_encode(who.name),
                  r.method, r.path, r.query.empty() ? "" : "?", r.query, allowed.has_value());
   if (!allowed) return to->refuse(allowed.error());
-  if (volume_routes::serves(r.path)) return volumes.serve(*self, {env, directory, config.schedule}, *x);
+  if (volume_routes::serves(r.path)) return volumes.serve(*self, {env, directory, config.schedule, &self->core()}, *x);
   if (r.method != "GET") return to->refuse(apiserver::wrong_method());
   if (sessions.size() >= config.sessions_max)
     return to->refuse(api::too_many_requests(

@@ -151,6 +151,7 @@ schedule_actor::behavior_type backup_schedule(schedule_state::self_pointer self,
         s.check();
         return promise;
       },
+      [&s](cancel_atom) { return s.volumes.cancel(); },
   };
 }
 

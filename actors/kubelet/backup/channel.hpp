@@ -31,15 +31,23 @@ namespace troupe::actors::kubelet {
 
 using job_progress_atom = caf::atom_constant<caf::atom("progress")>;
 using job_outcome_atom = caf::atom_constant<caf::atom("outcome")>;
+using hook_queued_atom = caf::atom_constant<caf::atom("hookqueued")>;
 
-/// Each message has the number of its job, because a canceled job can still send some.
+/// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
+using backup_hook_actor = caf::typed_actor<
+    /// Responds when the command has ended. A failed command is `runtime_failed` with a text for the user.
+    caf::reacts_to<run_atom>>;
+
+/// A message for the caller has the number of its job, because a canceled job can still send some.
 using backup_job_listener = caf::typed_actor<
     /// The job has a new text for the user.
     caf::reacts_to<job_progress_atom, std::uint64_t, std::string>,
     /// restic has sent a request. It sends at most one on each of its connections.
     caf::reacts_to<http_atom, std::uint64_t, shared<repository_request>>,
     /// The job has its result. It still cleans up, and then exits.
-    caf::reacts_to<job_outcome_atom, std::uint64_t, shared<policies::cluster::volume_job_outcome>>>;
+    caf::reacts_to<job_outcome_atom, std::uint64_t, shared<policies::cluster::volume_job_outcome>>,
+    /// The container with this ID has a new last hook, which can outlive its job.
+    caf::reacts_to<hook_queued_atom, std::string, backup_hook_actor>>;
 
 /// Connects the thread of a backup job and restic's HTTP server with the agent. Thread safe.
 class backup_channel {
@@ -50,6 +58,9 @@ public:
   void forward(repository_request request) const { agent_.notify(http_atom::value, job_, share(std::move(request))); }
   void report_outcome(policies::cluster::volume_job_outcome outcome) const {
     agent_.notify(job_outcome_atom::value, job_, share(std::move(outcome)));
+  }
+  void report_hook(std::string container, backup_hook_actor hook) const {
+    agent_.notify(hook_queued_atom::value, std::move(container), std::move(hook));
   }
   void throw_if_canceled() const {
     if (canceled) throw command_error("the operation was canceled");

@@ -13,7 +13,7 @@ public:
 
   /// Throws a `command_error` unless all processes stop in time. It polls, because cgroup v1 has no event for that.
   task<> wait_until_frozen(actor_core& self) const;
-  /// Once this is false, it stays false.
+  /// Whether the freeze still holds after `wait_until_frozen`. A cgroup that was removed counts as frozen.
   [[nodiscard]] bool is_frozen() const;
   /// Does nothing if the cgroup is gone.
   static void thaw(const std::string& file);

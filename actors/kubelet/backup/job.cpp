@@ -4,37 +4,38 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
+#include "actors/kubelet/backup/journal_files.hpp"
 #include "actors/kubelet/backup/restic.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/runtime/interface/client.hpp"
 #include "net/owned/directory.hpp"
-#include "net/user_files/text_file.hpp"
 #include "policies/api/storage/pod_claim.hpp"
 #include "policies/framework/health/problems/volume_cleanup_failed.hpp"
 #include "policies/framework/health/problems/volume_cleanup_unreadable.hpp"
 #include "policies/text/encoding.hpp"
 #include "storage/files/replace.hpp"
 #include <fmt/format.h>
-#include <mutex>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::kubelet {
 
 namespace {
 
 constexpr std::string_view backup_scratch_prefix = ".backup-";
-/// How long the post hooks of a canceled job can delay the node's next job.
+/// How long the post hooks of a canceled job can keep its slot.
 constexpr std::chrono::seconds canceled_hook_grace{10};
 /// A hook enforces its own timeout, which starts only after the hooks before it.
 constexpr std::chrono::years hook_response_timeout{1};
+constexpr std::chrono::milliseconds backup_poll_interval{100};
+constexpr std::chrono::seconds container_exit_delay_max{2};
+/// This covers the first two restarts of a container.
+constexpr std::chrono::seconds container_restart_delay_max{15};
 
 struct backup_job_state {
   static inline const char* name = "volume_backup_job";
   std::unique_ptr<backup_job> job;
 };
 using backup_job_self = stateful<backup_job_state, backup_job_actor::base>;
-
-/// The job of a kubelet that has just restarted may still be running.
-std::mutex backup_job_mutex;
 
 task<> clean_up_backup_job(backup_job& job) {
   error_or<> done;
@@ -75,10 +76,9 @@ task<policies::cluster::job_results> dispatch_backup_job(backup_job& job, polici
 
 task<> run_backup_job(backup_job_self* self, policies::cluster::volume_job request) {
   auto& job = *self->state.job;
-  const std::lock_guard only_job(backup_job_mutex);
   bool is_loaded = false;
   try {
-    job.load_journal();
+    co_await job.load_journal();
     is_loaded = true;
     co_await clean_up_backup_job(job);
     auto results = co_await dispatch_backup_job(job, request);
@@ -94,9 +94,10 @@ task<> run_backup_job(backup_job_self* self, policies::cluster::volume_job reque
 
 backup_job_actor::behavior_type backup_job_behavior(backup_job_self* self, const volume_agent_config& config,
                                                     const std::shared_ptr<backup_channel>& channel,
-                                                    const policies::cluster::volume_job& request) {
+                                                    const policies::cluster::volume_job& request,
+                                                    const backup_job_setup& setup) {
   tell_state(self, [kind = request.kind] { return api::json::object{{"kind", policies::cluster::name_of(kind)}}; });
-  self->state.job = std::make_unique<backup_job>(self->core(), config, channel);
+  self->state.job = std::make_unique<backup_job>(self->core(), config, channel, setup);
   self->defer("run", [self, request] { start_task(run_backup_job(self, request)); });
   return {[self](cancel_atom) { self->state.job->interrupt_wait(); }};
 }
@@ -134,6 +135,7 @@ void backup_job::on_cancel(std::function<void()> callback) {
 void backup_job::queue_hook(const backup_hook& hook, const hook_callback& finish) {
   auto& last = last_hooks_[hook.container];
   last = spawn_backup_hook(core_.self(), config.node, hook, last);
+  channel->report_hook(hook.container, last);
   send_request(core_, last, hook_response_timeout, run_atom::value)
       .then([finish] { finish({}); },
             [finish, label = hook.label](caf::error& reason) {
@@ -158,22 +160,78 @@ task<error_or<>> backup_job::run_hook(backup_hook hook, caf::timespan grace) {
   co_return result;
 }
 
+task<bool> backup_job::has_container_ended(std::string id) const {
+  const backup_hook exact{.container = std::move(id)};
+  for (const auto deadline = steady_now() + container_exit_delay_max;;) {
+    const auto running = co_await find_hook_container(exact);
+    if (running.empty() || steady_now() >= deadline) co_return running.empty();
+    co_await wait_for(core_, backup_poll_interval);
+  }
+}
+
+task<std::string> backup_job::find_hook_container(backup_hook hook) const {
+  const auto existing = co_await cri().list();
+  for (const auto& each : existing->containers) {
+    if (each.state != runtime::container_state::running) continue;
+    const auto uid = each.config.labels.find("io.kubernetes.pod.uid");
+    const bool is_in_pod = uid != each.config.labels.end() && uid->second == hook.pod_uid;
+    if (each.id == hook.container || (is_in_pod && each.config.name == hook.container_name)) co_return each.id;
+  }
+  co_return std::string();
+}
+
+task<std::string> backup_job::await_hook_container(backup_hook hook) const {
+  const auto may_restart = [&](const api::object_ptr& pod) {
+    return pod->uid() == hook.pod_uid && !pod->deleting() && corev1::pod(*pod).spec().restart_policy() != "Never";
+  };
+  for (const auto deadline = steady_now() + container_restart_delay_max;;) {
+    auto id = co_await find_hook_container(hook);
+    if (!id.empty() || hook.pod_uid.empty()) co_return id;
+    // A kubelet that has just started does not know its pods yet.
+    const auto timeout = config.node->config.call_timeout;
+    const auto pods = co_await send_request(core_, config.parent, timeout, synced_pods_atom::value).or_error();
+    if (pods && std::ranges::none_of(**pods, may_restart)) co_return id;
+    if (steady_now() >= deadline || channel->canceled) {
+      problems().record(health::volume_cleanup_failed, "",
+                        hook.label + " was skipped, because its container has ended");
+      co_return id;
+    }
+    co_await wait_for(core_, backup_poll_interval);
+  }
+}
+
 task<> backup_job::run_pre_hook(backup_hook hook) {
+  channel->throw_if_canceled();
   journal_.pre_hook_container = hook.container;
   save_journal();
   const auto result = co_await run_hook(hook, caf::timespan(0));
   channel->throw_if_canceled();
   journal_.pre_hook_container.clear();
   save_journal();
-  unwrap(result);
+  if (result) co_return;
+  const bool has_ended = co_await has_container_ended(hook.container);
+  if (!has_ended) unwrap(result);
+}
+
+task<error_or<>> backup_job::run_post_hook(backup_hook hook) {
+  // The container can also end while the hook runs. A hook that always ends its container must not repeat forever.
+  constexpr int attempts_max = 2;
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    hook.container = co_await await_hook_container(hook);
+    if (hook.container.empty()) break;
+    if (hook.container == journal_.pre_hook_container && !last_hooks_.contains(hook.container))
+      co_await outlast_pre_hook(hook);
+    auto result = co_await run_hook(hook, canceled_hook_grace);
+    if (result) co_return result;
+    // If the node is stopping, the runtime does not respond. The hook then stays in the journal for the next start.
+    const bool has_ended = co_await has_container_ended(hook.container);
+    if (!has_ended) co_return result;
+  }
+  spdlog::info("volume_backup: hook_skipped hook={:?} reason=container_ended", hook.label);
+  co_return error_or<>();
 }
 
 task<> backup_job::outlast_pre_hook(backup_hook post) {
-  const auto existing = co_await cri().list();
-  if (std::ranges::none_of(existing->containers, [&](const auto& each) {
-        return each.id == post.container && each.state == runtime::container_state::running;
-      }))
-    co_return;
   // The pre hook has usually ended, and the application should not wait for its timeout.
   queue_hook(post, [](const error_or<>&) {});
   completion<> expired;
@@ -188,17 +246,20 @@ std::string backup_job::path_of(const job_volume& volume) const {
 }
 
 void backup_job::save_journal() const {
-  if (journal_.is_empty()) return unwrap(net::owned::directory(config.home).remove(backup_journal_name));
-  unwrap(storage::files::replace(std::filesystem::path(config.home) / backup_journal_name, journal_.encode(),
+  const auto name = backup_journal_name(journal_number_);
+  if (journal_.is_empty()) return unwrap(net::owned::directory(config.home).remove(name));
+  unwrap(storage::files::replace(std::filesystem::path(config.home) / name, journal_.encode(),
                                  storage::files::durability::power_failure, {.parent_mode = 0700}));
 }
 
-void backup_job::load_journal() {
-  const std::string path = std::filesystem::path(config.home) / backup_journal_name;
-  if (!std::filesystem::exists(path)) return;
-  auto saved = policies::cluster::job_journal::decode(unwrap(net::user_files::read_text(path)));
-  if (!saved) throw command_error(path + " is damaged; delete it and the .backup-* directories");
-  journal_ = std::move(*saved);
+task<> backup_job::load_journal() {
+  journal_reservation_ = try_reserve_backup_journal(journal_number_);
+  while (!journal_reservation_) {
+    co_await wait_for(core_, backup_poll_interval);
+    journal_reservation_ = try_reserve_backup_journal(journal_number_);
+  }
+  journal_ = read_backup_journal(config.home, journal_number_);
+  journal_.ns = ns_;
 }
 
 std::string backup_job::create_scratch_directory(const std::string& volume) {
@@ -225,16 +286,17 @@ task<error_or<>> backup_job::resume_pods() {
   for (const auto& freezer : journal_.freezers)
     cgroup_freeze::thaw(freezer);
   journal_.freezers.clear();
-  error_or<> done;
+  // A container that must first restart is last, so that it does not delay the other pods.
+  std::vector<backup_hook> hooks, delayed;
   for (const auto& hook : journal_.post_hooks) {
-    // If the node is stopping, this throws, and the hook stays in the journal for the next start.
-    co_await cri().status();
-    if (hook.container == journal_.pre_hook_container && !last_hooks_.contains(hook.container))
-      co_await outlast_pre_hook(hook);
-    const auto result = co_await run_hook(hook, canceled_hook_grace);
-    if (result) continue;
-    if (result.error().code() == error_code::canceled) co_await cri().status();
-    done = result;
+    const auto running = co_await find_hook_container(hook);
+    (running.empty() ? delayed : hooks).push_back(hook);
+  }
+  hooks.insert(hooks.end(), delayed.begin(), delayed.end());
+  error_or<> done;
+  for (const auto& hook : hooks) {
+    auto result = co_await run_post_hook(hook);
+    if (!result) done = std::move(result);
   }
   journal_.post_hooks.clear();
   journal_.pre_hook_container.clear();
@@ -255,8 +317,10 @@ void backup_job::remove_scratch_directories() {
 }
 
 backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
-                                  std::shared_ptr<backup_channel> channel, policies::cluster::volume_job request) {
-  return spawn_blocking(parent, *config.node->env, backup_job_behavior, config, std::move(channel), std::move(request));
+                                  std::shared_ptr<backup_channel> channel, policies::cluster::volume_job request,
+                                  const backup_job_setup& setup) {
+  return spawn_blocking(parent, *config.node->env, backup_job_behavior, config, std::move(channel), std::move(request),
+                        setup);
 }
 
 } // namespace troupe::actors::kubelet

@@ -10,19 +10,19 @@ namespace troupe::actors::kubelet {
 using backup_hook = policies::cluster::backup_hook;
 using job_volume = policies::cluster::job_volume;
 using job_volumes = std::vector<job_volume>;
-
-/// Runs one hook and exits. It is a separate actor, so a canceled job does not have to wait for a tenant's command.
-using backup_hook_actor = caf::typed_actor<
-    /// Responds when the command has ended. A failed command is `runtime_failed` with a text for the user.
-    caf::reacts_to<run_atom>>;
+/// The last hook of each container, by its ID.
+using backup_hook_table = std::map<std::string, backup_hook_actor>;
 
 /// The command waits until `previous` has exited, which keeps a post hook behind the pre hook that it undoes.
 /// `previous` may be null.
 [[nodiscard]] backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
                                                   backup_hook_actor previous);
 
-/// A file in the directory of local volumes. It lists what a job must undo, and exists only until that is done.
-inline constexpr const char* backup_journal_name = ".backup-journal";
+struct backup_job_setup {
+  std::string ns{};
+  std::size_t journal_number = 0;
+  backup_hook_table unfinished_hooks{}; ///< The job's hooks wait for these, which canceled jobs may have left.
+};
 
 using backup_job_actor = caf::typed_actor<
     /// Ends a wait for a hook. The sender first sets `backup_channel::canceled`, which stops the steps that block.
@@ -31,8 +31,10 @@ using backup_job_actor = caf::typed_actor<
 /// The context of one job on a node. It has its own thread, and its methods throw on failure.
 class backup_job {
 public:
-  backup_job(actor_core& core, volume_agent_config node, std::shared_ptr<backup_channel> to_agent)
-      : config(std::move(node)), channel(std::move(to_agent)), core_(core) {}
+  backup_job(actor_core& core, volume_agent_config node, std::shared_ptr<backup_channel> to_agent,
+             backup_job_setup setup = {})
+      : config(std::move(node)), channel(std::move(to_agent)), core_(core), ns_(std::move(setup.ns)),
+        journal_number_(setup.journal_number), last_hooks_(std::move(setup.unfinished_hooks)) {}
 
   /// The active pods that use one of the volumes of a request.
   task<pod_list> pods_using(job_volumes volumes) const;
@@ -41,7 +43,9 @@ public:
   [[nodiscard]] probe_pauses::instant steady_now() const { return core_.self().clock().now(); }
   [[nodiscard]] actor_core& core() const { return core_; }
   void interrupt_wait();
-  /// Stops waiting for the hook if the job is canceled.
+  /// Explains a failure in a container. It waits briefly, because the runtime notices an exit a moment later.
+  task<bool> has_container_ended(std::string id) const;
+  /// Stops waiting for the hook if the job is canceled. A hook whose container ends does not fail.
   task<> run_pre_hook(backup_hook hook);
   [[nodiscard]] std::string path_of(const job_volume& volume) const;
 
@@ -51,9 +55,11 @@ public:
   void thaw_later(const std::string& freezer);
   void run_later(const backup_hook& hook);
 
-  void load_journal();
+  /// Waits until no other job of this process uses the journal.
+  task<> load_journal();
   void save_journal() const;
-  /// Thaws the pods and runs the post hooks. Returns the error of a hook, which is not repeated.
+  /// Thaws the pods and runs the post hooks. Returns the error of a hook, which is not repeated. If a container has
+  /// restarted, its successor runs the hook.
   task<error_or<>> resume_pods();
   /// Also deletes the journal, unless a pod must still be resumed.
   void remove_scratch_directories();
@@ -68,12 +74,20 @@ private:
   void on_cancel(std::function<void()> callback);
   /// Waits for the timeout of a pre hook that an earlier process started, because no runtime reports its end.
   task<> outlast_pre_hook(backup_hook post);
+  /// Returns the ID of the running container with the pod and the name of `hook`, or an empty string if there is none.
+  task<std::string> find_hook_container(backup_hook hook) const;
+  /// Like `find_hook_container`, but gives a pod that is still active some time to restart the container.
+  task<std::string> await_hook_container(backup_hook hook) const;
+  task<error_or<>> run_post_hook(backup_hook hook);
   /// Fails with `canceled` if the hook is still running `grace` after the job was canceled.
   task<error_or<>> run_hook(backup_hook hook, caf::timespan grace);
   void abandon_hook(const std::string& label, caf::timespan grace, const hook_callback& finish);
 
   actor_core& core_;
-  std::map<std::string, backup_hook_actor> last_hooks_; ///< By container ID
+  std::string ns_;
+  std::size_t journal_number_;
+  std::shared_ptr<void> journal_reservation_;
+  backup_hook_table last_hooks_;
   std::optional<probe_pauses::instant> canceled_at_;
   std::function<void()> on_cancel_;
   policies::cluster::job_journal journal_;
@@ -88,9 +102,9 @@ task<bool> restore_volume(backup_job& job, job_volume volume);
 [[nodiscard]] std::string drill_restore(backup_job& job, const job_volume& volume);
 void prune_repositories(backup_job& job, const job_volumes& volumes);
 
-/// Starts an actor that cleans up after an earlier job, runs the request, cleans up again and exits.
+/// Starts an actor that undoes what its journal lists, runs the request, cleans up again and exits.
 [[nodiscard]] backup_job_actor spawn_backup_job(caf::local_actor& parent, const volume_agent_config& config,
                                                 std::shared_ptr<backup_channel> channel,
-                                                policies::cluster::volume_job request);
+                                                policies::cluster::volume_job request, const backup_job_setup& setup);
 
 } // namespace troupe::actors::kubelet

@@ -36,7 +36,12 @@ struct volume_writer {
     if (hook_container.empty())
       throw command_error(
           fmt::format("cannot run the hooks of pod {}: container {} is not running", name, rules.container));
-    return {fmt::format("the {} hook of pod {}", kind, name), hook_container, command, rules.hook_timeout};
+    return {fmt::format("the {} hook of pod {}", kind, name),
+            hook_container,
+            command,
+            rules.hook_timeout,
+            uid,
+            rules.container};
   }
 };
 
@@ -51,12 +56,22 @@ task<std::vector<volume_writer>> find_volume_writers(const backup_job& job, cons
       const auto uid = container.config.labels.find("io.kubernetes.pod.uid");
       if (uid == container.config.labels.end() || uid->second != pod->uid()) continue;
       if (container.state != runtime::container_state::running) continue;
+      const auto groups = runtime::files::read(fmt::format("/proc/{}/cgroup", container.pid));
+      const auto freezer = policies::node::freezer_file(groups.value_or(""), uid->second);
+      if (runtime::files::exists(freezer)) {
+        writer.freezer = freezer;
+      } else if (writer.rules.freeze_timeout.count() != 0) {
+        const bool has_ended = co_await job.has_container_ended(container.id);
+        if (has_ended) continue;
+      }
       writer.uid = uid->second;
       writer.containers[container.config.name] = container.id;
       if (container.config.name == writer.rules.container) writer.hook_container = container.id;
-      const auto groups = runtime::files::read(fmt::format("/proc/{}/cgroup", container.pid));
-      if (writer.freezer.empty()) writer.freezer = policies::node::freezer_file(groups.value_or(""), writer.uid);
     }
+    // A container that has ended runs no hooks. Only a name that the pod does not have is an error.
+    const auto runs_hooks = [&](corev1::container each) { return each.name() == writer.rules.container; };
+    if (writer.hook_container.empty() && corev1::pod(*pod).spec().containers().find_if(runs_hooks))
+      writer.rules.pre_hook = writer.rules.post_hook = {};
     if (!writer.uid.empty()) writers.push_back(std::move(writer));
   }
   co_return writers;
@@ -246,9 +261,11 @@ task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& jo
   const auto writers = co_await find_volume_writers(job, volumes);
   auto caveat = check_pod_mounts(job, volumes, writers);
   const auto pods = co_await job.pods_using(volumes);
-  for (const auto& pod : pods)
-    if (caveat.empty())
-      caveat = policies::node::backup_caveat(*pod, std::ranges::count(writers, pod->uid(), &volume_writer::uid) > 0);
+  for (const auto& pod : pods) {
+    const auto writer = std::ranges::find(writers, pod->uid(), &volume_writer::uid);
+    const bool runs_hooks = writer != writers.end() && !writer->hook_container.empty();
+    if (caveat.empty()) caveat = policies::node::backup_caveat(*pod, runs_hooks);
+  }
   for (const auto& writer : writers) {
     if (!writer.rules.post_hook.empty()) job.run_later(writer.hook("post", writer.rules.post_hook));
     if (writer.rules.pre_hook.empty()) continue;

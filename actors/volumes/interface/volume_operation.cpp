@@ -5,6 +5,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/volume_agent.hpp"
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::backup {
 
@@ -26,6 +27,7 @@ struct operation_state {
 
   volume_operation context;
   response_promise<void> ended;
+  bool is_canceling = false; ///< The `on_cancel` task has replaced the operation's own.
 };
 using operation_self = stateful<operation_state, operation_actor::base>;
 
@@ -34,10 +36,24 @@ task<> run_operation(operation_self* self, operation_body body) {
   try {
     const directory::client providers(*context.core, context.host_directory, operation_request_timeout);
     context.server = co_await providers.find(roles::api_server);
-    co_await body(context);
+    auto work = body(context);
+    work.cancel_if([self] { return self->state.is_canceling; });
+    co_await work;
     context.status->finish({});
+  } catch (const task_cancelled&) {
+    co_return;
   } catch (const std::runtime_error& error) {
     context.status->finish(failure(error.what()));
+  }
+  self->quit();
+}
+
+task<> cancel_operation(operation_self* self) {
+  if (std::exchange(self->state.is_canceling, true)) co_return;
+  try {
+    if (const auto& on_cancel = self->state.context.on_cancel) co_await on_cancel();
+  } catch (const std::runtime_error& error) {
+    spdlog::warn("volume_operation: cancellation_failed error={:?}", std::string_view(error.what()));
   }
   self->quit();
 }
@@ -48,10 +64,11 @@ operation_actor::behavior_type operation_behavior(operation_self* self, volume_o
   self->state.context = std::move(context);
   tell_state(self, [self] { return self->state.context.status->get().encode(); });
   return {[self, body](run_atom) -> caf::result<void> {
-    const auto promise = self->state.ended = self->make_promise<void>();
-    start_task(run_operation(self, body));
-    return promise;
-  }};
+            const auto promise = self->state.ended = self->make_promise<void>();
+            start_task(run_operation(self, body));
+            return promise;
+          },
+          [self](cancel_atom) { start_task(cancel_operation(self)); }};
 }
 
 } // namespace
@@ -119,8 +136,14 @@ task<agent_reply> volume_operation::call(std::string node, std::string operation
   co_return agent_reply{std::move(std::get<0>(*reply)), std::move(std::get<1>(*reply))};
 }
 
+std::size_t concurrent_jobs_max(const environment& env) {
+  constexpr auto each_bytes = object_store::object_bytes_max;
+  return env.memory()->share(8, 2 * each_bytes, 8 * each_bytes) / each_bytes;
+}
+
 running_operation::running_operation(caf::local_actor& parent, volume_operation context, operation_body body) {
   context.status = status_;
+  context.on_cancel = nullptr;
   actor_ = spawn_blocking(parent, *context.env, operation_behavior, context, std::move(body));
 }
 
@@ -133,6 +156,11 @@ task<error_or<>> running_operation::run(actor_core& owner) const {
 }
 
 void running_operation::cancel() const {
+  status_->canceled = true;
+  actors::notify(actor_, cancel_atom::value);
+}
+
+running_operation::~running_operation() {
   status_->canceled = true;
   actors::notify(any_actor(actor_).handle(), caf::exit_msg{{}, caf::exit_reason::user_shutdown});
 }

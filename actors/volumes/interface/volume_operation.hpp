@@ -60,28 +60,40 @@ struct volume_operation {
   actor_core* core = nullptr;
   apiserver::apiserver_actor server{};
   std::shared_ptr<operation_status> status{};
+  bool is_scheduled = false;
+  bool has_one_claim = false; ///< All its work is for one PVC, so it is canceled when that is deleted.
+  /// While this is set, a cancellation stops the operation's task, and runs the task from this function instead.
+  std::function<task<>()> on_cancel{};
 };
+
+/// Returns how many jobs a command or the schedule runs at once. Each needs memory for one file of its repository.
+[[nodiscard]] std::size_t concurrent_jobs_max(const environment& env);
 
 using operation_body = std::function<task<>(volume_operation&)>;
 
 using operation_actor = caf::typed_actor<
     /// Runs the operation, and responds when it has ended for any reason. Its status has the outcome.
-    caf::reacts_to<run_atom>>;
+    caf::reacts_to<run_atom>,
+    /// Ends the operation, after its `on_cancel` task if it has one.
+    caf::reacts_to<cancel_atom>>;
 
-/// Owns the actor of one operation, which `start` or `run` starts. The destructor stops it.
+/// Owns the actor of one operation, which `start` or `run` starts. The destructor stops it without its `on_cancel`
+/// task.
 class running_operation {
 public:
   /// `context` needs its first three members.
   running_operation(caf::local_actor& parent, volume_operation context, operation_body body);
   running_operation(const running_operation&) = delete;
   running_operation& operator=(const running_operation&) = delete;
-  ~running_operation() { cancel(); }
+  ~running_operation();
 
   void start() const;
   /// Also waits for the outcome. `owner` is the calling actor.
   task<error_or<>> run(actor_core& owner) const;
   void cancel() const;
   [[nodiscard]] operation_snapshot status() const { return status_->get(); }
+  /// This is also true if a node or the deletion of the PVC has canceled it.
+  [[nodiscard]] bool is_canceled() const { return status_->canceled; }
   [[nodiscard]] bool done() const { return status().outcome.has_value(); }
 
 private:

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <spdlog/spdlog.h>
 
 namespace troupe::actors::backup {
 
@@ -17,15 +18,16 @@ task<> store_backup_plan(std::shared_ptr<volume_backup_plan> result, volume_oper
   *result = co_await plan_volume_backups(operation);
 }
 
-task<> store_node_report(std::shared_ptr<command_report> result, std::string node, volume_operation& operation) {
-  *result = co_await back_up_node_volumes(operation, node);
+task<> store_job_result(std::shared_ptr<policies::cluster::scheduled_job_result> result,
+                        policies::cluster::scheduled_job job, volume_operation& operation) {
+  co_await run_scheduled_job(operation, job, *result);
 }
 
-/// Runs a separate operation for each node, so that a round never waits for a node.
+/// Runs a separate operation for each job, so that none waits for the node, the hook or the repository of another.
 class scheduled_volume_backups {
 public:
   scheduled_volume_backups(volume_schedule& owner, std::function<void()> changed)
-      : owner_(owner), changed_(std::move(changed)) {}
+      : owner_(owner), changed_(std::move(changed)), queue_(owner.context.settings.interval) {}
 
   void set_selection(const policies::cluster::volume_selection& found) {
     std::set<std::string> selected;
@@ -50,30 +52,41 @@ public:
   }
 
   void apply_plan(const volume_backup_plan& plan) {
-    queue_.set_due(plan.nodes);
-    std::erase_if(node_errors_, [&](const auto& each) { return std::ranges::count(plan.nodes, each.first) == 0; });
+    queue_.set_due(plan.jobs, now());
     plan_errors_ = plan.errors;
     if (oldest_metric_ && plan.oldest_backup)
       *oldest_metric_ = std::chrono::floor<std::chrono::seconds>(*plan.oldest_backup).time_since_epoch().count();
     quiet_for_ = plan.quiet_period;
-    start_next_node();
+    update_jobs();
     report(!plan_errors_.empty());
+  }
+
+  policies::cluster::canceled_jobs cancel_jobs() {
+    policies::cluster::canceled_jobs canceled;
+    for (auto& [uid, each] : running_) {
+      canceled.progress[each.label] = each.operation->status().progress.value_or("");
+      each.yields = false;
+      each.operation->cancel();
+    }
+    return canceled;
   }
 
   /// The owner counts failed attempts, so it is also notified when the same failure occurs again.
   void report(bool has_failed) {
-    policies::cluster::volume_schedule_activity activity;
+    auto activity = queue_.activity(now());
     if (plan_started_) activity.planning_for = now() - *plan_started_;
-    for (const auto& [node, started] : queue_.running())
-      activity.running_for[node] = now() - started;
-    for (const auto& each : node_errors_)
-      activity.errors.insert(activity.errors.end(), each.second.begin(), each.second.end());
     activity.errors.insert(activity.errors.end(), plan_errors_.begin(), plan_errors_.end());
     const auto current = policies::cluster::schedule_failure(activity, owner_.context.settings.interval);
     if (std::exchange(owner_.failure, current) != current || has_failed) changed_();
   }
 
 private:
+  struct running_job {
+    std::string label;
+    const running_operation* operation;
+    bool yields = false; ///< The schedule has canceled it to free its slot.
+  };
+
   [[nodiscard]] actor_core& core() const { return *owner_.context.core; }
   [[nodiscard]] api::duration now() const {
     return std::chrono::duration_cast<api::duration>(core().self().clock().now().time_since_epoch());
@@ -85,28 +98,41 @@ private:
     const running_operation operation(core().self(), owner_.context, std::bind_front(store_backup_plan, plan));
     const auto outcome = co_await operation.run(core());
     plan_started_.reset();
-    apply_plan(outcome ? *plan : volume_backup_plan{.errors = {outcome.error().message()}});
+    if (outcome) co_return apply_plan(*plan);
+    // The queue stays, because a plan that fails must not end the backoff of its jobs.
+    plan_errors_ = {outcome.error().message()};
+    quiet_for_ = {};
+    report(true);
   }
 
-  task<> run_node(std::string node) {
-    const auto result = std::make_shared<command_report>();
-    const running_operation operation(core().self(), owner_.context, std::bind_front(store_node_report, result, node));
+  task<> run_job(policies::cluster::scheduled_job job) {
+    auto context = owner_.context;
+    context.is_scheduled = context.has_one_claim = true;
+    const auto result = std::make_shared<policies::cluster::scheduled_job_result>();
+    const running_operation operation(core().self(), context, std::bind_front(store_job_result, result, job));
+    running_.emplace(job.uid, running_job{job.claim.text(), &operation});
     const auto outcome = co_await operation.run(core());
-    node_errors_[node] = outcome ? result->errors : std::vector<std::string>{outcome.error().message()};
-    queue_.finish(node);
-    start_next_node();
-    report(!node_errors_[node].empty());
+    const bool has_yielded = running_.extract(job.uid).mapped().yields;
+    result->is_canceled = operation.is_canceled() && !has_yielded;
+    if (!outcome) result->errors = {job.claim.text() + ": " + outcome.error().message()};
+    if (result->is_canceled) spdlog::info("volume_backup: scheduled_job_canceled pvc={}", job.claim.text());
+    queue_.finish(job.uid, *result, now(), owner_.context.env->now());
+    update_jobs();
+    report(!operation.is_canceled() && !result->errors.empty());
   }
 
-  void start_next_node() {
-    // Each running backup needs a thread, and memory for one file of its repository.
-    constexpr auto each_bytes = object_store::object_bytes_max;
-    const auto running_max = owner_.context.env->memory()->share(8, 2 * each_bytes, 8 * each_bytes) / each_bytes;
-    const auto node = queue_.start_next(now(), running_max);
-    if (!node) return;
-    start_task(run_node(*node));
-    core().after("start_next_node", policies::cluster::volume_backup_queue::next_node_delay,
-                 [this] { start_next_node(); });
+  void update_jobs() {
+    for (;;) {
+      const auto decision = queue_.decide(now(), concurrent_jobs_max(*owner_.context.env));
+      for (const auto& uid : decision.yield) {
+        auto& job = running_.at(uid);
+        job.yields = !job.operation->is_canceled();
+        job.operation->cancel();
+      }
+      if (decision.recheck_after) timer_.restart(*decision.recheck_after);
+      if (!decision.start) return;
+      start_task(run_job(*decision.start));
+    }
   }
 
   volume_schedule& owner_;
@@ -118,13 +144,15 @@ private:
   std::shared_ptr<metrics::cell> oldest_metric_, left_out_metric_;
   std::vector<std::string> plan_errors_;
   policies::cluster::volume_backup_queue queue_;
-  std::map<std::string, std::vector<std::string>> node_errors_;
+  std::map<std::string, running_job> running_; ///< By the UID of the PVC
+  actor_timer timer_{core(), "update_jobs", [this] { update_jobs(); }};
 };
 
 } // namespace
 
 task<> volume_schedule::run(std::function<void()> changed) {
   scheduled_volume_backups backups(*this, std::move(changed));
+  cancel = [&backups] { return backups.cancel_jobs().encode(); };
   bool is_used = false;
   int failed_listings = 0;
   for (;;) {

@@ -16,6 +16,8 @@ struct volume_schedule {
 
   volume_operation context{}; ///< The owner sets all members except for the status.
   policies::node::component_failure failure{};
+  /// Cancels the running jobs, and returns an encoded `canceled_jobs`. `run` sets it.
+  std::function<std::string()> cancel = [] { return std::string("{}"); };
 };
 
 } // namespace troupe::actors::backup

@@ -1,6 +1,8 @@
 #include "policies/volumes/interface/backup_job.hpp"
 #include "policies/api/json_fields.hpp"
 #include "policies/api/untrusted_json.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -186,6 +188,13 @@ std::string session_arguments::encode() const {
   if (waits) document["wait"] = true;
   if (offset) document["offset"] = *offset;
   if (response_status) document["status"] = *response_status;
+  if (scope.kind != job_class::exclusive) {
+    document["class"] = scope.kind == job_class::restore ? "restore" : "regular";
+    document["namespace"] = scope.ns;
+    document["claims"] = api::json::array(scope.claims.begin(), scope.claims.end());
+    document["scheduled"] = is_scheduled;
+    document["longestRunMs"] = longest_run.count();
+  }
   document["id"] = session;
   return api::json::serialize(document);
 }
@@ -195,13 +204,47 @@ session_arguments session_arguments::decode(std::string_view encoded) {
   session_arguments arguments{std::string(api::string_at(document, {"id"})), api::bool_at(document, {"wait"})};
   if (document.contains("offset")) arguments.offset = static_cast<std::size_t>(api::int_at(document, {"offset"}));
   if (document.contains("status")) arguments.response_status = static_cast<int>(api::int_at(document, {"status"}));
+  const auto kind = api::string_at(document, {"class"});
+  if (kind != "restore" && kind != "regular") return arguments;
+  arguments.scope.kind = kind == "restore" ? job_class::restore : job_class::regular;
+  arguments.scope.ns = api::string_at(document, {"namespace"});
+  arguments.scope.claims = api::strings_at(document, {"claims"});
+  arguments.is_scheduled = api::bool_at(document, {"scheduled"});
+  arguments.longest_run = std::chrono::milliseconds(api::int_at(document, {"longestRunMs"}));
   return arguments;
 }
 
-std::string session_grant::encode() const { return is_busy ? R"({"busy":true})" : "{}"; }
+std::string session_grant::encode() const {
+  if (revocation == session_revocation::yielded) return R"({"revoked":"yielded"})";
+  if (revocation == session_revocation::canceled) return R"({"revoked":"canceled"})";
+  return is_busy ? R"({"busy":true})" : "{}";
+}
 
 session_grant session_grant::decode(std::string_view encoded) {
-  return {parse_node_response(encoded).contains("busy")};
+  const auto document = parse_node_response(encoded);
+  session_grant grant{.is_busy = document.contains("busy")};
+  if (const auto reason = api::string_at(document, {"revoked"}); !reason.empty())
+    grant.revocation = reason == "yielded" ? session_revocation::yielded : session_revocation::canceled;
+  return grant;
+}
+
+std::string canceled_jobs::encode() const {
+  api::json::object document;
+  for (const auto& [label, text] : progress)
+    document[label] = text;
+  return api::json::serialize(document);
+}
+
+canceled_jobs canceled_jobs::decode(std::string_view encoded) {
+  constexpr std::size_t jobs_max = 128, text_bytes_max = 400;
+  const auto printable = [](std::string_view value) {
+    return text::escape_controls(text::first_bytes(value, text_bytes_max));
+  };
+  canceled_jobs jobs;
+  for (const auto& each : parse_node_response(encoded))
+    if (each.value().is_string() && jobs.progress.size() < jobs_max)
+      jobs.progress[printable(each.key())] = printable(each.value().get_string());
+  return jobs;
 }
 
 std::string measure_request::encode() const {

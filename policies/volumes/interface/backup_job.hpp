@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/text/error.hpp"
+#include "policies/volumes/interface/job_admission.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -114,17 +115,33 @@ struct session_arguments {
   bool waits = false;                   ///< For "open". Older releases ignore it, and respond at once.
   std::optional<std::size_t> offset{};  ///< For "read"
   std::optional<int> response_status{}; ///< For the last "respond" to a request
+  // For "open". Older releases ignore these, and run one session at a time.
+  job_scope scope{};
+  bool is_scheduled = false;
+  std::chrono::milliseconds longest_run{}; ///< See `queued_job`.
 
   [[nodiscard]] std::string encode() const;
   [[nodiscard]] static session_arguments decode(std::string_view encoded);
 };
 
-/// The response to "open".
+/// Why a node has taken a session from its caller, who must then close it.
+enum class session_revocation : std::uint8_t { none, yielded, canceled };
+
+/// The response to "open", and to each request of a revoked session.
 struct session_grant {
   bool is_busy = false;
+  session_revocation revocation{};
 
   [[nodiscard]] std::string encode() const;
   [[nodiscard]] static session_grant decode(std::string_view encoded);
+};
+
+/// The response to "cancel".
+struct canceled_jobs {
+  std::map<std::string, std::string> progress{}; ///< By the label of the job's scope
+
+  [[nodiscard]] std::string encode() const;
+  [[nodiscard]] static canceled_jobs decode(std::string_view encoded);
 };
 
 struct measure_request {

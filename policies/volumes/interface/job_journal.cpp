@@ -17,12 +17,15 @@ constexpr auto backup_hook_fields = [](auto& hook, auto field) {
   field("container", hook.container);
   field("command", hook.command);
   field.custom("timeoutMs", hook.timeout, hook_timeout_codec());
+  field.omit_empty("podUID", hook.pod_uid);
+  field.omit_empty("containerName", hook.container_name);
 };
 
 constexpr auto job_journal_fields = [](auto& journal, auto field) {
   field.omit_empty("directories", journal.directories);
   field.omit_empty("freezers", journal.freezers);
   field.omit_empty("preHookContainer", journal.pre_hook_container);
+  field.omit_empty("namespace", journal.ns);
 };
 
 } // namespace

@@ -11,6 +11,8 @@ struct backup_hook {
   std::string label{}, container{}; ///< A name for errors, and the container's ID
   std::vector<std::string> command{};
   std::chrono::milliseconds timeout{};
+  /// These identify the container after a restart. The journal of an older release lacks them.
+  std::string pod_uid{}, container_name{};
 };
 
 /// What a node must undo when a backup job ends. It is a file, so that the next process can finish the work.
@@ -19,6 +21,7 @@ struct job_journal {
   std::vector<std::string> freezers{};    ///< The control files of the cgroups to thaw
   std::vector<backup_hook> post_hooks{};
   std::string pre_hook_container{}; ///< The ID of the container whose pre hook may still be running
+  std::string ns{};                 ///< The namespace of the job, or empty if it is unknown
 
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] std::string encode() const;

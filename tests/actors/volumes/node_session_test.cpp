@@ -1,3 +1,4 @@
+#include "actors/volumes/job_locks.hpp"
 #include "actors/volumes/node_session.hpp"
 #include "policies/text/digest.hpp"
 #include "tests/actors/backup/memory_archive.hpp"
@@ -47,6 +48,18 @@ TEST_F(repository_access_test, only_a_prune_can_destroy_data) {
   EXPECT_EQ(request(volume_job_kind::backup, "DELETE", "0/index/" + id), "");
   EXPECT_EQ(request(volume_job_kind::prune, "DELETE", "0/keys/" + id), "denied");
   EXPECT_EQ(request(volume_job_kind::prune, "DELETE", "0/data/" + id), "");
+}
+
+TEST_F(repository_access_test, only_the_locks_of_jobs_are_removed_as_abandoned) {
+  files["own/locks/" + text::sha256_hex("user")] = "user";
+  const auto before = files;
+  request(volume_job_kind::prune, "POST", "0/locks/" + id, "content");
+  request(volume_job_kind::prune, "DELETE", "0/locks/" + id);
+  EXPECT_EQ(files, before);
+  request(volume_job_kind::prune, "POST", "0/locks/" + id, "content");
+  EXPECT_TRUE(files.contains("own/locks/" + id));
+  remove_abandoned_job_locks(*disk, "own/");
+  EXPECT_EQ(files, before);
 }
 
 TEST_F(repository_access_test, an_unknown_file_in_the_index_is_reported) {

@@ -73,6 +73,19 @@ TEST_F(move_coordinator_test, a_move_that_the_controller_has_rolled_back_cannot_
   EXPECT_EQ(end_after_failure(), "no response. The data stays on node n1");
 }
 
+TEST_F(move_coordinator_test, a_cancellation_rolls_back_only_before_the_commit) {
+  run_until_commit();
+  auto early = move;
+  early.canceled();
+  EXPECT_EQ(early.step(), move_step::roll_back);
+  EXPECT_TRUE(early.update(*volume).value());
+  write();
+  EXPECT_FALSE(early.update(*volume).value());
+  move.completed();
+  move.canceled();
+  EXPECT_EQ(move.step(), move_step::read_outcome);
+}
+
 TEST_F(move_coordinator_test, a_failed_preparation_needs_no_rollback) {
   move.failed("no space");
   EXPECT_EQ(move.step(), move_step::done);

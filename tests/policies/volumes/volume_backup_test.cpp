@@ -90,38 +90,16 @@ TEST(volume_backup_index, accepts_only_its_own_names) {
             "repositories/shop/data/u_ffffffff/");
 }
 
-TEST(volume_backup_queue_test, a_stuck_node_delays_the_others_once_by_a_minute) {
-  volume_backup_queue queue;
-  queue.set_due({"a", "b", "c"});
-  EXPECT_EQ(queue.start_next(std::chrono::seconds(0), 8).value_or(""), "a");
-  EXPECT_FALSE(queue.start_next(std::chrono::seconds(59), 8).has_value());
-  for (const int minute : {1, 60, 120}) {
-    queue.set_due({"a", "b", "c"});
-    for (const auto* name : {"b", "c"}) {
-      EXPECT_EQ(queue.start_next(std::chrono::minutes(minute), 8).value_or(""), name);
-      queue.finish(name);
-    }
-    EXPECT_FALSE(queue.start_next(std::chrono::minutes(minute), 8).has_value());
-  }
-  EXPECT_TRUE(queue.running().at("a") == api::duration::zero());
-}
-
-TEST(volume_backup_queue_test, a_failed_node_waits_behind_the_others) {
-  volume_backup_queue queue;
-  queue.set_due({"a", "b", "c"});
-  queue.finish(queue.start_next(api::duration::zero(), 8).value_or(""));
-  queue.set_due({"a", "c", "d"});
-  EXPECT_EQ(queue.start_next(api::duration::zero(), 8).value_or(""), "c");
-}
-
-TEST(volume_backup_queue_test, at_most_eight_nodes_run_at_once) {
-  volume_backup_queue queue;
-  queue.set_due({"a", "b", "c", "d", "e", "f", "g", "h", "i"});
-  for (int hour = 0; hour < 9; ++hour) {
-    EXPECT_EQ(queue.start_next(std::chrono::hours(hour), 8).has_value(), hour < 8);
-  }
-  queue.finish("c");
-  EXPECT_EQ(queue.start_next(std::chrono::hours(9), 8).value_or(""), "i");
+TEST_F(volume_selection_test, a_pvc_counts_as_deleted_once_it_terminates_or_is_replaced) {
+  auto body = annotated("shop", "a", "");
+  const auto claim = api::object::make(body);
+  api::set_at(body, {"metadata", "deletionTimestamp"}, "2026-01-01T00:00:00Z");
+  const auto terminating = api::object::make(body);
+  EXPECT_FALSE(was_deleted_since(*claim, claim));
+  EXPECT_TRUE(was_deleted_since(*claim, nullptr));
+  EXPECT_TRUE(was_deleted_since(*claim, api::object::make(annotated("shop", "b", ""))));
+  EXPECT_TRUE(was_deleted_since(*claim, terminating));
+  EXPECT_FALSE(was_deleted_since(*terminating, terminating)) << "a pod can keep using such a PVC, so it needs backups";
 }
 
 TEST(volume_transfer_timeout_test, allows_a_slow_link_but_not_an_endless_transfer) {

@@ -28,6 +28,17 @@ TEST(backup_job_test, a_job_of_an_older_release_gets_its_defaults) {
   EXPECT_TRUE(prune.volumes.at(1).repacks);
 }
 
+TEST(backup_job_test, a_session_without_a_scope_is_exclusive) {
+  const std::string older = R"({"wait":true,"id":"1f"})";
+  EXPECT_EQ(session_arguments::decode(older).scope.kind, job_class::exclusive);
+  const std::string scoped = R"({"class":"restore","namespace":"n","claims":["a","b"],"scheduled":true,)"
+                             R"("longestRunMs":7,"id":"1f"})";
+  for (const auto& encoded : {older, scoped})
+    EXPECT_EQ(session_arguments::decode(encoded).encode(), encoded);
+  for (const auto* encoded : {"{}", R"({"busy":true})", R"({"revoked":"yielded"})", R"({"revoked":"canceled"})"})
+    EXPECT_EQ(session_grant::decode(encoded).encode(), encoded);
+}
+
 TEST(backup_job_test, an_invalid_job_is_rejected) {
   for (const auto* encoded : {"", "[]", R"({"kind":"copy"})", R"({"kind":"restore","volumes":[]})"})
     EXPECT_FALSE(volume_job::decode(encoded)) << encoded;
