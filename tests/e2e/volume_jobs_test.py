@@ -60,8 +60,12 @@ def start_lab(c, hosts, *flags):
     return lab
 
 
+def actors(lab):
+    return lab.fleet.of(lab.hosts[0], "inspect", "tree", "-o", "json")
+
+
 def running_jobs(lab):
-    return lab.fleet.of(lab.hosts[0], "inspect", "tree", "-o", "json").count('"volume_backup_job"')
+    return actors(lab).count('"volume_backup_job"')
 
 
 @contextlib.contextmanager
@@ -104,6 +108,8 @@ def test_a_hanging_backup_holds_up_no_other_job(c):
         slow.k.run("delete", "pvc", "data", "--wait=false")
         expect_equal(manual.wait(30), 1)
         expect_in("the PVC data was deleted", manual.text())
+        (slow.path / "go").touch()
+        wait_for("the hooks to end", lambda: "volume_backup_hook" not in actors(lab))
 
 
 def test_pods_and_containers_can_end_during_a_backup(c):

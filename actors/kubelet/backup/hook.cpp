@@ -19,12 +19,14 @@ struct backup_hook_state {
 
   node_context_ptr node;
   backup_hook hook;
+  std::shared_ptr<const backup_channel> skips_with;
   response_promise<void> response;
 };
 using backup_hook_self = stateful<backup_hook_state, backup_hook_actor::base>;
 
 task<> execute_hook(backup_hook_self* self) {
   const auto& s = self->state;
+  if (s.skips_with && s.skips_with->canceled) co_return self->quit();
   const runtime::client client(self->core(), s.node->config.runtime, s.hook.timeout + std::chrono::seconds(30));
   const auto limit = static_cast<std::uint32_t>(s.hook.timeout.count());
   const auto ended = co_await client.exec(s.hook.container, s.hook.command, limit).or_error();
@@ -42,10 +44,12 @@ task<> execute_hook(backup_hook_self* self) {
 }
 
 backup_hook_actor::behavior_type backup_hook_behavior(backup_hook_self* self, node_context_ptr node, backup_hook hook,
-                                                      const backup_hook_actor& previous) {
+                                                      const backup_hook_actor& previous,
+                                                      std::shared_ptr<const backup_channel> skips_with) {
   auto& s = self->state;
   s.node = std::move(node);
   s.hook = std::move(hook);
+  s.skips_with = std::move(skips_with);
   tell_state(self, [&s] { return api::json::object{{"hook", s.hook.label}}; });
   self->set_down_handler([self](caf::down_msg&) { start_task(execute_hook(self)); });
   return {[self, previous](run_atom) -> caf::result<void> {
@@ -58,8 +62,9 @@ backup_hook_actor::behavior_type backup_hook_behavior(backup_hook_self* self, no
 } // namespace
 
 backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
-                                    backup_hook_actor previous) {
-  return parent.spawn(backup_hook_behavior, std::move(node), std::move(hook), std::move(previous));
+                                    backup_hook_actor previous, std::shared_ptr<const backup_channel> skips_with) {
+  return parent.spawn(backup_hook_behavior, std::move(node), std::move(hook), std::move(previous),
+                      std::move(skips_with));
 }
 
 } // namespace troupe::actors::kubelet

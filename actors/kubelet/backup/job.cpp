@@ -132,9 +132,9 @@ void backup_job::on_cancel(std::function<void()> callback) {
   if (channel->canceled) interrupt_wait();
 }
 
-void backup_job::queue_hook(const backup_hook& hook, const hook_callback& finish) {
+void backup_job::queue_hook(const backup_hook& hook, hook_kind kind, const hook_callback& finish) {
   auto& last = last_hooks_[hook.container];
-  last = spawn_backup_hook(core_.self(), config.node, hook, last);
+  last = spawn_backup_hook(core_.self(), config.node, hook, last, kind == hook_kind::pre ? channel : nullptr);
   channel->report_hook(hook.container, last);
   send_request(core_, last, hook_response_timeout, run_atom::value)
       .then([finish] { finish({}); },
@@ -151,9 +151,10 @@ void backup_job::abandon_hook(const std::string& label, caf::timespan grace, con
   });
 }
 
-task<error_or<>> backup_job::run_hook(backup_hook hook, caf::timespan grace) {
+task<error_or<>> backup_job::run_hook(backup_hook hook, hook_kind kind) {
+  const caf::timespan grace = kind == hook_kind::post ? canceled_hook_grace : caf::timespan(0);
   completion<error_or<>> ended;
-  queue_hook(hook, ended.callback());
+  queue_hook(hook, kind, ended.callback());
   on_cancel(std::bind_front(&backup_job::abandon_hook, this, hook.label, grace, hook_callback(ended.callback())));
   auto result = co_await ended;
   on_cancel_ = nullptr;
@@ -204,7 +205,7 @@ task<> backup_job::run_pre_hook(backup_hook hook) {
   channel->throw_if_canceled();
   journal_.pre_hook_container = hook.container;
   save_journal();
-  const auto result = co_await run_hook(hook, caf::timespan(0));
+  const auto result = co_await run_hook(hook, hook_kind::pre);
   channel->throw_if_canceled();
   journal_.pre_hook_container.clear();
   save_journal();
@@ -221,9 +222,9 @@ task<error_or<>> backup_job::run_post_hook(backup_hook hook) {
     if (hook.container.empty()) break;
     if (hook.container == journal_.pre_hook_container && !last_hooks_.contains(hook.container))
       co_await outlast_pre_hook(hook);
-    auto result = co_await run_hook(hook, canceled_hook_grace);
+    auto result = co_await run_hook(hook, hook_kind::post);
     if (result) co_return result;
-    // If the node is stopping, the runtime does not respond. The hook then stays in the journal for the next start.
+    // If the node is stopping, this throws, and the hook stays in the journal for the next start.
     const bool has_ended = co_await has_container_ended(hook.container);
     if (!has_ended) co_return result;
   }
@@ -233,7 +234,7 @@ task<error_or<>> backup_job::run_post_hook(backup_hook hook) {
 
 task<> backup_job::outlast_pre_hook(backup_hook post) {
   // The pre hook has usually ended, and the application should not wait for its timeout.
-  queue_hook(post, [](const error_or<>&) {});
+  queue_hook(post, hook_kind::post, [](const error_or<>&) {});
   completion<> expired;
   core_.after("pre_hook_timeout", post.timeout, expired.callback());
   on_cancel(expired.callback());

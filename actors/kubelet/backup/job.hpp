@@ -14,9 +14,10 @@ using job_volumes = std::vector<job_volume>;
 using backup_hook_table = std::map<std::string, backup_hook_actor>;
 
 /// The command waits until `previous` has exited, which keeps a post hook behind the pre hook that it undoes.
-/// `previous` may be null.
+/// It is skipped if the job of `skips_with` is canceled by then. Both may be null.
 [[nodiscard]] backup_hook_actor spawn_backup_hook(caf::local_actor& parent, node_context_ptr node, backup_hook hook,
-                                                  backup_hook_actor previous);
+                                                  backup_hook_actor previous,
+                                                  std::shared_ptr<const backup_channel> skips_with);
 
 struct backup_job_setup {
   std::string ns{};
@@ -69,7 +70,9 @@ public:
 
 private:
   using hook_callback = std::function<void(error_or<>)>;
-  void queue_hook(const backup_hook& hook, const hook_callback& finish);
+  /// A canceled job skips a pre hook that has not started, and gives a post hook some time to finish.
+  enum class hook_kind : std::uint8_t { pre, post };
+  void queue_hook(const backup_hook& hook, hook_kind kind, const hook_callback& finish);
   /// Runs `callback` as soon as the job is canceled. It replaces the previous one.
   void on_cancel(std::function<void()> callback);
   /// Waits for the timeout of a pre hook that an earlier process started, because no runtime reports its end.
@@ -79,8 +82,8 @@ private:
   /// Like `find_hook_container`, but gives a pod that is still active some time to restart the container.
   task<std::string> await_hook_container(backup_hook hook) const;
   task<error_or<>> run_post_hook(backup_hook hook);
-  /// Fails with `canceled` if the hook is still running `grace` after the job was canceled.
-  task<error_or<>> run_hook(backup_hook hook, caf::timespan grace);
+  /// Fails with `canceled` if a canceled job stops waiting for the hook.
+  task<error_or<>> run_hook(backup_hook hook, hook_kind kind);
   void abandon_hook(const std::string& label, caf::timespan grace, const hook_callback& finish);
 
   actor_core& core_;
