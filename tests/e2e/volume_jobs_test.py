@@ -60,8 +60,8 @@ def start_lab(c, hosts, *flags):
     return lab
 
 
-def actors(lab):
-    return lab.fleet.of(lab.hosts[0], "inspect", "tree", "-o", "json")
+def actors(lab, host=0):
+    return lab.fleet.of(lab.hosts[host], "inspect", "tree", "-o", "json")
 
 
 def running_jobs(lab):
@@ -190,6 +190,23 @@ def test_a_stalled_upload_ends_with_its_namespace(c):
             lab.k.run("delete", "namespace", "slow", "--wait=false")
             wait_for("the job to end", lambda: running_jobs(lab) == 0 and not lab.leftovers(), 30)
             expect_equal(lab.volume("cancel"), [])
+
+
+@long_variant
+def test_the_schedules_of_all_api_servers_are_canceled(c):
+    with Hosts(2) as hosts:
+        lab = start_lab(c, hosts, "--backup-interval", "20s")
+        slow = Tenant(lab, "slow", HANGS)
+        lab.fleet.join(hosts[1], roles="control-plane,worker")
+        slow.select()
+
+        def operations():
+            return [actors(lab, host).count('"volume_operation"') for host in range(2)]
+
+        # Each job has a second operation that watches its PVC.
+        wait_for("a job on each server", lambda: slow.hooks() and operations() == [2, 2])
+        expect_equal([row["id"] for row in lab.volume("cancel")], ["scheduled/slow/data"])
+        wait_for("the jobs to end", lambda: operations() == [0, 0] and running_jobs(lab) == 0, 15)
 
 
 @long_variant

@@ -5,7 +5,7 @@ import os
 import pathlib
 from typing import Any
 
-from harness import expect, expect_equal, expect_in, wait_for
+from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 from long_tests import long_only, needs_previous_release, previous_is_first_release
 from moving_database import Database, second_disks
@@ -48,12 +48,13 @@ def test_a_canceled_move_rolls_back_at_once(c: Any) -> None:
     with Hosts(2) as hosts:
         target, source = hosts
         db = Database(c, hosts)
-        # The move waits until this pod is gone.
-        db.k.run("patch", "pod", "db-0", "-p", '{"metadata":{"finalizers":["example.com/hold"]}}')
-        move = db.move("data-db-0", "--to", target.name)
-        move.says("waiting for pod db-0 to stop", 120)
+        volumes = [{"name": "v", "persistentVolumeClaim": {"claimName": "data-db-0"}}]
+        spec = {"terminationGracePeriodSeconds": 600, "volumes": volumes}
+        db.k.apply(pod("slow", "trap '' TERM; sleep 600", spec=spec))
+        db.k.ready("slow")
+        move = db.move("data-db-0", "--to", target.name, "--force")
+        move.says("waiting for pod slow to stop", 120)
         db.fleet.of(target, "volume", "cancel")
-        db.k.run("patch", "pod", "db-0", "-p", '{"metadata":{"finalizers":null}}')
         # The controller would wait for at least 65 seconds.
         wait_for("the rollback", lambda: not db.phases(), 40)
         fails(move, "canceled")
