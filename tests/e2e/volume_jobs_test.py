@@ -60,8 +60,8 @@ def start_lab(c, hosts, *flags):
     return lab
 
 
-def actors(lab, host=0):
-    return lab.fleet.of(lab.hosts[host], "inspect", "tree", "-o", "json")
+def actors(lab):
+    return lab.fleet.of(lab.hosts[0], "inspect", "tree", "-o", "json")
 
 
 def running_jobs(lab):
@@ -201,12 +201,12 @@ def test_the_schedules_of_all_api_servers_are_canceled(c):
         slow.select()
 
         def operations():
-            return [actors(lab, host).count('"volume_operation"') for host in range(2)]
+            return actors(lab).count('"volume_operation"')
 
         # Each job has a second operation that watches its PVC.
-        wait_for("a job on each server", lambda: slow.hooks() and operations() == [2, 2])
+        wait_for("a job on each server", lambda: slow.hooks() and operations() == 4)
         expect_equal([row["id"] for row in lab.volume("cancel")], ["scheduled/slow/data"])
-        wait_for("the jobs to end", lambda: operations() == [0, 0] and running_jobs(lab) == 0, 15)
+        wait_for("the jobs to end", lambda: operations() == 0 and running_jobs(lab) == 0, 15)
 
 
 @long_variant

@@ -165,7 +165,8 @@ task<bool> backup_job::has_container_ended(std::string id) const {
   const backup_hook exact{.container = std::move(id)};
   for (const auto deadline = steady_now() + container_exit_delay_max;;) {
     const auto running = co_await find_hook_container(exact);
-    if (running.empty() || steady_now() >= deadline) co_return running.empty();
+    if (running.empty()) co_return true;
+    if (steady_now() >= deadline) co_return false;
     co_await wait_for(core_, backup_poll_interval);
   }
 }
