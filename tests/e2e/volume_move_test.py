@@ -5,7 +5,7 @@ import os
 import pathlib
 from typing import Any
 
-from harness import expect, expect_equal, expect_in, wait_for
+from harness import expect, expect_equal, expect_in, pod, wait_for
 from hosts import Hosts
 from long_tests import long_only, needs_previous_release, previous_is_first_release
 from moving_database import Database, second_disks
@@ -42,6 +42,23 @@ def test_a_pod_moves_with_its_volumes(c: Any) -> None:
         expect(s.st_blocks < 10_000, "the file is still sparse")
         expect_equal(os.getxattr(after, "trusted.note"), b"kept")
         expect_equal(after.with_name("outside").readlink(), db.log)
+
+
+def test_a_canceled_move_rolls_back_at_once(c: Any) -> None:
+    with Hosts(2) as hosts:
+        target, source = hosts
+        db = Database(c, hosts)
+        volumes = [{"name": "v", "persistentVolumeClaim": {"claimName": "data-db-0"}}]
+        spec = {"terminationGracePeriodSeconds": 600, "volumes": volumes}
+        db.k.apply(pod("slow", "trap '' TERM; sleep 600", spec=spec))
+        db.k.ready("slow")
+        move = db.move("data-db-0", "--to", target.name, "--force")
+        move.says("waiting for pod slow to stop", 120)
+        db.fleet.of(target, "volume", "cancel")
+        # The controller would wait for at least 65 seconds.
+        wait_for("the rollback", lambda: not db.phases(), 40)
+        fails(move, "canceled")
+        expect_equal(db.settled(), source)
 
 
 @long_only("volume_move.a_pod_moves_with_its_volumes")
