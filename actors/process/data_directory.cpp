@@ -1,4 +1,5 @@
 #include "actors/process/data_directory.hpp"
+#include "actors/cluster/lifecycle/restored_revision.hpp"
 #include "actors/cluster/lifecycle/saved_files.hpp"
 #include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
@@ -41,23 +42,10 @@ error_or<> delete_data_entries(const fs::path& directory, const std::function<bo
 }
 
 bool is_membership_state(const std::string& name) {
-  constexpr std::string_view names[] = {"store",
-                                        "pki",
-                                        "roster.json",
-                                        "roster.json.revision",
-                                        "removed.json",
-                                        "clock",
-                                        "restoring",
-                                        "memory-pressure",
-                                        "stored-settings",
-                                        "stored-settings.json",
-                                        "pods",
-                                        "logs",
-                                        "kubeconfig",
-                                        "kubeconfig.path",
-                                        start_command_file,
-                                        drill_directory_name,
-                                        initializing_marker};
+  constexpr std::string_view names[] = {
+      "store", "pki",        "roster.json",     "roster.json.history", "roster.json.revision", "removed.json",
+      "clock", "restoring",  "memory-pressure", "stored-settings",     "stored-settings.json", "pods",
+      "logs",  "kubeconfig", "kubeconfig.path", start_command_file,    drill_directory_name,   initializing_marker};
   const bool has_suffixes = name.starts_with("store-") || name.starts_with("recovery-") ||
                             name.find(".damaged-") != std::string::npos ||
                             name.starts_with(kubelet::offline_state_file);
@@ -95,6 +83,7 @@ bool is_troupe_entry(const std::string& name) {
                                         "removed.json",
                                         "clock",
                                         reset_marker,
+                                        restored_revision_file,
                                         "roster.json",
                                         "troupe.log",
                                         initializing_marker,

@@ -69,7 +69,7 @@ result<void> restorer::write() {
 }
 
 result<mvcc::revision> restorer::finish() {
-  auto newest = newest_ + std::max<mvcc::revision>(1, config_.revisions_ahead);
+  auto newest = std::max(newest_ + std::max<mvcc::revision>(1, config_.revisions_ahead), config_.revision_min);
   mvcc::mark m{first_index, first_term, newest, newest, {newest, 0}};
   changes_.put(mvcc::meta_family, mvcc::mark_key, encode(m));
   if (auto ok = write(); !ok) return tl::unexpected(ok.error());

@@ -14,6 +14,7 @@ struct restore_config {
   mvcc::revision revisions_ahead = 1;
   /// May change the value of a key; false leaves the key out. Null = all come as they are.
   std::function<bool(mvcc::key_value&)> edit;
+  mvcc::revision revision_min = 0; ///< The group starts at this revision or later.
 };
 
 /// Fills an empty state and an empty log with entries of a backup, so that they are a group of one member that starts

@@ -68,7 +68,7 @@ std::vector<CLI::Option*> declare_cluster_restore_flags(CLI::App& command, snaps
       command
           .add_option("--revisions-ahead", s.revisions_ahead,
                       "Number to add to the backup's revision. It must exceed the number of writes since the backup "
-                      "(default: 1,000,000,000 for a cluster, 1 for a standalone store)")
+                      "(default: a random number above 1,000,000,000 for a cluster, 1 for a standalone store)")
           ->check(CLI::Range(std::int64_t(1), std::int64_t(1) << 40))};
 }
 

@@ -1,6 +1,8 @@
 #include "tools/backup/recover.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/framework/base/chance.hpp"
 #include "actors/process/data_dir_lock.hpp"
+#include "actors/process/local_host.hpp"
 #include "actors/process/saved_store.hpp"
 #include "actors/process/stopped_store.hpp"
 #include "actors/store/member/replica_record.hpp"
@@ -9,6 +11,7 @@
 #include "policies/api/resource.hpp"
 #include "policies/cluster/join/restoration.hpp"
 #include "policies/framework/command_error.hpp"
+#include "policies/store/interface/first_revision.hpp"
 #include "policies/text/encoding.hpp"
 #include "storage/mvcc/command.hpp"
 #include "storage/raft/encoding.hpp"
@@ -112,6 +115,12 @@ content read_content(const std::string& store, std::uint64_t own) {
   return out;
 }
 
+mvcc::revision recovered_revision(mvcc::revision newest) {
+  const auto now = std::chrono::system_clock::to_time_t(actors::cluster::local_host().now());
+  return unwrap(cluster::first_revision_after(
+      {.newest_revision = newest, .now_seconds = now, .random = actors::system_chance()}));
+}
+
 /// What the cluster's own keys and the objects of lost nodes have to become, by shard.
 std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own) {
   std::map<std::uint32_t, mvcc::txn_request> out;
@@ -147,7 +156,10 @@ std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own
     if (c.nodes[i] != before[i]) put(cluster::node_record_key(c.nodes[i].id), encode(c.nodes[i]));
   auto map = c.map;
   for (auto& s : map.shards) {
-    if (s.in_memory) s.in_memory = cluster::forsaken(std::move(*s.in_memory));
+    if (s.in_memory) {
+      s.in_memory = cluster::forsaken(std::move(*s.in_memory));
+      s.in_memory->reserved = recovered_revision(s.in_memory->reserved); // The next group starts there.
+    }
     s.hosts.clear();
   }
   // A running API server host may know a newer map, and accepts only one with a higher revision.
@@ -160,9 +172,8 @@ std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own
 
 /// A running node or client may have seen writes that this replica lacks. Without the history, it must list again.
 void discard_history(const std::string& path, std::uint64_t own) {
-  constexpr mvcc::revision revisions_ahead = 1'000'000'000;
   const auto files = unwrap(open_shard_of(path, own));
-  const auto next = files->state->current() + revisions_ahead;
+  const auto next = recovered_revision(files->state->current());
   const mvcc::command advance = mvcc::placement_request(mvcc::advance_request{next});
   const mvcc::command compact = mvcc::compact_request{next};
   append(*files,

@@ -3,6 +3,7 @@
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/node_network.hpp"
 #include "actors/cluster/lifecycle/pki_check.hpp"
+#include "actors/cluster/lifecycle/restored_revision.hpp"
 #include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "actors/cluster/lifecycle/saved_state.hpp"
 #include "actors/process/data_dir_lock.hpp"
@@ -20,6 +21,7 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/framework/command_error.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/store/interface/first_revision.hpp"
 #include "policies/text/encoding.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
@@ -44,10 +46,6 @@ namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
 using actors::cluster::cluster_config, actors::cluster::restored_store;
-
-/// Clients have seen revisions that the backup does not know of. That is what etcd advises for Kubernetes: more than a
-/// cluster writes in days.
-constexpr std::int64_t usual_revisions_ahead = 1'000'000'000;
 
 /// With --replace, the backup also replaces a damaged cluster.json.
 bool keeps_node(const snapshot_settings& s) {
@@ -225,13 +223,24 @@ private:
   std::set<std::string> gone_;
 };
 
+/// Returns the revision at which all shards start, or 0 if --revisions-ahead decides.
+storage::mvcc::revision first_revision_for(const snapshot_settings& s, const cluster_facts& known,
+                                           std::int64_t now_seconds) {
+  if (s.revisions_ahead > 0) return 0;
+  const auto previous = actors::cluster::load_restored_revision(s.data_dir, certificates::local_disk());
+  return unwrap(policies::cluster::first_revision_after({.newest_revision = known.newest_revision,
+                                                         .previous_restore = previous,
+                                                         .now_seconds = now_seconds,
+                                                         .random = actors::system_chance()}));
+}
+
 /// Creates "store", "store-1" and so on in `folder`, and returns their number.
 std::size_t create_stores(const snapshot_settings& s, const fs::path& folder, std::uint64_t member,
-                          const policies::cluster::shard_map& shards, editor edit) {
+                          const policies::cluster::shard_map& shards, editor edit,
+                          storage::mvcc::revision first_revision) {
   storage::backup::reader from(unwrap(read_from(s.file)));
   unwrap(from.open());
-  storage::backup::restore_config config{member, s.revisions_ahead > 0 ? s.revisions_ahead : usual_revisions_ahead,
-                                         std::ref(edit)};
+  const storage::backup::restore_config config{member, s.revisions_ahead, std::ref(edit), first_revision};
   std::vector<std::unique_ptr<restored_store>> stores;
   restored_store* to = nullptr; ///< of the shard that is being read
   storage::mvcc::revision first = 1; ///< of shard 0
@@ -329,7 +338,10 @@ error_or<restored_cluster> restore_cluster(const snapshot_settings& s, const clu
   out.lineage = known.lineage.child(actors::system_chance());
   editor edit(out.members, with_newest_secret(known.shards, keys, now_seconds), s.one_shard,
               last_skipped_id(nodes, known.last_id), out.lineage);
-  out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
+  const auto first_revision = first_revision_for(s, known, now_seconds);
+  out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit), first_revision);
+  if (first_revision > 0)
+    unwrap(actors::cluster::save_restored_revision(folder, first_revision, certificates::local_disk()));
   // The old store goes first, so that it never starts with the backup's roster and keys.
   out.put_aside = set_stores_aside(folder, now_seconds);
   write_beside_store(out.node, keys, out.members);
@@ -345,6 +357,8 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
   cluster_facts known;
   std::string unreadable;
   auto found = verify(s.file, [&](const storage::backup::entry& e) {
+    if (const auto* shard = std::get_if<storage::backup::shard>(&e))
+      known.newest_revision = std::max(known.newest_revision, shard->revision);
     auto* kv = std::get_if<storage::mvcc::key_value>(&e);
     if (kv && kv->key.starts_with(policies::cluster::node_records_prefix)) {
       auto record = policies::cluster::decode_node_record(*kv->value);

@@ -16,6 +16,7 @@ struct cluster_facts {
   std::uint64_t last_id = 0; ///< the highest id ever given to a node that joined
   policies::cluster::shard_map shards;
   policies::cluster::backup_lineage lineage;
+  storage::mvcc::revision newest_revision = 0; ///< Of all shards
 };
 
 /// What became of a cluster's backup.

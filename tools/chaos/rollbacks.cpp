@@ -2,6 +2,7 @@
 #include "actors/cluster/lifecycle/node_placement.hpp"
 #include "actors/diagnostics/simulation/restore.hpp"
 #include "policies/cluster/join/restoration.hpp"
+#include "policies/diagnostics/chaos/clones.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -149,15 +150,13 @@ void rollback_injector::roll_back_sole_server(std::uint64_t node, saved_copy cop
   listener_.ending(/*is_restore=*/false);
   world.replace_disk(node, std::move(copy.image));
   if (new_address) world.wires().set_address(node, *new_address);
+  abandoned_ = run_.store().history();
   begin_history(node, /*is_restore=*/false);
   run_.took_effect(policies::chaos::feature::disk_copies);
   seen_revisions workers;
-  for (const auto& record : admin_.records()) {
-    if (record.id == node) continue;
-    workers[record.id] = 0;
-    misled_[record.id] = world.life(record.id);
-  }
-  if (new_address) watch_clone(std::move(workers), run_.store().revision(), run_.now_ms() + clone_watch_ms);
+  for (const auto& record : admin_.records())
+    if (record.id != node) workers[record.id] = 0;
+  if (new_address) watch_clone(std::move(workers), run_.now_ms() + clone_watch_ms);
 }
 
 void rollback_injector::begin_history(std::uint64_t server, bool is_restore) {
@@ -177,12 +176,13 @@ bool rollback_injector::knows_address(std::uint64_t worker, std::uint64_t server
 }
 
 /// Workers must reject the clone until the administrator accepts it, which happens at `until_ms`.
-void rollback_injector::watch_clone(seen_revisions unlinked, std::int64_t first_revision, std::uint64_t until_ms) {
+void rollback_injector::watch_clone(seen_revisions unlinked, std::uint64_t until_ms) {
   auto& world = run_.world();
   const auto* clone = world.at(last_server_);
   for (auto& [worker, seen] : unlinked) {
     if (clone && clone->has_link_to(worker)) {
-      check_follower(worker, std::exchange(seen, 0), first_revision);
+      run_.hold("clones", policies::chaos::check_followed_copy(world.name(worker), std::exchange(seen, 0), abandoned_,
+                                                               run_.store().history()));
     } else {
       // At a known address, an older store is the administrator's decision.
       const auto saved = world.node_files(worker).load(data_file("roster.json.revision")).value_or("");
@@ -191,21 +191,8 @@ void rollback_injector::watch_clone(seen_revisions unlinked, std::int64_t first_
   }
   if (run_.now_ms() >= until_ms) return readdress_workers();
   admin_.resume_after(rollback_poll_ms, [=, this, history = history_] {
-    if (history == history_ && history != accepted_history_) watch_clone(unlinked, first_revision, until_ms);
+    if (history == history_ && history != accepted_history_) watch_clone(unlinked, until_ms);
   });
-}
-
-void rollback_injector::check_follower(std::uint64_t worker, std::int64_t seen, std::int64_t first_revision) {
-  const auto& history = run_.store().history();
-  // Once the clone has recorded its new address, it reports the revision of that record.
-  const auto& record = *history.last(policies::cluster::node_record_key(last_server_));
-  const bool is_recorded = policies::cluster::decode_node_record(*record.value).value().address ==
-                           run_.world().wires().address_of(last_server_);
-  const auto reported = is_recorded ? record.at : run_.store().revision();
-  const policies::chaos::clone_revisions revisions{seen, reported,
-                                                   history.unused_reservations(first_revision, reported)};
-  if (const auto found = check_accepted_clone(run_.world().name(worker), revisions))
-    run_.report_violation("clones", *found);
 }
 
 /// Runs `troupe node readdress` on the stopped worker.
@@ -244,14 +231,7 @@ void rollback_injector::readdress_deferred_workers() {
 }
 
 void rollback_injector::recover_workers() {
-  auto& world = run_.world();
   if (last_server_ != 0) readdress_workers();
-  // A rolled back store reuses revisions, so an informer that resumes can keep objects of the abandoned history.
-  for (const auto& [worker, life] : misled_) {
-    if (world.life(worker) != life) continue;
-    world.crash(worker, false);
-    world.start(worker);
-  }
   if (run_.load().rotations.every_ms > 0)
     run_.at(run_.now_ms() + key_catch_up_ms, [this] { readdress_deferred_workers(); });
 }

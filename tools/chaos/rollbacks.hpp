@@ -49,17 +49,16 @@ private:
   void restore(std::uint64_t node, saved_copy copy);
   void roll_back_sole_server(std::uint64_t node, saved_copy copy, const std::optional<std::string>& new_address);
   void begin_history(std::uint64_t server, bool is_restore);
-  void watch_clone(seen_revisions unlinked, std::int64_t first_revision, std::uint64_t until_ms);
-  void check_follower(std::uint64_t worker, std::int64_t seen, std::int64_t first_revision);
+  void watch_clone(seen_revisions unlinked, std::uint64_t until_ms);
 
   run_context& run_;
   administrator& admin_;
   history_listener listener_;
   std::map<fault_id, saved_copy> copies_;
-  std::map<std::uint64_t, std::uint64_t> misled_; ///< The life of each worker when its sole server was rolled back
-  std::uint64_t accepted_history_ = 0;            ///< The last one to which the administrator has directed the workers
-  std::uint64_t history_ = 0;                     ///< Counts the abandoned histories.
-  std::uint64_t last_server_ = 0;                 ///< The node that began the current history, unless that is the first
+  policies::chaos::store_history abandoned_; ///< Of shard 0, before the last rollback of a sole server
+  std::uint64_t accepted_history_ = 0;       ///< The last one to which the administrator has directed the workers
+  std::uint64_t history_ = 0;                ///< Counts the abandoned histories.
+  std::uint64_t last_server_ = 0;            ///< The node that began the current history, unless that is the first
 };
 
 } // namespace troupe::tools::chaos

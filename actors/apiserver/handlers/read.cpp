@@ -111,8 +111,14 @@ task<> object_reader::list_from_store(operation_ptr op, policies::pipeline::list
     range.skip_count = limit == 0 || total >= 0 || !all; // Counting visits every key.
     range.linearizable = page.revision == 0;
     op->enter(request_phase::store);
-    const auto response = co_await stores_.range(member, range).or_error();
-    if (!response && code_of(response.error()) == errc::compacted && !query(*op->what, "continue").empty())
+    auto response = co_await stores_.range(member, range).or_error();
+    const auto failed_with = [&response](errc code) { return !response && code_of(response.error()) == code; };
+    if (failed_with(errc::future_revision)) {
+      // Unless this member only lags, the revision comes from an abandoned history.
+      range.linearizable = true;
+      response = co_await stores_.range(member, range).or_error();
+    }
+    if ((failed_with(errc::compacted) || failed_with(errc::future_revision)) && !query(*op->what, "continue").empty())
       co_return op->finish(continue_token_expired(plan.start));
     if (!response) co_return op->fail(status_of(response.error()));
     const auto& chunk = **response;

@@ -6,6 +6,7 @@
 #include "actors/framework/watch/body_client.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/apiserver/routing/watch_frame.hpp"
+#include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
 
@@ -17,6 +18,21 @@ constexpr std::uint64_t watch_number = 1;
 /// Batches of events that wait here for the client; the cache keeps the later ones.
 constexpr std::uint32_t batches_max = 2 * watch_session_state::portion;
 constexpr auto bookmark_interval = caf::timespan{std::chrono::minutes(1)};
+
+/// A revision that the store has not reached comes from an abandoned history. Kubernetes lets such a watch wait, so its
+/// client silently misses all changes up to that revision.
+task<> expire_if_unreached(watch_session_state& session) {
+  constexpr std::int64_t cached = 0, committed = -1;
+  std::int64_t newest = 0;
+  for (const auto at_least : {cached, committed}) {
+    const watch_cache::list_query nothing{.where = {"-", "-"}, .at_least = at_least, .accepts_partial = true};
+    const auto found = co_await session.cache().list(share(nothing)).or_error();
+    if (!found) co_return session.close(); // The client watches again, and the check repeats.
+    newest = (*found)->revision;
+    if (newest >= session.config.after) co_return;
+  }
+  session.error(api::expired(fmt::format("unknown resource version: {} ({})", session.config.after, newest)));
+}
 
 } // namespace
 
@@ -62,8 +78,10 @@ task<> watch_session_state::open() {
   const auto response = co_await cache().list(share(std::move(query))).or_error();
   if (!response) {
     const auto cause = text_of(response.error());
-    const bool unreadable = code_of(response.error()) == errc::storage_failed;
-    respond_error(*config.exchange, unreadable ? api::internal_error(cause) : api::timeout(cause, 1));
+    auto status = api::timeout(cause, 1);
+    if (code_of(response.error()) == errc::storage_failed) status = api::internal_error(cause);
+    if (code_of(response.error()) == errc::future_revision) status = status_of(response.error());
+    respond_error(*config.exchange, status);
     co_return self->quit();
   }
   const auto& found = *response;
@@ -85,7 +103,9 @@ void watch_session_state::follow(std::int64_t after) {
   query.accepts_partial = true;
   cache()
       .watch(share(std::move(query)))
-      .then([this](std::int64_t) { open_stream(); },
+      .then([this, after](std::int64_t) {
+              if (open_stream() && after == config.after) start_task(expire_if_unreached(*this));
+            },
             [this](caf::error& e) {
               if (!stream && code_of(e) == errc::unavailable) {
                 respond_error(*config.exchange, api::service_unavailable(text_of(e)));

@@ -1,15 +1,13 @@
 // Finds and dials peers, and checks that a server at a new address does not have an outdated store.
-#include "actors/cluster/link/gateway.hpp"
+#include "actors/cluster/link/history_follower.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/framework/base/error.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/framework/health/problems/member_search_unavailable.hpp"
-#include "policies/framework/health/problems/roster_not_saved.hpp"
 #include "policies/framework/health/problems/server_data_outdated.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/framework/tunable.hpp"
 #include "policies/text/ip.hpp"
-#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -134,18 +132,13 @@ void links_state::remember_address(const peer_link& l) {
   set_nodes(std::move(fresh));
 }
 
-namespace {
-/// A worker saves the store revision that it has seen every ten minutes, when its last link closes, and at a stop.
-constexpr const char* revision_file_suffix = ".revision";
-} // namespace
-
 /// At a known address, an older store is the administrator's decision.
 bool links_state::needs_verification(const peer_link& l) const {
-  if (config.self.control_plane) return false;
+  if (!history) return false;
   const auto* r = record_of(l.peer.id);
   if (!r || !r->control_plane) return true;
   const auto address = policies::cluster::host_of_endpoint(l.connection->address());
-  return seen_revision > 0 && address != r->address && address != r->address_hint;
+  return history->has_seen_store() && address != r->address && address != r->address_hint;
 }
 
 /// A server sends neither roles nor records before the hello, so a rejected one has no effect on this worker.
@@ -154,15 +147,16 @@ task<> links_state::verify_server(std::uint64_t link, caf::actor other) {
   const auto address = policies::cluster::host_of_endpoint(links.at(link).connection->address());
   const auto* r = record_of(peer.id);
   const std::string known = r && r->control_plane ? r->address : std::string("unknown");
-  const caf::timespan timeout = handshake_limit;
-  const auto reported =
-      co_await self->request(other, timeout, store_revision_atom::value, known).as<std::int64_t>().or_error();
+  std::string outdated, cause;
+  try {
+    outdated = co_await history->check_server(other, known);
+    if (!outdated.empty()) cause = fmt::format("it appeared at {} {}", address, outdated);
+  } catch (const request_error& error) {
+    cause = "cannot read its store revision: " + text_of(error.cause());
+  }
   if (!links.contains(link)) co_return;
-  if (reported && *reported >= seen_revision) co_return greet(link, other);
-  const auto cause = reported ? fmt::format("it appeared at {} with store revision {}, but {} has already seen {}",
-                                            address, *reported, config.self.name, seen_revision)
-                              : "cannot read its store revision: " + text_of(reported.error());
-  if (reported && linked_nodes().empty())
+  if (cause.empty()) co_return greet(link, other);
+  if (!outdated.empty() && linked_nodes().empty())
     health::reporter(*self).raise(health::server_data_outdated, "nodes/" + peer.name, cause);
   drop(link, cause);
   dials[peer.id].error = cause;
@@ -170,49 +164,21 @@ task<> links_state::verify_server(std::uint64_t link, caf::actor other) {
   tell_linked();
 }
 
+/// The server offers its watch caches after the hello, so the informers know by then whether they may resume.
+task<> links_state::resume_history(std::uint64_t link, caf::actor other) {
+  co_await history->resume(other);
+  if (links.contains(link)) greet(link, other);
+}
+
 /// Asks the servers in turn. All workers together send at most ten requests per second.
-task<> links_state::poll_revision() {
-  if (links.empty() || !nodes) co_return;
+void links_state::poll_history() {
+  if (links.empty() || !nodes) return;
   poll_timer.start(std::chrono::milliseconds(100) * std::max<std::int64_t>(20, std::ssize(*nodes)));
   auto next = links.upper_bound(last_polled);
   if (next == links.end()) next = links.begin();
   last_polled = next->first;
-  const auto other = next->second.other;
-  const caf::timespan timeout = handshake_limit;
-  // A release that sends no fitness notices does not know the request either.
-  if (!other || !next->second.sends_notices) co_return;
-  const std::string any_address;
-  try {
-    const std::int64_t reported =
-        co_await self->request(other, timeout, store_revision_atom::value, any_address).as<std::int64_t>();
-    seen_revision = reported; // It decreases if an older store has started at a known address.
-  } catch (const request_error&) {
-    co_return; // The server reports the problems of its store.
-  }
-  if (saved_revision == 0 || seen_revision < saved_revision) save_revision();
-  revision_timer.start(std::chrono::minutes(10));
-}
-
-void links_state::load_revision() {
-  const auto file = config.nodes_file + revision_file_suffix;
-  if (config.self.control_plane || !config.disk->exists(file)) return;
-  const std::string content = config.disk->load(file).value_or("");
-  seen_revision = saved_revision = text::parse_integer<std::int64_t>(content).value_or(0);
-  if (seen_revision == 0) spdlog::warn("link: revision_not_read file={}", file);
-}
-
-/// Even an idle store's revision grows, so this runs rarely, and when the last link closes or the node stops.
-void links_state::save_revision() {
-  if (config.nodes_file.empty() || std::exchange(saved_revision, seen_revision) == seen_revision) return;
-  const auto file = config.nodes_file + revision_file_suffix;
-  revision_saver.submit(*self, *env, [this, file, content = std::to_string(seen_revision), disk = config.disk] {
-    return [this, saved = disk->save_private(file, content)] {
-      if (saved) return health::reporter(*self).clear(health::roster_not_saved, "revision");
-      health::reporter(*self).raise(health::roster_not_saved, "revision", saved.error().message());
-      saved_revision = -1;
-      revision_timer.restart(std::chrono::seconds(2));
-    };
-  });
+  // A release that sends no fitness notices does not know the requests either.
+  if (next->second.other && next->second.sends_notices) start_task(history->poll(next->second.other));
 }
 
 } // namespace troupe::actors::link

@@ -10,12 +10,14 @@
 #include "policies/cluster/reach.hpp"
 #include "policies/cluster/slow_links.hpp"
 #include "policies/framework/health/problems/peer_message_invalid.hpp"
+#include "policies/store/interface/history_chain.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::link {
 
 namespace {
 constexpr std::size_t role_bytes_max = 512, nodes_max = 10'000;
+constexpr caf::timespan gateway_store_timeout = std::chrono::seconds(2);
 
 /// Nobody speaks for actors of a third node.
 bool speaks_for(const caf::strong_actor_ptr& sender, const caf::node_id& node) {
@@ -93,15 +95,18 @@ task<bool> gateway_state::is_link_slow() {
   co_return false;
 }
 
-task<std::int64_t> gateway_state::store_revision(std::string known_address) {
+std::shared_ptr<bool> gateway_state::begin_read() {
   if (!pending_read.expired()) throw request_error(make_error(errc::overloaded, "the previous request is pending"));
-  const auto reading = std::make_shared<bool>(true);
+  auto reading = std::make_shared<bool>(true);
   pending_read = reading;
-  const caf::timespan timeout = std::chrono::seconds(2);
-  const directory::client lookup(self->core(), directory, timeout);
+  return reading;
+}
+
+task<std::int64_t> gateway_state::store_revision(std::string known_address) {
+  const auto reading = begin_read();
   const auto role = roles::store_shard(0);
-  const auto replica = co_await lookup.find(role);
-  const store::client reader(self->core(), replica, timeout);
+  const auto replica = co_await directory::client(self->core(), directory, gateway_store_timeout).find(role);
+  const store::client reader(self->core(), replica, gateway_store_timeout);
   store::mvcc::range_request query;
   query.keys.key = policies::cluster::node_record_key(own.id);
   const auto found = co_await reader.range(query);
@@ -111,6 +116,38 @@ task<std::int64_t> gateway_state::store_revision(std::string known_address) {
     co_return known_address.empty() || known_address == record->address ? found->header_revision : entry->mod_revision;
   }
   throw request_error(make_error(errc::unavailable, "the peer is not a control-plane node"));
+}
+
+/// The first request creates the chain, so a cluster without workers never writes it.
+task<std::string> gateway_state::report_history(std::uint64_t history, std::uint64_t index) {
+  const auto reading = begin_read();
+  const auto role = roles::store_shard(0);
+  const auto replica = co_await directory::client(self->core(), directory, gateway_store_timeout).find(role);
+  const store::client member(self->core(), replica, gateway_store_timeout);
+  store::mvcc::range_request query;
+  query.keys.key = policies::cluster::history_chain_key;
+  const auto found = co_await member.range(query);
+  const auto status = co_await member.status();
+  policies::cluster::history_chain chain;
+  if (found->kvs.empty()) {
+    store::mvcc::txn_request create;
+    create.compares.push_back(
+        {query.keys, store::mvcc::compare_target::mod_revision, store::mvcc::compare_operator::equal, 0, {}});
+    create.success.emplace_back(
+        store::mvcc::put_request{.key = query.keys.key, .value = store::mvcc::make_bytes(chain.encode())});
+    co_await member.txn(create).or_error(); // The worker's next request tries again.
+  } else {
+    // The next leader reports and replaces a chain that cannot be decoded.
+    chain = policies::cluster::history_chain::decode(*found->kvs.front()->value).value_or(chain);
+  }
+  const policies::cluster::history_report report{
+      .has_position = history == 0 || chain.contains({history, index}, status.applied_index),
+      .position = chain.position_of(status.term, status.applied_index),
+      .revision = found->header_revision};
+  // Until this host has recorded its history as the leader, its own entries would count as those of its predecessor.
+  if (history != 0 && report.has_position && !report.position && status.leading && replica.node() == self->node())
+    throw request_error(make_error(errc::unavailable, "the store's leader has not recorded its history yet"));
+  co_return encode(report);
 }
 
 namespace {
@@ -142,6 +179,9 @@ gateway_actor::behavior_type gateway(gateway_state::self_pointer self, std::uint
       },
       [=](store_revision_atom, const std::string& known_address) -> caf::result<std::int64_t> {
         return self->respond_with(self->state.store_revision(known_address));
+      },
+      [=](history_atom, std::uint64_t history, std::uint64_t index) -> caf::result<std::string> {
+        return self->respond_with(self->state.report_history(history, index));
       },
       [=](hello_atom, std::uint32_t protocol, const caf::actor& other) { self->state.hello(protocol, other); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {

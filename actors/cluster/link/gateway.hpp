@@ -12,6 +12,7 @@ constexpr std::uint32_t link_protocol = 1;
 
 using round_trip_atom = caf::atom_constant<caf::atom("round_trip")>;
 using store_revision_atom = caf::atom_constant<caf::atom("store_rev")>;
+using history_atom = caf::atom_constant<caf::atom("store_hist")>;
 
 using gateway_actor = caf::typed_actor<
     /// From this process only: pings the peer, and returns whether the round trip was slow.
@@ -20,6 +21,9 @@ using gateway_actor = caf::typed_actor<
     /// node's recorded address, it returns the revision of that record instead, which does not grow while a copy of a
     /// data directory runs. Fails unless a quorum confirms that this is a control-plane node.
     caf::replies_to<store_revision_atom, std::string>::with<std::int64_t>,
+    /// From a worker, even before its hello: takes the history ID and the index of its `history_position`, or zeros,
+    /// and returns an encoded `history_report`. It also needs a quorum.
+    caf::replies_to<history_atom, std::uint64_t, std::uint64_t>::with<std::string>,
     /// The peer's protocol version and its gateway.
     caf::reacts_to<hello_atom, std::uint32_t, caf::actor>,
     /// The peer offers a role, or withdraws it with a null provider.
@@ -45,7 +49,10 @@ struct gateway_state {
   void told(const shared<node_list>& nodes);
   void told(const std::string& encoded_nodes);
   task<bool> is_link_slow();
+  /// Reserves the peer's one read of the store, until the result is destroyed.
+  [[nodiscard]] std::shared_ptr<bool> begin_read();
   task<std::int64_t> store_revision(std::string known_address);
+  task<std::string> report_history(std::uint64_t history, std::uint64_t index);
 
   self_pointer self;
   std::uint64_t link = 0;

@@ -1,5 +1,6 @@
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/gateway.hpp"
+#include "actors/cluster/link/history_follower.hpp"
 #include "actors/cluster/link/liveness.hpp"
 #include "actors/cluster/link/mailbox_meter.hpp"
 #include "actors/framework/base/error.hpp"
@@ -23,10 +24,8 @@
 // The worker, or else the node with the higher ID, dials first. The other side dials after a second, and up to 3 s
 // later if its last handshake failed on a slow link.
 //
-// A worker polls the revision of shard 0, every 2 s in a small cluster. It greets a server at a new address only if
-// that server recorded the address at this revision or later. An isolated worker accepts a new server in the same way,
-// unless its roster shows that the node was removed or may have been demoted. The server reports the revision itself,
-// so the check prevents accidents, not attacks.
+// An isolated worker also accepts a server that it does not know, unless its roster shows that the node was removed or
+// may have been demoted. history_follower.hpp explains how a worker recognizes an old copy of a server.
 
 namespace troupe::actors::link {
 
@@ -38,14 +37,6 @@ using policies::cluster::node_identity;
 /// Unlike a copy of the peer, it does not keep trying.
 constexpr std::uint64_t harmless_duplicates = 3;
 constexpr std::size_t peer_endpoints_max = 16;
-
-/// Does nothing but live: its end tells others that this process has ended.
-struct presence_state {
-  static inline const char* name = "presence";
-};
-presence_actor::behavior_type presence(stateful<presence_state, presence_actor::base>*) {
-  return {[](status_atom) { return true; }};
-}
 
 } // namespace
 
@@ -163,6 +154,8 @@ void links_state::connect(peer_link& l, caf::io::scribe_ptr scribe) {
             auto theirs = caf::actor_cast<caf::actor>(other);
             if (needs_verification(found->second))
               start_task(verify_server(number, theirs));
+            else if (history && history->needs_resume())
+              start_task(resume_history(number, theirs));
             else
               greet(number, theirs);
           },
@@ -198,7 +191,7 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   remember_address(l);
   health::reporter(*self).clear_all(health::server_data_outdated);
-  if (!config.self.control_plane) poll_timer.start(std::chrono::milliseconds(200));
+  if (history) poll_timer.start(std::chrono::milliseconds(200));
   if (nodes && lineage != 0) set_nodes(*nodes); // Records that the peer has followed the restore.
   if (l.peer.control_plane) tell_linked();
   if (missing.erase({health::node_unreachable.reason, "nodes/" + l.peer.name}) == 0) return;
@@ -260,7 +253,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
                  static_cast<std::uint16_t>(l.number % 65535 + 1));
   self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
   dials[l.peer.id].rejected = !l.other && l.dialed && policies::cluster::dials(config.self, l.peer);
-  if (l.other && linked_nodes().empty()) save_revision();
+  if (history && l.other && linked_nodes().empty()) history->last_link_closed();
   // If both sides dialed at once, their next attempts must be further apart than the latency, which `age` exceeds.
   const caf::timespan age = self->clock().now() - l.opened_at;
   again(l.peer.id, l.dialed && !l.other ? std::min<caf::timespan>(2 * age, handshake_limit) : caf::timespan::zero());
@@ -296,6 +289,8 @@ std::vector<link_view> links_state::views() const {
   return out;
 }
 
+links_state::links_state(self_pointer s) : self(s) {}
+
 links_state::~links_state() {
   if (!presence) return;
   outside->set({});
@@ -321,12 +316,12 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   s.monitor.start(s.config.self, s.config.channels, *s.env);
   s.basp = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   s.claims = std::make_shared<claimed_ids>(wire_id(self->system()));
-  s.presence = any_actor(self->spawn(presence)).handle();
+  s.presence = spawn_presence(*self);
   s.notices = spawn_notice_exchange(*self, s.config.self, s.presence);
   self->monitor(s.notices);
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down); });
   self->set_exit_handler([=](caf::exit_msg& m) {
-    self->state.save_revision();
+    if (self->state.history) self->state.history->save();
     self->quit(std::move(m.reason));
   });
   directory::offer(s.directory, roles::presence(s.config.self.id), s.presence);
@@ -345,8 +340,8 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
     if (s.nodes) actors::notify(s.service_proxy, nodes_atom::value, s.nodes);
   });
   s.outside->set(links_actor(self));
+  if (!s.config.self.control_plane) s.history = std::make_unique<history_follower>(s);
   if (!s.config.nodes_file.empty()) {
-    s.load_revision();
     auto known = load_nodes(s.config.nodes_file, *s.config.disk);
     if (!known)
       spdlog::warn("link: roster_not_read why=\"{}\"", known.error());

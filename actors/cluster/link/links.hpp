@@ -47,12 +47,14 @@ struct links_config {
   notice_format own_format = notice_format::messages; ///< The simulation imitates release 0.3 with `roles`.
 };
 
+class history_follower;
+
 /// links.cpp opens and closes links. The other jobs are in dialing.cpp and peer_exchange.cpp.
 struct links_state {
   static inline const char* name = "links";
   using self_pointer = stateful<links_state, links_actor::base>*;
   static constexpr std::chrono::seconds handshake_limit{3}, lan_search_delay{1};
-  explicit links_state(self_pointer s) : self(s) {}
+  explicit links_state(self_pointer s);
   /// Closes the links, also after a failure, so that peers connect to the restarted actor.
   ~links_state();
 
@@ -132,9 +134,8 @@ struct links_state {
   void greet(std::uint64_t link, const caf::actor& other);
   [[nodiscard]] bool needs_verification(const peer_link& l) const;
   task<> verify_server(std::uint64_t link, caf::actor other);
-  task<> poll_revision();
-  void load_revision();
-  void save_revision();
+  task<> resume_history(std::uint64_t link, caf::actor other);
+  void poll_history();
 
   self_pointer self;
   links_config config;
@@ -164,11 +165,10 @@ struct links_state {
   actor_timer search_timer{self->core(), "search_lan", [this] { search_lan(); }};
   bool paces_nodes = false; ///< `pace_nodes` is running.
   std::optional<policies::cluster::member_announcement> new_server; ///< The next search dials it.
-  std::int64_t seen_revision = 0, saved_revision = 0;               ///< Of shard 0. Only workers track it.
+  std::unique_ptr<history_follower> history;                        ///< Only workers have one.
   std::uint64_t last_polled = 0;                                    ///< The number of a link
-  actor_timer poll_timer{self->core(), "poll_revision", [this] { start_task(poll_revision()); }};
-  actor_timer revision_timer{self->core(), "save_revision", [this] { save_revision(); }};
-  background_job roster_saver, revision_saver;
+  actor_timer poll_timer{self->core(), "poll_history", [this] { poll_history(); }};
+  background_job roster_saver;
   actor_timer save_timer{self->core(), "save_roster", [this] { save_roster(); }};
 };
 

@@ -25,7 +25,17 @@ presence_actor::behavior_type ping(stateful<ping_state, presence_actor::base>* s
   return {[self, target](status_atom) -> caf::result<bool> { return self->respond_with(ping_and_quit(self, target)); }};
 }
 
+struct presence_state {
+  static inline const char* name = "presence";
+};
+
+presence_actor::behavior_type presence(stateful<presence_state, presence_actor::base>*) {
+  return {[](status_atom) { return true; }};
+}
+
 } // namespace
+
+caf::actor spawn_presence(caf::local_actor& parent) { return any_actor(parent.spawn(presence)).handle(); }
 
 task<response_or_error<bool>> ping_presence(actor_core& caller, caf::actor target, caf::timespan timeout) {
   const auto typed = caf::actor_cast<presence_actor>(std::move(target));

@@ -11,6 +11,9 @@ using presence_actor = caf::typed_actor<
     /// Returns whether the process responds.
     caf::replies_to<status_atom>::with<bool>>;
 
+/// Spawns an actor that does nothing but live. Its end tells others that what it stands for has ended.
+[[nodiscard]] caf::actor spawn_presence(caf::local_actor& parent);
+
 /// Pings a `presence_actor`, which the directory has as an untyped handle. The peer learns the caller's address.
 task<response_or_error<bool>> ping_presence(actor_core& caller, caf::actor target, caf::timespan timeout);
 

@@ -2,10 +2,12 @@
 #include "actors/cluster/lifecycle/instance.hpp"
 #include "actors/cluster/lifecycle/key_files.hpp"
 #include "actors/cluster/lifecycle/node_placement.hpp"
+#include "actors/cluster/lifecycle/restored_revision.hpp"
 #include "actors/cluster/lifecycle/saved_settings.hpp"
 #include "policies/api/resource.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/restoration.hpp"
+#include "policies/store/interface/first_revision.hpp"
 #include "storage/backup/restore.hpp"
 #include "storage/backup/writer.hpp"
 
@@ -13,8 +15,6 @@
 namespace troupe::actors::simulation {
 
 namespace {
-
-constexpr storage::mvcc::revision restored_revisions_ahead = 1'000'000'000;
 
 /// The contents of one shard in a backup.
 struct shard_backup {
@@ -38,11 +38,11 @@ struct shard_backup {
   }
 
   /// Returns a replica whose only voter is `member`.
-  [[nodiscard]] std::unique_ptr<member_disk> restore(std::uint64_t member) const {
+  [[nodiscard]] std::unique_ptr<member_disk> restore(std::uint64_t member, storage::mvcc::revision first) const {
     const auto log = std::make_shared<disk_engine>(storage::log::families().size());
     const auto state = std::make_shared<disk_engine>(storage::mvcc::state::families().size());
     const auto journal = unwrap(storage::log::open(log));
-    auto target = unwrap(storage::backup::restorer::begin(*state, *journal, {member, restored_revisions_ahead, {}}));
+    auto target = unwrap(storage::backup::restorer::begin(*state, *journal, {member, 1, {}, first}));
     unwrap(target.add(shard));
     for (const auto& lease : leases)
       unwrap(target.add(lease));
@@ -120,7 +120,7 @@ error_or<std::vector<storage::mvcc::key_value>> keys_of(storage::mvcc::state& re
   return out;
 }
 
-error_or<> restore_backup(disk_image& backup, machine& target, cluster::node_host& host) try {
+error_or<> restore_backup(disk_image& backup, machine& target, cluster::node_host& host, std::uint32_t random) try {
   const auto now_seconds = std::chrono::system_clock::to_time_t(host.now());
   const auto& directory = target.flags.data_dir;
   auto config = unwrap(cluster::load_instance(directory, host.disk()));
@@ -137,9 +137,17 @@ error_or<> restore_backup(disk_image& backup, machine& target, cluster::node_hos
   const auto nodes =
       restore_node_records(shards.front(), config, cluster::saved_roster(directory, host.disk()), keys, now_seconds);
 
+  policies::cluster::fork_facts fork{.previous_restore = cluster::load_restored_revision(directory, host.disk()),
+                                     .now_seconds = now_seconds,
+                                     .random = random};
+  for (const auto& each : shards)
+    fork.newest_revision = std::max(fork.newest_revision, each.shard.revision);
+  const auto first_revision = unwrap(policies::cluster::first_revision_after(fork));
+  unwrap(cluster::save_restored_revision(directory, first_revision, host.disk()));
+
   target.store_files = std::make_unique<store_disks>(target.skips_syncs);
   for (const auto& each : shards)
-    target.store_files->insert(each.shard.id, each.restore(config.node_id));
+    target.store_files->insert(each.shard.id, each.restore(config.node_id, first_revision));
   cluster::save_key_files(directory + "/pki", keys, host.disk());
   unwrap(host.disk().save_public(directory + "/roster.json", policies::cluster::encode(nodes)));
   unwrap(host.disk().remove(cluster::settings_file(config)));

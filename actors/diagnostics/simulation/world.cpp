@@ -153,7 +153,8 @@ error_or<> world::restore(std::uint64_t id, disk_image backup) {
   n.files.restore_power();
   const auto port = std::make_shared<process_port>();
   port->address = network_.address_of(id);
-  return restore_backup(backup, n, *node_host_of(n, network_, port, [this] { return now_; }));
+  const auto random = static_cast<std::uint32_t>(chance_.next());
+  return restore_backup(backup, n, *node_host_of(n, network_, port, [this] { return now_; }), random);
 }
 
 void world::install_release(std::uint64_t id, bool previous) {

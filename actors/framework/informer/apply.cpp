@@ -1,6 +1,17 @@
 #include "actors/framework/informer/apply.hpp"
+#include "policies/text/json_equality.hpp"
 
 namespace troupe::actors::informer {
+
+namespace {
+
+/// Two histories of the store can assign the same revision to different versions of an object.
+bool is_same_version(const api::object_ptr& a, const api::object_ptr& b) {
+  if (a->revision() != b->revision()) return false;
+  return a == b || a->is_partial() != b->is_partial() || text::equal_json(a->resident_fields(), b->resident_fields());
+}
+
+} // namespace
 
 void apply(api::object_table& table, const update& u) {
   if (u.all)
@@ -38,7 +49,7 @@ std::vector<change> difference(const api::object_table& old, const api::object_t
     const auto before = old.find(after->key());
     if (!before || before->uid() != after->uid())
       out.push_back({{}, after});
-    else if (before->revision() != after->revision() || (before->is_partial() && !after->is_partial()))
+    else if (!is_same_version(before, after) || (before->is_partial() && !after->is_partial()))
       out.push_back({before, after});
   }
   return out;

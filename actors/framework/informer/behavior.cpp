@@ -5,6 +5,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
+#include "actors/framework/informer/history_role.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/partial_object.hpp"
@@ -517,7 +518,12 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   const auto& settings = self->state.config;
   self->state.guard.attach(settings.budget ? settings.budget : settings.cache_budget, type);
-  if (settings.resumes) self->state.schedule_bookmark();
+  if (settings.resumes) {
+    self->state.schedule_bookmark();
+    dependencies(self, directory).watch(roles::followed_history, [&s = self->state](const caf::actor& history) {
+      if (history && std::exchange(s.resumable, false) && s.cache) s.relist();
+    });
+  }
   auto role = roles::watch_cache_of(type);
   if (!settings.cache_role.empty()) role = typed_role<watch_cache::watch_cache_actor>(settings.cache_role);
   dependencies(self, directory).watch(role, [self](const auto& provider) { self->state.cache_changed(provider); });

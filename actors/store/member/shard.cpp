@@ -137,6 +137,7 @@ void shard::report_quorum() {
 void shard::maintain() {
   if (auto ok = member_.kv().commit(); !ok) return member_.fail("commit", ok.error().text());
   renewals_.tick();
+  histories_.record();
   if (renewed_.window() != 0) trimmer_.spare_disk();
   if (member_.is_leader()) {
     leases_.expire();
@@ -170,6 +171,7 @@ void shard::role_changed(const raft::role_change& change) {
   spdlog::info("store: role_changed member={} leading={} term={} leader={}", config_.self, is_leader, change.term.value,
                change.leader ? change.leader->value : 0);
   leases_.role_changed(is_leader);
+  histories_.role_changed(is_leader);
   renewals_.update();
   if (is_leader) {
     forwarder_.leader_changed(config_.self);

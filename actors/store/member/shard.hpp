@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/store/member/disk_guard.hpp"
 #include "actors/store/member/forwarding.hpp"
+#include "actors/store/member/history_recorder.hpp"
 #include "actors/store/member/leases.hpp"
 #include "actors/store/member/maintenance.hpp"
 #include "actors/store/member/reads.hpp"
@@ -78,6 +79,7 @@ private:
   watch_table watches_;
   renewal_replica renewed_{member_, config_, watches_};
   renewal_leader renewals_{member_, config_, *env_, peers_, disk_, renewed_};
+  history_recorder histories_{member_, config_, *env_, proposals_};
   memory_reporter memory_;
   bool catch_up_scheduled_ = false;
   std::int64_t leaderless_ticks_ = 0;

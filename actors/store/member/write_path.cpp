@@ -193,6 +193,8 @@ bool shard::apply(const raft::entries& committed) {
     caller.deliver(std::move(response));
   const bool was_recovering = renewals_.is_recovering();
   renewals_.update();
+  histories_.applied(events);
+  histories_.record();
   if (was_recovering && !renewals_.is_recovering()) forwarder_.retry_held();
   membership_.finish_transfers();
   schedule_catch_up();

@@ -174,13 +174,6 @@ bool store_history::is_reserved(revision r) const {
   return std::ranges::any_of(windows_, [r](const auto& window) { return window.first <= r && r <= window.second; });
 }
 
-revision store_history::unused_reservations(revision after, revision upto) const {
-  revision reserved = 0;
-  for (const auto& [first, last] : windows_)
-    reserved += std::max<revision>(0, std::min(last, upto) - std::max(first - 1, after));
-  return reserved - std::ranges::count_if(renewals_, [=](const auto& r) { return after < r.first && r.first <= upto; });
-}
-
 bool store_history::has_round_trip(const std::string& prefix) const {
   std::vector<std::uint32_t> visited;
   for (const auto* c : changes_below(*this, prefix)) {

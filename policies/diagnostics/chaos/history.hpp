@@ -59,8 +59,6 @@ public:
   [[nodiscard]] bool has_renewal(const std::string& key, revision r) const;
   /// Whether a renewal window has reserved the revision.
   [[nodiscard]] bool is_reserved(revision r) const;
-  /// Counts the revisions in (`after`, `upto`] that a renewal window has reserved and no renewal has used.
-  [[nodiscard]] revision unused_reservations(revision after, revision upto) const;
   /// Whether the keys below `prefix` have changed in one shard, then in others, and then again in the first.
   [[nodiscard]] bool has_round_trip(const std::string& prefix) const;
 

@@ -1,4 +1,5 @@
 #include "actors/apiserver/sessions/watch_session.hpp"
+#include "policies/apiserver/pipeline/paging.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"
 #include <gmock/gmock.h>
@@ -84,6 +85,32 @@ TEST_F(watch_session_test, so_do_the_events_since_an_older_revision) {
   EXPECT_LE(read_all(c), policies::pipeline::watch_pace{}.each_max);
   EXPECT_EQ(count(c, added), 59U);
   EXPECT_EQ(count(c, R"("type":"MODIFIED")"), 1U);
+}
+
+TEST_F(watch_session_test, a_watch_expires_if_the_store_has_not_reached_its_revision) {
+  put_large(1);
+  const auto newest = put({"", "secrets"}, "a", "other-type", R"({"kind":"Secret","apiVersion":"v1"})");
+  const auto current = watch({.after = newest}), abandoned = watch({.after = newest + 1});
+  pass(seconds(1));
+  settle();
+  EXPECT_THAT(abandoned.got->body, HasSubstr(R"("code":410)"));
+  EXPECT_TRUE(abandoned.got->complete);
+  EXPECT_EQ(current.got->body, "");
+  EXPECT_FALSE(current.got->complete);
+}
+
+TEST_F(watch_session_test, a_streamed_list_of_an_unreached_revision_names_the_cause) {
+  const auto abandoned = watch({.after = 1'000'000, .send_initial = true});
+  for (int i = 0; i < 16; ++i)
+    pass(std::chrono::milliseconds(250));
+  settle();
+  EXPECT_THAT(abandoned.got->body, HasSubstr("ResourceVersionTooLarge"));
+}
+
+TEST_F(watch_session_test, a_continue_token_expires_if_the_store_has_not_reached_its_revision) {
+  auto request = *list(admin(), {"", "v1", "namespaces"});
+  request.query = {{"limit", "1"}, {"continue", policies::pipeline::encode_continue({1'000'000, {"", "a"}})}};
+  EXPECT_EQ(call(share(std::move(request))).code, 410);
 }
 
 TEST_F(watch_session_test, a_client_that_reads_nothing_is_cut_off) {

@@ -136,12 +136,23 @@ std::ptrdiff_t count_faults(const policies::chaos::scenario& plan,
   return std::ranges::count_if(plan.schedule, matches);
 }
 
-TEST(combined_seeds, find_a_worker_that_follows_an_old_copy_of_its_server) {
-  using policies::chaos::fault_kind;
-  expect_combined_seeds_to_find(policies::chaos::known_bug::worker_follows_stale_clone, "clones", [](auto& plan) {
-    return plan.cluster.control_plane == 1 && is_mostly_idle(plan) && plan.load.rotations.every_ms == 0 &&
-           count_faults(plan, [](auto& f) { return f.what == fault_kind::stale_clone && f.node == 1; }) > 0;
-  });
+TEST(combined_seeds, pass_when_an_old_copy_of_an_idle_server_appears) {
+  const quiet q;
+  const auto what = load("combined");
+  const auto is_server_clone = [](const auto& f) {
+    return f.what == policies::chaos::fault_kind::stale_clone && f.node == 1;
+  };
+  int runs_left = 5;
+  for (std::uint64_t seed = 1; seed <= 1'000 && runs_left > 0; ++seed) {
+    const auto plan = policies::chaos::combine_features(what, seed);
+    if (plan.cluster.control_plane != 1 || !is_mostly_idle(plan) || plan.load.rotations.every_ms != 0 ||
+        count_faults(plan, is_server_clone) == 0)
+      continue;
+    const auto result = simulated_run(what, seed).run();
+    EXPECT_EQ(result.violation, "") << text_of(result, what.name);
+    --runs_left;
+  }
+  EXPECT_EQ(runs_left, 0);
 }
 
 TEST(combined_seeds, find_a_watch_that_skips_events_after_a_move_and_back) {

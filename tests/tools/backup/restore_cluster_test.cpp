@@ -81,6 +81,10 @@ protected:
       all += kv->key.substr(kv->key.find('/', 1)) + "@" + std::to_string(kv->mod_revision) + " ";
     return all + std::to_string((*files)->state->current());
   }
+  mvcc::revision revision_of(const std::string& path) {
+    const auto all = content(path);
+    return std::stoll(all.substr(all.rfind(' ')));
+  }
   store::test::scratch dir;
   std::set<std::string> instances;
   policies::joining::cluster_identity identity;
@@ -128,6 +132,20 @@ TEST_F(restore_cluster_test, each_restore_starts_a_child_of_the_lineage_in_the_b
   EXPECT_EQ(restore_into("child").ancestors, (std::vector<std::string>{first.id, "initial"}));
 }
 
+TEST_F(restore_cluster_test, restores_of_one_backup_at_one_time_never_start_at_the_same_revision) {
+  mvcc::revision previous = 0;
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_EQ(restore({.data_dir = dir / "d", .node_name = "host1", .replace = round > 0}), 0) << err.str();
+    const auto first = revision_of(dir / "d/store");
+    EXPECT_GE(first, previous + 1'000'000'000);
+    EXPECT_EQ(revision_of(dir / "d/store-2"), first);
+    previous = first;
+  }
+  for (const auto* host : {"second", "third"})
+    ASSERT_EQ(restore({.data_dir = dir / host, .node_name = "host1"}), 0) << err.str();
+  EXPECT_NE(revision_of(dir / "second/store"), revision_of(dir / "third/store"));
+}
+
 TEST_F(restore_cluster_test, can_put_all_into_one_shard_where_the_map_of_shards_counts_no_more) {
   ASSERT_EQ(restore({.data_dir = dir / "new", .node_name = "host1", .revisions_ahead = 1, .one_shard = true}), 0);
   EXPECT_EQ(content(dir / "new/store"), "/configmaps/default/c@2 /nodes/host1@4 /nodes/host3@6 /pods/default/p@70 " +
@@ -148,7 +166,7 @@ TEST_F(restore_cluster_test, a_host_with_another_name_is_another_node) {
   auto found = content(dir / "new/store");
   EXPECT_EQ(found.find("/nodes/host1"), std::string::npos) << found;
   EXPECT_NE(found.find("/nodes/00000000000000010004@"), std::string::npos) << found;
-  EXPECT_TRUE(found.ends_with(" 1000000050")) << found;
+  EXPECT_GE(revision_of(dir / "new/store"), 1'000'000'070);
   auto made = load_instance(dir / "new");
   ASSERT_TRUE(made.has_value()) << made.error();
   EXPECT_EQ(made->node_id, 10'004U) << "the first node's certificate is good until it expires";

@@ -11,4 +11,4 @@ workload:
   watches: {clients: 3, every: 20s, resources: [configmaps, secrets, leases.coordination.k8s.io, pods]}
 faults:
   random: {every: 12s, shortest: 500ms, longest: 6s, kinds: {crash: 1, power: 1, pause: 1, isolate: 1}}
-knownBugs: [workerFollowsStaleClone, watchSkipsRoundTrip]
+knownBugs: [watchSkipsRoundTrip]

@@ -57,26 +57,5 @@ TEST(known_bugs, a_round_trip_needs_changes_before_during_and_after) {
   EXPECT_FALSE(history.has_round_trip("/other/"));
 }
 
-TEST(known_bugs, a_followed_clone_is_known_only_if_skipped_revisions_explain_it) {
-  const auto follow = [](revision reported, revision skipped) {
-    return check_accepted_clone("worker", {.seen = 100, .reported = reported, .skipped = skipped});
-  };
-  EXPECT_EQ(follow(4'195, 4'096).value().bug, known_bug::worker_follows_stale_clone);
-  EXPECT_EQ(follow(99, 0).value().bug, std::nullopt);
-  EXPECT_EQ(follow(99, 10).value().bug, std::nullopt);
-  EXPECT_FALSE(follow(100, 0));
-  EXPECT_FALSE(follow(4'196, 4'096));
-}
-
-TEST(known_bugs, only_a_renewal_window_counts_as_skipped_revisions) {
-  store_history copy({stored_change(50, "/troupe/renewals/0"), stored_change(7, "/c/ns/a")}, 50);
-  EXPECT_EQ(copy.told_by(1), 50);
-  EXPECT_EQ(copy.told(1, {4'147, "/troupe/renewals/0", nullptr}), "");
-  EXPECT_NE(copy.told(1, stored_change(9'000, "/c/ns/a")), "");
-  copy.allow_gaps(8'999);
-  EXPECT_EQ(copy.told(1, stored_change(9'000, "/c/ns/a")), "");
-  EXPECT_EQ(copy.unused_reservations(50, 9'000), 4'096);
-}
-
 } // namespace
 } // namespace troupe::policies::chaos
