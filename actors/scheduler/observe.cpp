@@ -1,6 +1,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/informer/cause.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
@@ -132,7 +133,8 @@ void scheduler_state::storage_changed(const informer::update& u) {
     }
     // What this scheduler has written itself may be known already.
     auto known = table.find(c.after->key());
-    if (!known || known->revision() < c.after->revision() || known->uid() != c.after->uid()) table.put(c.after);
+    if (!known || known->revision() < c.after->revision() || known->uid() != c.after->uid() || informer::is_reverted(c))
+      table.put(c.after);
     // Room for volumes is in a namespace, and yet for all.
     auto* about = type == "csistoragecapacities" ? nullptr : &*c.after;
     retry_after({scheduling::cluster_event::kind::storage_changed, nullptr, nullptr, about});

@@ -1,6 +1,8 @@
 #include "actors/cluster/join/standing.hpp"
 #include "actors/framework/base/completion.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include <spdlog/spdlog.h>
 
@@ -11,8 +13,9 @@ task<> standing_state::run() {
   for (;;) {
     while (!must_check_in())
       co_await wait(std::nullopt);
+    const auto history = histories;
     const auto status = co_await config.ask(self->core());
-    if (status != standing::unanswered) config.unrecorded = status == standing::unrecorded;
+    if (status != standing::unanswered && history == histories) config.unrecorded = status == standing::unrecorded;
     if (!must_check_in()) continue;
 
     if (status == standing::cloned) co_return config.cloned();
@@ -39,6 +42,15 @@ void standing_state::set_linked(bool linked) {
   if (is_linked && config.unrecorded) timer.restart(config.pause_min);
 }
 
+/// The new history may lack this node's address, or the generation of its placement. A node never goes back to an older
+/// placement, so the check-in must make the store overtake it.
+void standing_state::history_changed() {
+  if (++histories == 1) return; // The node has checked in at its start.
+  config.unrecorded = true;
+  retries = 0;
+  if (resume && !is_removal_pending) timer.restart(config.pause_min);
+}
+
 task<> standing_state::wait(std::optional<caf::timespan> timeout) {
   completion<> ended;
   resume = ended.callback();
@@ -56,6 +68,10 @@ standing_actor::behavior_type watch_standing(standing_state::self_pointer self, 
   tell_state(self, [&s] {
     return api::json::object{{"linked", s.is_linked}, {"asking", !s.resume}, {"removed", s.is_removal_pending}};
   });
+  if (s.config.directory)
+    dependencies(self, s.config.directory).watch(roles::followed_history, [&s](const caf::actor& history) {
+      if (history) s.history_changed();
+    });
   self->defer("check_in", [&s] { start_task(s.run()); });
   return {[&s](peer_atom, bool is_linked) { s.set_linked(is_linked); }};
 }

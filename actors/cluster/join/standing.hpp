@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
 #include <caf/event_based_actor.hpp>
 #include <functional>
 #include <optional>
@@ -26,6 +27,7 @@ struct standing_config {
   caf::timespan pause_min{std::chrono::seconds(1)}, pause_max{std::chrono::seconds(15)};
   bool unrecorded = false;        ///< Keep checking in, also while linked, until the node's record is up to date.
   std::function<void()> cloned{}; ///< This process runs from a copy of the node's data directory.
+  directory::directory_actor directory{}; ///< If set, a worker checks in after each change of the store's history.
 };
 
 using standing_actor = caf::typed_actor<
@@ -39,6 +41,7 @@ struct standing_state {
 
   task<> run();
   void set_linked(bool linked);
+  void history_changed();
   [[nodiscard]] bool must_check_in() const { return !is_linked || config.unrecorded; }
   /// Without a timeout, this waits until the links change.
   task<> wait(std::optional<caf::timespan> timeout);
@@ -49,6 +52,7 @@ struct standing_state {
   actor_timer timer{self->core(), "check_membership", [this] { end_wait(); }};
   std::function<void()> resume; ///< Set while `run` waits
   std::int64_t retries = 0;
+  std::uint64_t histories = 0; ///< Counts the providers of `followed_history`.
   bool is_linked = false, is_removal_pending = false;
 };
 

@@ -136,6 +136,7 @@ join::standing_config standing_of(const running_node& node) {
   out.cloned = [process = node.process] { process->request(process_exit::cloned); };
   out.removed = [process = node.process] { process->request(process_exit::removed); };
   out.unrecorded = needs_check_in(node.config, node.context.host);
+  out.directory = node.directory;
   // The other nodes need time to take over its vote and its open requests.
   if (node.config.control_plane) out.grace = std::chrono::seconds(10);
   return out;

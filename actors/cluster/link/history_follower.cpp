@@ -3,7 +3,7 @@
 #include "actors/cluster/link/liveness.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/directory/client.hpp"
-#include "actors/framework/informer/history_role.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "policies/framework/health/problems/roster_not_saved.hpp"
 #include "policies/text/strings.hpp"
 #include <caf/send.hpp>

@@ -5,7 +5,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/batching.hpp"
 #include "actors/framework/informer/cause.hpp"
-#include "actors/framework/informer/history_role.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/watch/interface.hpp"
 #include "policies/api/partial_object.hpp"

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/framework/health/problems/node_labels_not_written.hpp"
@@ -288,7 +289,9 @@ task<bool> node_manager::refresh() {
 void node_manager::on_update(const informer::update& update) {
   if (!node_ || update.restored()) return;
   for (const auto& c : update.changes)
-    if (c.after && c.after->uid() == node_->uid() && c.after->revision() >= node_->revision()) node_ = c.after;
+    if (c.after && c.after->uid() == node_->uid() &&
+        (c.after->revision() >= node_->revision() || informer::is_reverted(c)))
+      node_ = c.after;
   on_changed_();
 }
 

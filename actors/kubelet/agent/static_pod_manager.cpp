@@ -1,4 +1,5 @@
 #include "actors/kubelet/agent/static_pod_manager.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "policies/framework/health/problems/mirror_pod_not_written.hpp"
 #include "policies/framework/health/problems/static_pod_duplicated.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"
@@ -130,7 +131,8 @@ std::optional<informer::update> static_pod_manager::take_mirrors(const informer:
     if (!c.before && !c.after) continue;
     auto& object = c.after ? c.after : c.before;
     auto& s = entries_[object->key()];
-    if (c.after && (!s.mirror || s.mirror->revision() < c.after->revision())) s.mirror = c.after;
+    if (c.after && (!s.mirror || s.mirror->revision() < c.after->revision() || informer::is_reverted(c)))
+      s.mirror = c.after;
     if (!c.after && s.mirror && s.mirror->uid() == object->uid()) s.mirror = {};
     seen.push_back(object->key());
   }

@@ -16,7 +16,9 @@ error_or<std::int64_t> first_revision_after(const fork_facts& facts) {
     return failure(fmt::format("the store's revision {} is too close to the limit of 2^53", facts.newest_revision));
   const auto known = std::max(facts.newest_revision, facts.previous_restore <= known_max ? facts.previous_restore : 0);
   const auto by_clock = (std::clamp(facts.now_seconds, clock_start, clock_end) - clock_start) * revisions_per_second;
-  return std::max(known + unknown_writes, by_clock) + facts.random;
+  if (by_clock <= known + unknown_writes) return known + unknown_writes + facts.random;
+  // A larger offset would reorder restores that are more than a minute apart.
+  return by_clock + (facts.random % (60 * revisions_per_second));
 }
 
 } // namespace troupe::policies::cluster

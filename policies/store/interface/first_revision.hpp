@@ -8,8 +8,8 @@
 // - The start is above every revision that this host knows of.
 // - It grows with the clock faster than a store can write, which orders restores on hosts that know nothing of each
 //   other.
-// - A random offset separates them if their clocks are wrong or equal. Revisions can then decrease, but a client's
-//   revision is among the 100,000 that the store serves with a probability below 1 in 40,000.
+// - A random offset separates them if their clocks are wrong or equal. Revisions can then decrease, but the offset has
+//   at least 60 million values, so a client's revision is rarely among those that the store serves.
 namespace troupe::policies::cluster {
 
 /// Clients that read numbers as doubles can represent all revisions below this one.

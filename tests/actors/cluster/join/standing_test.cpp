@@ -1,6 +1,10 @@
 #include "actors/cluster/join/standing.hpp"
+#include "actors/cluster/link/liveness.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/client.hpp"
+#include "actors/framework/informer/history.hpp"
 #include "tests/support/actor_fixture.hpp"
+#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 
 namespace troupe::actors::join {
@@ -20,6 +24,7 @@ struct standing_test : actor_fixture {
     };
     c.removed = [this] { ++removed; };
     c.grace = grace;
+    c.directory = dir;
     c.unrecorded = says == standing::unrecorded;
     watch = own(sys.spawn(watch_standing, c));
     linked(true);
@@ -50,6 +55,16 @@ TEST_F(standing_test, a_linked_node_keeps_asking_until_its_placement_is_recorded
   const int before = asked;
   pass(10min);
   EXPECT_EQ(asked, before + 1);
+}
+
+TEST_F(standing_test, a_linked_worker_checks_in_once_after_each_change_of_history) {
+  start();
+  const caf::scoped_actor parent(sys);
+  for (const int expected : {0, 1, 2}) {
+    directory::offer(dir, roles::followed_history, own(link::spawn_presence(*parent)));
+    pass(1min);
+    EXPECT_EQ(asked, expected);
+  }
 }
 
 TEST_F(standing_test, a_linked_node_with_an_outdated_record_retries_until_a_server_responds) {

@@ -23,16 +23,17 @@ TEST(first_revision, restores_on_one_host_increase_with_any_clock_and_order) {
 }
 
 TEST(first_revision, the_clock_orders_restores_on_different_hosts) {
-  constexpr std::int64_t two_hours = 7'200, writes_per_second = 100'000;
+  constexpr std::int64_t two_minutes = 120, writes_per_second = 100'000;
   const auto first = first_revision_after({90, 0, restore_time, highest_offset}).value();
-  EXPECT_GT(first_revision_after({50, 0, restore_time + two_hours, 0}).value(), first + two_hours * writes_per_second);
+  EXPECT_GT(first_revision_after({50, 0, restore_time + two_minutes, 0}).value(),
+            first + two_minutes * writes_per_second);
 }
 
 TEST(first_revision, the_random_offset_separates_hosts_with_equal_clocks) {
+  constexpr std::uint32_t offset = 60'000'000;
   for (const auto now : wrong_clocks)
-    EXPECT_EQ(first_revision_after({50, 0, now, highest_offset}).value() -
-                  first_revision_after({50, 0, now, 0}).value(),
-              highest_offset);
+    EXPECT_EQ(first_revision_after({50, 0, now, offset}).value() - first_revision_after({50, 0, now, 0}).value(),
+              offset);
 }
 
 TEST(first_revision, never_reaches_the_limit) {
