@@ -64,8 +64,10 @@ TEST_F(server_copy_test, a_worker_rejects_a_copy_that_has_overtaken_it_and_retur
   create_services("lost", 1);
   hosts.pass(seconds(5));
   auto original = copy_of_server();
-  // The copy writes and restarts elsewhere first, so it records its last address at a high revision.
+  hosts.crash(1, false);
+  hosts.pass(seconds(1)); // The worker saves its position when the link closes.
   hosts.crash(2, false);
+  // The copy writes and restarts elsewhere first, so it records its last address at a high revision.
   start_server(std::move(*snapshot), "192.0.2.10");
   create_services("other", 30);
   start_server(copy_of_server(), "192.0.2.11");
