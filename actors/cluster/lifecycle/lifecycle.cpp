@@ -127,9 +127,7 @@ lifecycle_actor::behavior_type run_lifecycle(lifecycle_state::self_pointer self,
 join::standing_config standing_of(const running_node& node) {
   join::standing_config out;
   // A node whose trust changed while it was cut off may get no link, and so no other records, until it restarts.
-  const auto received = [process = node.process](const node_list& records) {
-    actors::notify(process->lifecycle(), nodes_atom::value, share(node_list(records)));
-  };
+  const auto received = [process = node.process](const node_list& records) { process->set_checked_in(records); };
   out.ask = [host = &node.context.host, config = node.config, received](actor_core& self) {
     return ask_standing({*host, &self}, config, received);
   };

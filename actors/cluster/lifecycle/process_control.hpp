@@ -65,6 +65,11 @@ public:
     if (std::exchange(is_linked_, linked) != linked) lifecycle_.notify(link_state_atom::value, linked);
     standing_.notify(peer_atom::value, linked);
   }
+  /// Passes on the records of a check-in, unless links deliver them. A late response would replace newer records.
+  void set_checked_in(const node_list& records) {
+    const std::scoped_lock lock(mutex_);
+    if (!is_linked_) lifecycle_.notify(nodes_atom::value, share(node_list(records)));
+  }
   void set_reassigned() {
     const std::scoped_lock lock(mutex_);
     if (!std::exchange(is_reassigned_, true)) lifecycle_.notify(reassigned_atom::value);
