@@ -93,6 +93,19 @@ TEST_F(lifecycle_test, only_lasting_obstacles_are_reported) {
   EXPECT_TRUE(health::problems_of(sys).empty());
 }
 
+TEST_F(lifecycle_test, a_check_in_replaces_the_records_only_without_links) {
+  const auto before_rotation = record;
+  record.keys = policies::cluster::key_status{{}, {1, "add-ca"}};
+  publish();
+  for (const bool is_linked : {true, false}) {
+    node->process->set_linked(is_linked);
+    node->process->set_checked_in({before_rotation});
+    run();
+    pass(3s);
+    EXPECT_EQ(node->own_record()->keys.has_value(), is_linked);
+  }
+}
+
 TEST_F(lifecycle_test, a_restarted_actor_follows_the_records) {
   caf::anon_send_exit(node->process->lifecycle(), caf::exit_reason::kill);
   run();
