@@ -225,7 +225,7 @@ task<join::standing> ask_standing(node_context context, cluster_config c,
   if (api_servers(c, false, context.host.disk()).empty()) co_return standing::alone;
   auto request = renew_request_of(c, context.host);
   // The placement may have changed since the start, and a store that was rolled back must learn its generation.
-  request.placed->generation = assigned_placement(c, context.host.disk()).generation;
+  request.placed.value().generation = assigned_placement(c, context.host.disk()).generation;
   if (context.actor != nullptr) request.process = link::process_id(context.actor->self().home_system());
   try {
     const auto reply = co_await request_renewal(context, c, false, request, check_in_timeout);

@@ -68,7 +68,7 @@ TEST_F(server_copy_test, a_worker_rejects_a_copy_that_has_overtaken_it_and_retur
   hosts.pass(seconds(1)); // The worker saves its position when the link closes.
   hosts.crash(2, false);
   // The copy writes and restarts elsewhere first, so it records its last address at a high revision.
-  start_server(std::move(*snapshot), "192.0.2.10");
+  start_server(std::move(snapshot).value(), "192.0.2.10");
   create_services("other", 30);
   start_server(copy_of_server(), "192.0.2.11");
   hosts.start(2);
@@ -94,7 +94,7 @@ TEST_F(server_copy_test, informers_drop_abandoned_objects_after_a_rollback_in_pl
   ASSERT_EQ(services_on_worker("lost"), 3);
 
   hosts.pause(2, true);
-  start_server(std::move(*snapshot), "192.0.2.1");
+  start_server(std::move(snapshot).value(), "192.0.2.1");
   create_services("other", 30);
   hosts.pause(2, false);
   hosts.pass(seconds(15));
