@@ -17,6 +17,7 @@ struct cluster_facts {
   policies::cluster::shard_map shards;
   policies::cluster::backup_lineage lineage;
   std::optional<api::time_point> taken{}; ///< When the backup was taken
+  storage::mvcc::revision newest_revision = 0; ///< Of all shards
 };
 
 /// What became of a cluster's backup.

@@ -149,8 +149,8 @@ void checker::check_caches() {
     // A cache that has repaired itself would otherwise hide the bug.
     for (const auto& problem : actors::health::problems_of(process->system()))
       if (problem.reason.ends_with("Inconsistent"))
-        run_.report_violation("informers", {fmt::format("{} reported {} for {}: {}", process->name(), problem.reason,
-                                                        problem.subject, problem.cause)});
+        run_.hold("informers", fmt::format("{} reported {} for {}: {}", process->name(), problem.reason,
+                                           problem.subject, problem.cause));
   }
 }
 

@@ -22,7 +22,7 @@ public:
 
   using scenario_run::after_about, scenario_run::at, scenario_run::in_any_case_at;
   using scenario_run::app_name, scenario_run::hold, scenario_run::summary, scenario_run::violated;
-  using scenario_run::forget_writes, scenario_run::report_violation;
+  using scenario_run::forget_writes;
 
   [[nodiscard]] const policies::chaos::scenario& scenario() const { return scenario_; }
   [[nodiscard]] const auto& load() const { return scenario_.load; }

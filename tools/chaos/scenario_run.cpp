@@ -65,13 +65,6 @@ void scenario_run::hold(const std::string& check, const std::string& wrong) {
   if (!wrong.empty() && policies::chaos::checks(scenario_, check)) violated(wrong, check);
 }
 
-void scenario_run::report_violation(const std::string& check, const policies::chaos::violation& found) {
-  if (found.bug && scenario_.known_bugs.contains(*found.bug))
-    report_.known_bugs.try_emplace(std::string(name_of(*found.bug)), found.message);
-  else
-    hold(check, found.message);
-}
-
 void scenario_run::forget_writes() {
   done_.clear();
   refused_.clear();

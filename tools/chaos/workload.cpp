@@ -222,8 +222,8 @@ void moving_watch::reconnect() {
 }
 
 void moving_watch::verify(const policies::chaos::store_history& history) {
-  for (const auto& found : record_.verify(history, api::storage_prefix(type_)))
-    run_.report_violation("watches", {describe(found.message), found.bug});
+  if (const auto violation = record_.verify(history, api::storage_prefix(type_)); !violation.empty())
+    run_.hold("watches", describe(violation));
 }
 
 std::string moving_watch::lag(const policies::chaos::store_history& history) const {

@@ -127,15 +127,14 @@ lifecycle_actor::behavior_type run_lifecycle(lifecycle_state::self_pointer self,
 join::standing_config standing_of(const running_node& node) {
   join::standing_config out;
   // A node whose trust changed while it was cut off may get no link, and so no other records, until it restarts.
-  const auto received = [process = node.process](const node_list& records) {
-    actors::notify(process->lifecycle(), nodes_atom::value, share(node_list(records)));
-  };
+  const auto received = [process = node.process](const node_list& records) { process->set_checked_in(records); };
   out.ask = [host = &node.context.host, config = node.config, received](actor_core& self) {
     return ask_standing({*host, &self}, config, received);
   };
   out.cloned = [process = node.process] { process->request(process_exit::cloned); };
   out.removed = [process = node.process] { process->request(process_exit::removed); };
   out.unrecorded = needs_check_in(node.config, node.context.host);
+  out.directory = node.directory;
   // The other nodes need time to take over its vote and its open requests.
   if (node.config.control_plane) out.grace = std::chrono::seconds(10);
   return out;

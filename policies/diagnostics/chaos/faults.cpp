@@ -316,7 +316,6 @@ json::object document_of(const scenario& s) {
                    {"faults", faults_document(s)}};
   if (s.forbids_failovers) out["failovers"] = "forbidden";
   if (!s.features.empty()) out["features"] = names_document(s.features);
-  if (!s.known_bugs.empty()) out["knownBugs"] = names_document(s.known_bugs);
   if (!s.checks.empty()) out["checks"] = json::array(s.checks.begin(), s.checks.end());
   return out;
 }

@@ -165,13 +165,6 @@ bool store_history::is_reserved(revision r) const {
   return std::ranges::any_of(windows_, [r](const auto& window) { return window.first <= r && r <= window.second; });
 }
 
-revision store_history::unused_reservations(revision after, revision upto) const {
-  revision reserved = 0;
-  for (const auto& [first, last] : windows_)
-    reserved += std::max<revision>(0, std::min(last, upto) - std::max(first - 1, after));
-  return reserved - std::ranges::count_if(renewals_, [=](const auto& r) { return after < r.first && r.first <= upto; });
-}
-
 std::string write_ledger::verify(const store_history& h) const {
   for (auto& e : done_) {
     auto* c = h.at(e.key, e.at);
@@ -243,17 +236,16 @@ std::string watch_record::told(revision at, std::string name, const json::object
   return at < before ? fmt::format("revision {} was delivered after {}", at, before) : std::string();
 }
 
-std::vector<violation> watch_record::verify(const store_history& h, const std::string& prefix) const {
+std::string watch_record::verify(const store_history& h, const std::string& prefix) const {
   const auto changes = changes_below(h, prefix);
-  std::vector<violation> out;
   for (auto s : stretches_) {
     if (prefix == cluster::lease_objects_prefix)
       std::erase_if(s.events, [&](const event& e) {
         return h.is_reserved(e.at) && std::ranges::find(changes, e.at, &change::at) == changes.end();
       });
-    verify(s, changes, prefix.size(), out);
+    if (auto violation = verify(s, changes, prefix.size()); !violation.empty()) return violation;
   }
-  return out;
+  return {};
 }
 
 std::string watch_record::lag(const store_history& h, const std::string& prefix) const {
@@ -262,8 +254,7 @@ std::string watch_record::lag(const store_history& h, const std::string& prefix)
   return fmt::format("nothing was delivered after revision {}, but revision {} exists", seen(), changes.back()->at);
 }
 
-void watch_record::verify(const stretch& s, std::span<const change* const> changes, std::size_t prefix_size,
-                          std::vector<violation>& out) {
+std::string watch_record::verify(const stretch& s, std::span<const change* const> changes, std::size_t prefix_size) {
   const auto describe = [&](std::size_t i, std::string_view problem) {
     return fmt::format("revision {} of {} {}", changes[i]->at, changes[i]->key.substr(prefix_size), problem);
   };
@@ -276,13 +267,13 @@ void watch_record::verify(const stretch& s, std::span<const change* const> chang
     const auto found = static_cast<std::size_t>(std::ranges::find_if(changes.subspan(next), is_event) -
                                                 changes.subspan(next).begin()) + next;
     if (found == changes.size() && (next == found || changes[next]->at >= e.at))
-      return out.push_back({fmt::format("revision {} was delivered, but does not exist", e.at)});
-    if (found > next) return out.push_back({describe(next, "was not delivered")});
+      return fmt::format("revision {} was delivered, but does not exist", e.at);
+    if (found > next) return describe(next, "was not delivered");
     if (!has_content(*changes[found], e.content))
-      return out.push_back({describe(found, "was delivered with different content")});
+      return describe(found, "was delivered with different content");
     next = found + 1;
   }
-  if (next < first_after(s.seen)) out.push_back({describe(next, "was not delivered")});
+  return next < first_after(s.seen) ? describe(next, "was not delivered") : std::string();
 }
 
 } // namespace troupe::policies::chaos

@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "policies/diagnostics/chaos/known_bugs.hpp"
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -59,8 +58,6 @@ public:
   [[nodiscard]] bool has_renewal(const std::string& key, revision r) const;
   /// Whether a renewal window has reserved the revision.
   [[nodiscard]] bool is_reserved(revision r) const;
-  /// Counts the revisions in (`after`, `upto`] that a renewal window has reserved and no renewal has used.
-  [[nodiscard]] revision unused_reservations(revision after, revision upto) const;
 
 private:
   void append(const change& c);
@@ -133,9 +130,9 @@ public:
   [[nodiscard]] std::string told(revision at, std::string name, const api::json::object* now);
   /// After this one the watch goes on elsewhere; 0: with a list.
   [[nodiscard]] revision seen() const noexcept { return stretches_.empty() ? 0 : stretches_.back().seen; }
-  /// Finds changes that were skipped, altered or invented. `prefix` is that of the type's keys. Lease renewals in a
+  /// Describes the first skipped, altered or invented change. `prefix` is that of the type's keys. Lease renewals in a
   /// window may be missing.
-  [[nodiscard]] std::vector<violation> verify(const store_history& h, const std::string& prefix) const;
+  [[nodiscard]] std::string verify(const store_history& h, const std::string& prefix) const;
   /// Describes the newest change if the watch has not reached it yet.
   [[nodiscard]] std::string lag(const store_history& h, const std::string& prefix) const;
 
@@ -149,8 +146,7 @@ private:
     std::vector<event> events;
   };
   /// `changes` are all those of the type. `prefix_size` is the length of their common prefix.
-  static void verify(const stretch& s, std::span<const change* const> changes, std::size_t prefix_size,
-                     std::vector<violation>& out);
+  static std::string verify(const stretch& s, std::span<const change* const> changes, std::size_t prefix_size);
   std::vector<stretch> stretches_;
 };
 

@@ -349,7 +349,6 @@ scenario read_all(reader& r, const json::object& document) {
        {"converge", r.duration(out.converge_ms)},
        {"failovers", switch_field(r, out.forbids_failovers, "allowed", "forbidden")},
        {"features", set_field(r, feature_names, out.features)},
-       {"knownBugs", set_field(r, known_bug_names, out.known_bugs)},
        {"workload", [&](const std::string& at, const json::value& v) { read_workload(r, at, v, out.load); }},
        {"faults",
         [&](const std::string& at, const json::value& v) {

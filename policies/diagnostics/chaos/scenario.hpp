@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "policies/diagnostics/chaos/known_bugs.hpp"
 #include "policies/diagnostics/chaos/owner.hpp"
 #include "policies/framework/components.hpp"
 #include "policies/text/error.hpp"
@@ -210,7 +209,6 @@ struct scenario {
   lasting_faults lasting{};
   bool forbids_failovers = false; ///< The faults are only load, so no leader may change.
   std::set<feature> features{};      ///< Each seed picks a subset.
-  std::set<known_bug> known_bugs{}; ///< These are reported, but do not fail the run.
 };
 
 [[nodiscard]] const std::set<std::string>& known_checks();

@@ -46,7 +46,6 @@ std::string text_of(const report& r, const std::string& scenario) {
       r.timeline.size(), r.terms, r.revisions, r.connections, r.messages);
   if (r.placement_changes > 0) out += fmt::format("  {} changes of placement accepted\n", r.placement_changes);
   for (const auto& [name, count] : r.features) out += fmt::format("  feature {}: took effect {} times\n", name, count);
-  for (const auto& [name, violation] : r.known_bugs) out += fmt::format("  known bug {}: {}\n", name, violation);
   out += left_open(r);
   if (r.violation.empty()) return out;
   for (auto& limit : r.limits) out += "  limit " + limit + "\n";
@@ -101,7 +100,6 @@ api::json::object document_of(const report& r) {
             {"connections", r.connections},
             {"messages", r.messages}}}};
   if (!r.features.empty()) out["features"] = api::json::value_from(r.features);
-  if (!r.known_bugs.empty()) out["knownBugs"] = api::json::value_from(r.known_bugs);
   return out;
 }
 

@@ -9,7 +9,6 @@ scenario with_all_features() {
   scenario base{.name = "combined", .cluster = {.control_plane = 3, .workers = 2}};
   for (std::size_t index = 0; index < feature_names.size(); ++index)
     base.features.insert(static_cast<feature>(index));
-  base.known_bugs = {known_bug::watch_skips_round_trip};
   base.load.watches = {.clients = 1, .resources = {"secrets", "pods"}};
   return base;
 }
@@ -47,7 +46,6 @@ TEST(combined_features, the_scenario_and_its_minimized_forms_can_be_saved_and_re
     ASSERT_TRUE(loaded) << loaded.error();
     EXPECT_EQ(document_of(*loaded), document_of(each));
     EXPECT_EQ(loaded->features, each.features);
-    EXPECT_EQ(loaded->known_bugs, each.known_bugs);
     EXPECT_EQ(loaded->load.watches.resources, each.load.watches.resources);
   }
 }
@@ -55,7 +53,6 @@ TEST(combined_features, the_scenario_and_its_minimized_forms_can_be_saved_and_re
 TEST(combined_features, invalid_scenarios_are_rejected) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"features": ["shard"]})", "features[0] is not a known name"},
-      {R"({"knownBugs": [3]})", "knownBugs[0] is not a known name"},
       {R"({"features": ["shards"], "workload": {"owner": {}}})", "lets the seed choose the nodes"},
       {R"({"faults": {"random": {"kinds": {"moveResource": 1}}}})", "cannot be random"},
       {R"({"faults": {"schedule": [{"fault": "moveResource"}]}})", "must have a resource"},

@@ -27,7 +27,7 @@ struct watch_records : testing::Test {
   }
   std::string first_problem() const {
     const auto found = w.verify(h, "/c/");
-    return found.empty() ? w.lag(h, "/c/") : found.front().message;
+    return found.empty() ? w.lag(h, "/c/") : found;
   }
   revision last = 0;
 };
@@ -66,6 +66,27 @@ TEST_F(watch_records, a_list_does_not_hide_what_was_wrong_before_and_silence_is_
   w = {};
   w.listed(4);
   EXPECT_EQ(first_problem(), "nothing was delivered after revision 4, but revision 5 exists");
+}
+
+TEST(watch_record_test, rejects_each_gap_of_a_type_that_moves) {
+  std::vector<store_history> shards(3);
+  revision at = 0;
+  for (const std::uint32_t shard : {0U, 0U, 1U, 1U, 0U, 0U, 2U}) {
+    shards[shard].allow_gaps(4);
+    EXPECT_EQ(shards[shard].told(1, {++at, "/c/ns/a", std::make_shared<const std::string>("{}"), shard}), "");
+  }
+  const auto violation_after = [merged = store_history::merge(shards)](const std::vector<revision>& delivered) {
+    watch_record watch;
+    watch.listed(0);
+    const api::json::object content;
+    for (const auto each : delivered)
+      EXPECT_EQ(watch.told(each, "a", &content), "");
+    return watch.verify(merged, "/c/");
+  };
+  EXPECT_EQ(violation_after({1, 2, 3, 4, 5, 6, 7}), "");
+  const std::vector<std::vector<revision>> gaps{{1, 2, 5, 6, 7}, {1, 5}, {1, 2, 6}, {1, 2, 3, 5}, {1, 2, 3, 4, 7}, {2}};
+  for (const auto& delivered : gaps)
+    EXPECT_NE(violation_after(delivered), "") << testing::PrintToString(delivered);
 }
 
 } // namespace
