@@ -104,9 +104,9 @@ backup::schedule_config backup_settings_of(const cluster_config& config) {
   out.local = backup::directory_archive(backup_directory_of(config),
                                         [config](const std::string& path) { return eviction_reserve(config, path); });
   if (!options.s3_url.empty())
-    out.open_remote = [options](net::curl::session_limits limits) {
+    out.open_remote = [options](const backup::bucket_options& use) {
       return read_bucket_access(options).map([&](const bucket_access& bucket) {
-        return backup::bucket_archive(bucket.config, bucket.trust, std::move(limits));
+        return backup::bucket_archive(bucket.config, net::s3::curl_transport(bucket.trust, use.canceled), use.retries);
       });
     };
   if (out.interval.count() == 0) return out;

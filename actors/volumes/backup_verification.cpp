@@ -4,16 +4,20 @@
 #include "actors/volumes/volume_catalog.hpp"
 #include "policies/volumes/damage_tracking.hpp"
 #include <fmt/format.h>
+#include <utility>
 
 namespace troupe::actors::backup {
 
 namespace {
 
-/// One run of `troupe backup verify`. A drill writes to the destination only to record damage.
+/// One run of `troupe backup verify`. A drill writes to the destination only to record a change of health.
 struct backup_verifier {
   /// Returns the backups of one PVC, or of the cluster, to verify. A drill takes only the one that a restore would use.
   [[nodiscard]] backup_list choose(const backup_list& candidates);
   backup_item& add(const backup_entry& backup, const object_store& store);
+  /// Sets the backup's health. It stays unverified if the backup was deleted meanwhile.
+  drill_result read_cluster_backup(archive& place, backup_entry& backup) const;
+  task<> verify_cluster_backup(archive& place, backup_entry backup, bool is_newest, std::string key);
   task<> verify_cluster(archive& place);
   task<> verify_repository(node_session& session, const backup_entry& backup, job_target target);
   task<> verify_on_node(const backup_entry& backup, const std::vector<local_claim>& claims);
@@ -48,38 +52,51 @@ backup_item& backup_verifier::add(const backup_entry& backup, const object_store
   return std::get<backup_item>(report.items.emplace_back(backup_item{backup, store.location()}));
 }
 
-task<> backup_verifier::verify_cluster(archive& place) {
+drill_result backup_verifier::read_cluster_backup(archive& place, backup_entry& backup) const {
+  // The cause of a failed drill may be gone, and only another drill can show that.
+  const bool drills = std::exchange(backup.failed_drill, false) || is_drill;
+  cluster_backups(place, operation.settings.cluster_id).verify(backup, operation.env->now());
+  // The schedule may have deleted it meanwhile.
+  if (!is_drill && backup.is_damaged() && !place.list_top_level(backup.id).contains(backup.id)) backup.verified.reset();
+  drill_result drilled;
+  if (!drills || backup.is_damaged()) return drilled;
+  unwrap(place.stream(backup.id, [&](const storage::backup::reader::source& from) {
+    drilled = operation.settings.host->drill(from);
+    return error_or<>();
+  }));
+  backup.failed_drill = !drilled.problem.empty();
+  if (backup.failed_drill) backup.set_damaged(drilled.problem);
+  return drilled;
+}
+
+task<> backup_verifier::verify_cluster_backup(archive& place, backup_entry backup, bool is_newest, std::string key) {
   const cluster_backups files(place, operation.settings.cluster_id);
-  const auto key = co_await read_backup_key(operation);
-  auto backups = choose(files.list());
-  if (backups.empty()) throw command_error(place.location() + " has no backup; run 'troupe backup create'");
-  for (auto& backup : backups) {
-    operation.progress("verifying " + place.location() + backup.id);
-    files.verify(backup, operation.env->now());
-    // The schedule may have deleted it meanwhile.
-    if (!is_drill && backup.is_damaged() && !place.list_top_level(backup.id).contains(backup.id)) {
-      backup.verified.reset();
-      continue;
-    }
-    drill_result drilled;
-    if (is_drill && !backup.is_damaged())
-      unwrap(place.stream(backup.id, [&](const storage::backup::reader::source& from) {
-        drilled = operation.settings.host->drill(from);
-        return error_or<>();
-      }));
-    if (!drilled.problem.empty()) {
-      backup.set_damaged(drilled.problem);
-      backup.failed_drill = true;
-    }
-    auto& item = add(backup, place);
-    if (is_drill) item.passed_drill = !backup.is_damaged();
-    if (!is_drill || backup.is_damaged()) continue;
-    item.keys = drilled.keys;
-    if (!key.empty() && drilled.volume_key != key)
-      throw command_error(backup.id + " lacks the key of the volume backups; run 'troupe backup create'");
+  const bool is_own = backup.lineage == lineage.id, was_verified = backup.is_verified();
+  operation.progress("verifying " + place.location() + backup.id);
+  drill_result drilled;
+  try {
+    drilled = read_cluster_backup(place, backup);
+  } catch (const destination_unavailable& error) {
+    report.errors.emplace_back(fmt::format("cluster: {}", error.what()));
+    // Retention waits until it can read an unverified backup, so an older one that is archived keeps its result.
+    if (is_own && is_newest && was_verified) files.forget_verification(backup);
+    co_return;
   }
-  for (const auto& backup : backups)
-    if (backup.verified && backup.lineage == lineage.id && (!is_drill || backup.is_damaged())) files.record(backup);
+  if (!backup.verified) co_return;
+  auto& item = add(backup, place);
+  if (is_drill) item.passed_drill = !backup.is_damaged();
+  if (is_drill && !backup.is_damaged()) item.keys = drilled.keys;
+  if (is_own && (!is_drill || backup.is_damaged() || !was_verified)) files.record(backup);
+  if (is_drill && !backup.is_damaged() && !key.empty() && drilled.volume_key != key)
+    throw command_error(backup.id + " lacks the key of the volume backups; run 'troupe backup create'");
+}
+
+task<> backup_verifier::verify_cluster(archive& place) {
+  const auto key = co_await read_backup_key(operation);
+  const auto backups = choose(cluster_backups(place, operation.settings.cluster_id).list());
+  if (backups.empty()) throw command_error(place.location() + " has no backup; run 'troupe backup create'");
+  for (const auto& each : backups)
+    co_await attempt_step(report, "cluster", verify_cluster_backup(place, each, &each == &backups.back(), key));
 }
 
 task<> backup_verifier::verify_repository(node_session& session, const backup_entry& backup, job_target target) {
@@ -87,6 +104,7 @@ task<> backup_verifier::verify_repository(node_session& session, const backup_en
   constexpr const char* too_old = "its node runs a release that cannot verify backups; upgrade it";
   if (!is_drill) {
     co_await attempt_step(report, subject_of(backup), repository.verify(session, scrub_scope::all));
+    co_await attempt_step(report, subject_of(backup), repository.repeat_failed_drills(session));
     for (const auto& each : repository.backups())
       add(each, *destination.store);
     if (repository.is_partly_checked()) throw command_error(too_old);
@@ -94,13 +112,11 @@ task<> backup_verifier::verify_repository(node_session& session, const backup_en
   }
   // A backup may have finished while this operation waited for the node.
   const auto newest = newest_usable(repository.backups()).value_or(backup);
-  const volume_job drill{volume_job_kind::drill, {repository.restore_job(newest)}};
-  const auto results = co_await session.run(drill);
-  if (!results.repository_error) throw command_error(too_old);
-  auto error = *results.repository_error;
-  if (error.empty() && !destination.record_of(newest)) error = "its file in the index is corrupt";
-  if (!error.empty())
-    co_await attempt_step(report, subject_of(backup), repository.record_failed_drill(session, newest.id));
+  const auto outcome = co_await repository.drill(session, newest);
+  if (!outcome) throw command_error(too_old);
+  const auto& error = *outcome;
+  if (!repository.recording_error().empty())
+    report.errors.push_back(fmt::format("{}: {}", subject_of(backup), repository.recording_error()));
   const auto current = std::ranges::find(repository.backups(), newest.id, &backup_entry::id);
   add(current == repository.backups().end() ? newest : *current, *destination.store).passed_drill = error.empty();
   if (!error.empty()) throw command_error(fmt::format("backup {} cannot be restored: {:.500}", newest.id, error));
@@ -114,7 +130,7 @@ task<> backup_verifier::verify_on_node(const backup_entry& backup, const std::ve
 }
 
 task<> backup_verifier::verify_volumes(api::object_key scope) {
-  destination = co_await open_volume_destination(operation, destination_use::read);
+  destination = co_await open_volume_destination(operation, destination_use::restore);
   const auto found = co_await find_local_claims(operation.api_client(), scope.ns);
   std::map<std::string, backup_list, std::less<>> by_uid;
   for (const auto& each : destination.list(scope, &report.warnings))
@@ -151,7 +167,7 @@ task<command_report> verify_backups(volume_operation& operation, policies::clust
   verifier.lineage = co_await known.lineage();
   auto& report = verifier.report;
   if (scope.ns.empty()) {
-    const auto opened = co_await known.open_all(destination_use::read, report.errors);
+    const auto opened = co_await known.open_all(destination_use::restore, report.errors);
     for (const auto& place : opened)
       co_await attempt_step(report, "cluster", verifier.verify_cluster(*place));
   }

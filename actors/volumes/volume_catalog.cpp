@@ -71,7 +71,8 @@ destinations destinations_of(const volume_operation& operation) {
           *operation.env,
           operation.host_directory,
           operation.settings,
-          {operation.status, &operation.status->canceled}};
+          {operation.status, &operation.status->canceled},
+          [status = operation.status](std::string text) { status->set_progress(std::move(text)); }};
 }
 
 task<volume_destination> open_volume_destination(const volume_operation& operation, destination_use use) {

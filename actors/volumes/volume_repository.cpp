@@ -24,11 +24,27 @@ std::optional<repository_check> newest_check(const volume_destination& destinati
   return newest;
 }
 
-bool matches_its_name(object_store& repository, const std::string& name) try {
+/// restic restores with ranged reads, but the check of version 0.18 makes none.
+void require_ranged_reads(object_store& repository, const std::string& name, std::string_view content) {
+  const auto third = content.size() / 3;
+  if (third == 0 || repository.read(name, third, third) == content.substr(third, third)) return;
+  const auto location = repository.location() + name;
+  throw destination_unavailable(
+      fmt::format("a ranged read of {} returned other bytes than a whole read, so no backup can be restored; check "
+                  "the server and any proxy",
+                  location),
+      location);
+}
+
+/// A file that has disappeared is not corrupt, and the next listing shows its loss.
+bool is_corrupt_file(object_store& repository, const std::string& name, bool checks_ranges) try {
   const auto content = repository.read(name, 0, 0);
-  return content && name.ends_with(text::sha256_hex(*content));
-} catch (const unreadable_backup&) {
+  if (!content) return false;
+  if (name != "config" && !name.ends_with(text::sha256_hex(*content))) return true;
+  if (checks_ranges) require_ranged_reads(repository, name, *content);
   return false;
+} catch (const unreadable_backup&) {
+  return true;
 }
 
 } // namespace
@@ -56,11 +72,21 @@ void volume_repository::list_files() {
   state_.check.apply(state_.backups, state_.files, state_.rules.key_hash);
   bool may_have_expired = false; // Retention can delete older backups while they are read.
   for (auto each = state_.backups.rbegin(); each != state_.backups.rend(); ++each) {
-    const auto saved = destination_.record_of(*each);
-    if (saved) each->caveat = saved->caveat;
-    if (!saved && !may_have_expired) each->set_damaged("its file in the index is corrupt");
+    // The newest backup is the default for a restore, so its file is always read.
+    if (each == state_.backups.rbegin()) state_.check.caveats.erase(each->id);
+    const auto caveat = caveat_of(*each);
+    each->caveat = caveat.value_or("");
+    if (!caveat && !may_have_expired) each->set_damaged("its file in the index is corrupt");
     if (each->caveat.empty() && !each->is_damaged()) may_have_expired = true;
   }
+}
+
+std::optional<std::string> volume_repository::caveat_of(const backup_entry& backup) {
+  auto& known = state_.check.caveats;
+  if (const auto found = known.find(backup.id); found != known.end()) return found->second;
+  const auto record = destination_.record_of(backup);
+  if (!record) return std::nullopt;
+  return known[backup.id] = record->caveat;
 }
 
 api::duration volume_repository::time_to_maintenance(bool has_claim) const {
@@ -89,14 +115,19 @@ task<> volume_repository::scrub(repository_jobs& jobs, scrub_scope scope) {
   const auto names = state_.check.next_scrub(state_.files, scope);
   const memory_account buffer("volume_backup");
   std::uint64_t bytes = 0;
+  bool has_checked_ranges = false;
   for (const auto& name : names) {
     co_await jobs.keep_alive(fmt::format("verifying, {} MiB read", bytes >> 20));
     buffer.set(state_.files.at(name), 1);
     bytes += state_.files.at(name);
-    if (matches_its_name(*folder_, name))
+    const bool checks_ranges = !has_checked_ranges || state_.check.unreadable.contains(name);
+    if (!is_corrupt_file(*folder_, name, checks_ranges)) {
+      has_checked_ranges = has_checked_ranges || name != "config";
       state_.check.corrupt.erase(name);
-    else if (state_.check.corrupt.insert(name).second)
+    } else if (state_.check.corrupt.insert(name).second) {
       spdlog::warn("volume_backup: file_corrupt path={:?}", folder_->location() + name);
+    }
+    state_.check.unreadable.erase(name);
   }
 }
 
@@ -117,7 +148,7 @@ task<> volume_repository::find_problems(repository_jobs& jobs, bool has_new_corr
     const auto snapshot = snapshot_file(state_.files, each);
     if (!state_.files.contains("config") || snapshot.empty() || state_.check.corrupt.contains(snapshot))
       problems[each.id] = "its snapshot or the repository's config is missing or corrupt";
-    else if (!destination_.record_of(each))
+    else if (!caveat_of(each))
       problems[each.id] = "its file in the index is corrupt";
     else
       candidates.push_back(each);
@@ -149,10 +180,27 @@ task<> volume_repository::find_problems(repository_jobs& jobs, bool has_new_corr
   state_.check.problems = std::move(problems);
 }
 
-task<> volume_repository::inspect(repository_jobs& jobs, scrub_scope scope) {
+task<> volume_repository::find_damage(repository_jobs& jobs, scrub_scope scope) {
   const auto known = state_.check.corrupt;
+  state_.check.expire_records(state_.backups, scope);
   co_await scrub(jobs, scope);
   co_await find_problems(jobs, !std::ranges::includes(known, state_.check.corrupt));
+  const auto has_passed = [this](const backup_entry& each) { return state_.check.has_passed(each.id); };
+  if (scope != scrub_scope::rotating || state_.check.is_partial || std::ranges::all_of(state_.backups, has_passed))
+    co_return;
+  // The cause may be a file that the rotation has not reached. restic cannot repair its index while it sees that file.
+  const auto scrubbed = state_.check.corrupt;
+  co_await scrub(jobs, scrub_scope::metadata);
+  if (state_.check.corrupt != scrubbed) co_await find_problems(jobs, true);
+}
+
+task<> volume_repository::inspect(repository_jobs& jobs, scrub_scope scope) {
+  try {
+    co_await find_damage(jobs, scope);
+  } catch (const destination_unavailable& error) {
+    record_unreadable(error);
+    throw;
+  }
   std::erase_if(state_.check.failed_drills, [&](const std::string& id) { return !state_.check.problems.contains(id); });
   if (state_.check.has_gained(state_.files) &&
       (state_.backups.empty() || state_.backups.back().id == state_.check.scrubbed))
@@ -184,11 +232,93 @@ task<> volume_repository::verify(repository_jobs& jobs, scrub_scope scope) {
   save_check();
 }
 
-task<> volume_repository::record_failed_drill(repository_jobs& jobs, std::string id) {
+void volume_repository::record_unreadable(const destination_unavailable& error) {
+  const auto folder = folder_->location();
+  const auto name = error.location().starts_with(folder) ? error.location().substr(folder.size()) : "";
+  // If a listing or the index has failed, any file can show that the destination works again.
+  state_.check.unreadable.insert(state_.files.contains(name) && !name.starts_with("locks/") ? name : "config");
+  state_.check.apply(state_.backups, state_.files, state_.rules.key_hash);
+  try {
+    save_check();
+  } catch (const std::runtime_error& unsaved) {
+    // The caller reports the failed read, which has the same cause.
+    spdlog::warn("volume_backup: check_not_saved pvc={} error={:?}", owner_.claim.text(), std::string(unsaved.what()));
+  }
+}
+
+task<> volume_repository::record_failed_restore(repository_jobs& jobs, std::string id) {
+  // The mark comes first, because reading all data can take hours and be interrupted.
+  if (state_.check.failed_drills.insert(id).second) {
+    state_.check.apply(state_.backups, state_.files, state_.rules.key_hash);
+    save_check();
+  }
   co_await inspect(jobs, scrub_scope::all);
-  if (state_.check.has_passed(id)) state_.check.failed_drills.insert(id);
-  state_.check.apply(state_.backups, state_.files, state_.check.key_hash);
+  // A known cause replaces the mark, so the backup is usable again once that cause is repaired.
+  if (!state_.check.has_passed(id)) state_.check.failed_drills.erase(id);
   save_check();
+}
+
+task<> volume_repository::record_successful_restore(repository_jobs& jobs, std::string id) {
+  const bool had_failed = state_.check.failed_drills.erase(id) > 0;
+  if (had_failed || !state_.check.unreadable.empty()) co_await verify(jobs, scrub_scope::metadata);
+}
+
+task<> volume_repository::try_to_record(task<> step) {
+  try {
+    co_await step;
+  } catch (const std::runtime_error& error) {
+    recording_error_ = error.what();
+  }
+}
+
+task<std::optional<std::string>> volume_repository::drill(repository_jobs& jobs, backup_entry backup) {
+  const volume_job request{volume_job_kind::drill, {restore_job(backup)}};
+  std::optional<std::string> error;
+  try {
+    const auto results = co_await jobs.run(request);
+    error = results.repository_error;
+    if (error == "" && !destination_.record_of(backup)) error = "its file in the index is corrupt";
+  } catch (const destination_unavailable& unavailable) {
+    record_unreadable(unavailable);
+    throw;
+  }
+  if (!error) co_return error;
+  if (error->empty())
+    co_await try_to_record(record_successful_restore(jobs, backup.id));
+  else
+    co_await try_to_record(record_failed_restore(jobs, backup.id));
+  co_return error;
+}
+
+task<> volume_repository::repeat_failed_drills(repository_jobs& jobs) {
+  const auto backups = state_.backups;
+  for (const auto& each : backups) {
+    if (!state_.check.failed_drills.contains(each.id) || !state_.check.has_passed(each.id)) continue;
+    const volume_job request{volume_job_kind::drill, {restore_job(each)}};
+    const auto results = co_await jobs.run(request);
+    if (results.repository_error == "") co_await record_successful_restore(jobs, each.id);
+  }
+}
+
+task<job_results> volume_repository::restore(repository_jobs& jobs, backup_entry backup, bool overwrites) {
+  volume_job request{volume_job_kind::restore, {restore_job(backup)}};
+  request.volumes.front().overwrites = overwrites;
+  job_results results;
+  std::exception_ptr rejection;
+  try {
+    results = co_await jobs.run(request);
+  } catch (const destination_unavailable& unavailable) {
+    record_unreadable(unavailable);
+    throw;
+  } catch (const unreadable_backup&) {
+    rejection = std::current_exception();
+  }
+  if (!rejection) {
+    co_await try_to_record(record_successful_restore(jobs, backup.id));
+    co_return results;
+  }
+  if (!backup.is_damaged()) co_await try_to_record(record_failed_restore(jobs, backup.id));
+  std::rethrow_exception(rejection);
 }
 
 task<> volume_repository::prune(repository_jobs& jobs) {

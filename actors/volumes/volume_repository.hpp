@@ -37,8 +37,15 @@ public:
   task<> maintain(repository_jobs& jobs, bool has_claim);
   /// Checks the structure, reads data, and records the result.
   task<> verify(repository_jobs& jobs, scrub_scope scope);
-  /// Looks for the cause. The backup stays damaged even if there is none.
-  task<> record_failed_drill(repository_jobs& jobs, std::string id);
+  /// Repeats the drills that have failed, because the cause may be gone.
+  task<> repeat_failed_drills(repository_jobs& jobs);
+  /// Restores a backup into a temporary directory, and records the outcome. Returns the error, or nothing if the
+  /// node's release has no drills.
+  task<std::optional<std::string>> drill(repository_jobs& jobs, backup_entry backup);
+  /// Restores a backup into the target, and records the outcome. Throws `unreadable_backup` if restic fails.
+  task<job_results> restore(repository_jobs& jobs, backup_entry backup, bool overwrites);
+  /// Why the outcome of a drill or a restore could not be recorded, or an empty string
+  [[nodiscard]] const std::string& recording_error() const { return recording_error_; }
   /// Returns the volume of a restore or a drill.
   [[nodiscard]] job_volume restore_job(const backup_entry& backup) const;
 
@@ -57,12 +64,23 @@ private:
   };
 
   void list_files();
+  /// Returns nothing if the backup's file in the index is damaged. It reads that file unless the check knows it.
+  std::optional<std::string> caveat_of(const backup_entry& backup);
   [[nodiscard]] job_volume job() const;
   task<> scrub(repository_jobs& jobs, scrub_scope scope);
   task<check_result> run_check(repository_jobs& jobs, backup_list visible) const;
   task<> find_problems(repository_jobs& jobs, bool has_new_corruption);
+  task<> find_damage(repository_jobs& jobs, scrub_scope scope);
+  /// Updates the check. It saves the check only if the destination is unavailable.
   task<> inspect(repository_jobs& jobs, scrub_scope scope);
   void save_check() const;
+  /// Makes the backups unverified until a later scrub reads the file.
+  void record_unreadable(const destination_unavailable& error);
+  /// Looks for the cause. The backup stays damaged even if there is none.
+  task<> record_failed_restore(repository_jobs& jobs, std::string id);
+  task<> record_successful_restore(repository_jobs& jobs, std::string id);
+  /// Sets `recording_error_` instead of throwing, so that the caller gets the outcome of the restore itself.
+  task<> try_to_record(task<> step);
   task<> prune(repository_jobs& jobs);
   task<> collect_garbage(repository_jobs& jobs);
 
@@ -71,6 +89,7 @@ private:
   job_target target_;
   std::shared_ptr<object_store> folder_;
   policies::cluster::repository_state state_;
+  std::string recording_error_;
 };
 
 /// One volume of a backup, and afterwards its outcome.

@@ -75,11 +75,9 @@ void volume_restorer::require_backup() const {
 
 task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) const {
   volume_repository repository(source, backup, policies::cluster::job_target_of(*volume));
-  volume_job job{volume_job_kind::restore, {repository.restore_job(backup)}};
-  job.volumes.front().overwrites = overwrite;
   std::string failure;
   try {
-    const auto results = co_await session.run(job);
+    const auto results = co_await repository.restore(session, backup, overwrite);
     if (results.has_stale_mount.value_or(false))
       report.warnings.emplace_back(
           fmt::format("a pod still uses the former directory of {}/{}; delete the pod", backup.claim.ns, target));
@@ -87,8 +85,8 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
   } catch (const unreadable_backup& error) {
     failure = error.what();
   }
-  if (!backup.is_damaged())
-    co_await attempt_step(report, backup.claim.text(), repository.verify(session, scrub_scope::all));
+  if (!repository.recording_error().empty())
+    report.errors.push_back(fmt::format("{}: {}", backup.claim.text(), repository.recording_error()));
   throw command_error(
       fmt::format("{}; if backup {} is damaged, an older one may work with --backup", failure, backup.id));
 }
@@ -368,7 +366,7 @@ task<> restore_missing_volumes(const restore_command& common, const backup_list&
 task<volume_destination> open_restore_source(const volume_operation& operation, command_report& report) {
   std::string problem;
   try {
-    co_return co_await open_volume_destination(operation, destination_use::read);
+    co_return co_await open_volume_destination(operation, destination_use::restore);
   } catch (const unknown_destination& error) {
     problem = error.what();
   }

@@ -2,6 +2,7 @@
 #include "policies/api/json_fields.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
+#include <utility>
 
 namespace troupe::policies::cluster {
 
@@ -14,18 +15,51 @@ std::string_view content_hash_in(std::string_view name) {
   return is_lasting ? hash : std::string_view();
 }
 
+bool is_in_inventory(std::string_view name) { return name == "config" || !content_hash_in(name).empty(); }
+
+std::int64_t inventory_fingerprint(const repository_files::value_type& file) {
+  // The path also counts, because restic does not find a file that was moved.
+  auto fingerprint = file.second;
+  for (const char each : file.first)
+    fingerprint = (fingerprint * 131) + static_cast<unsigned char>(each);
+  return static_cast<std::int64_t>(fingerprint % (std::uint64_t{1} << 53));
+}
+
 std::vector<std::int64_t> inventory_of(const repository_files& files) {
   std::vector<std::int64_t> inventory;
-  for (const auto& [name, size] : files) {
-    if (name != "config" && content_hash_in(name).empty()) continue;
-    // The path also counts, because restic does not find a file that was moved.
-    auto fingerprint = size;
-    for (const char each : name)
-      fingerprint = (fingerprint * 131) + static_cast<unsigned char>(each);
-    inventory.push_back(static_cast<std::int64_t>(fingerprint % (std::uint64_t{1} << 53)));
-  }
+  for (const auto& file : files)
+    if (is_in_inventory(file.first)) inventory.push_back(inventory_fingerprint(file));
   std::ranges::sort(inventory);
   return inventory;
+}
+
+std::map<std::string, std::string> texts_by_backup(const api::json::value& record, std::string_view key) {
+  std::map<std::string, std::string> texts;
+  for (const auto& each : api::object_or_empty(record, {key}))
+    if (const auto* value = each.value().if_string()) texts.emplace(each.key(), value->c_str());
+  return texts;
+}
+
+using scrub_candidates = std::vector<const repository_files::value_type*>;
+
+/// Adds the files after `cursor` to `chosen` until they have a sixtieth of the bytes, or of the files. Each backup adds
+/// small files, so a limit in bytes alone would let the requests grow with the number of backups.
+void choose_scrub_slice(scrub_candidates candidates, std::string& cursor, std::set<std::string>& chosen) {
+  constexpr std::size_t slices = 60, files_min = 8;
+  std::uint64_t total = 0;
+  for (const auto* file : candidates)
+    total += file->second;
+  const auto bytes_max = std::clamp(total / slices, std::uint64_t{64} << 20, std::uint64_t{4} << 30);
+  const auto files_max = std::max(files_min, (candidates.size() + slices - 1) / slices);
+  std::ranges::rotate(candidates,
+                      std::ranges::find_if(candidates, [&](const auto* file) { return file->first > cursor; }));
+  candidates.resize(std::min(candidates.size(), files_max));
+  std::uint64_t bytes = 0;
+  for (const auto* file : candidates) {
+    if (bytes >= bytes_max) break;
+    bytes += file->second;
+    chosen.insert(cursor = file->first);
+  }
 }
 
 constexpr auto repository_check_fields = [](auto& check, auto field) {
@@ -39,6 +73,10 @@ constexpr auto repository_check_fields = [](auto& check, auto field) {
   field("partial", check.is_partial);
   field("leftovers", check.has_leftovers);
   field("prune", check.needs_prune);
+  field("unreadable", check.unreadable);
+  field.write_only("caveats", api::json::value_from(check.caveats));
+  field("metadataCursor", check.metadata_cursor);
+  field("recordCursor", check.record_cursor);
   field.write_only("files", api::json::array(check.inventory.begin(), check.inventory.end()));
 };
 
@@ -60,8 +98,12 @@ std::optional<repository_check> repository_check::decode(std::string_view encode
   if (!checked || !api::array_at(record, {"files"})) return std::nullopt;
   auto check = api::decode_fields<repository_check>(record, repository_check_fields);
   check.time = *checked;
-  for (const auto& each : api::object_or_empty(record, {"problems"}))
-    if (const auto* problem = each.value().if_string()) check.problems.emplace(each.key(), problem->c_str());
+  check.problems = texts_by_backup(record, "problems");
+  check.caveats = texts_by_backup(record, "caveats");
+  if (!api::array_at(record, {"unreadable"})) {
+    check.unreadable = std::exchange(check.corrupt, {});
+    std::erase_if(check.problems, [](const auto& each) { return each.second != no_problem; });
+  }
   for (const auto& each : api::list_at(record, {"files"}))
     check.inventory.push_back(each.is_int64() ? each.get_int64() : 0);
   std::ranges::sort(check.inventory);
@@ -79,7 +121,8 @@ bool repository_check::forget_passed() {
 
 void repository_check::set_inventory(const repository_files& files) {
   inventory = inventory_of(files);
-  std::erase_if(corrupt, [&](const std::string& name) { return !files.contains(name); });
+  for (auto* names : {&corrupt, &unreadable})
+    std::erase_if(*names, [&](const std::string& name) { return !files.contains(name); });
 }
 
 bool repository_check::has_lost(const repository_files& files) const {
@@ -88,6 +131,10 @@ bool repository_check::has_lost(const repository_files& files) const {
 
 bool repository_check::has_gained(const repository_files& files) const {
   return !std::ranges::includes(inventory, inventory_of(files));
+}
+
+bool repository_check::includes(const repository_files::value_type& file) const {
+  return !is_in_inventory(file.first) || std::ranges::binary_search(inventory, inventory_fingerprint(file));
 }
 
 bool repository_check::covers(const backup_list& backups) const {
@@ -101,7 +148,8 @@ void repository_check::apply(backup_list& backups, const repository_files& files
   for (auto& backup : backups) {
     const auto result = problems.find(backup.id);
     const bool was_checked = result != problems.end();
-    backup.health = was_checked && !is_incomplete ? backup_health::verified : backup_health::unverified;
+    const bool is_verified = was_checked && !is_incomplete && unreadable.empty();
+    backup.health = is_verified ? backup_health::verified : backup_health::unverified;
     backup.verified = was_checked ? std::optional(time) : std::nullopt;
     if (current_key_hash.empty() || (was_checked && key_hash != current_key_hash))
       backup.set_damaged("its key is not in the Secret kube-system/troupe-volume-backup-key");
@@ -110,7 +158,7 @@ void repository_check::apply(backup_list& backups, const repository_files& files
     else if (was_checked && !result->second.empty())
       backup.set_damaged(result->second);
     else if (failed_drills.contains(backup.id))
-      backup.set_damaged("a drill could not restore it");
+      backup.set_damaged("a drill or a restore of it failed; 'troupe backup verify' tries again");
     else if (is_incomplete && is_current)
       backup.set_damaged("files of its repository were deleted or truncated");
   }
@@ -119,25 +167,36 @@ void repository_check::apply(backup_list& backups, const repository_files& files
 std::set<std::string> repository_check::next_scrub(const repository_files& files, scrub_scope scope) {
   std::set<std::string> chosen;
   if (scope == scrub_scope::none) return chosen;
-  std::vector<const repository_files::value_type*> data;
-  std::uint64_t total = 0;
+  scrub_candidates data, metadata, damaged;
   for (const auto& file : files) {
+    if (unreadable.contains(file.first)) chosen.insert(file.first);
     if (content_hash_in(file.first).empty()) continue;
-    total += file.second;
-    if (scope == scrub_scope::all || !file.first.starts_with("data/"))
+    const bool is_data = file.first.starts_with("data/");
+    if (scope == scrub_scope::all || (!is_data && (scope == scrub_scope::metadata || !includes(file))))
       chosen.insert(file.first);
-    else if (scope == scrub_scope::rotating)
-      data.push_back(&file);
+    else if (corrupt.contains(file.first))
+      damaged.push_back(&file);
+    else
+      (is_data ? data : metadata).push_back(&file);
   }
-  std::ranges::rotate(data, std::ranges::find_if(data, [&](const auto* file) { return file->first > cursor; }));
-  const auto budget = std::clamp(total / 60, std::uint64_t{64} << 20, std::uint64_t{4} << 30);
-  std::uint64_t bytes = 0;
-  for (const auto* file : data) {
-    if (bytes >= budget) break;
-    bytes += file->second;
-    chosen.insert(cursor = file->first);
-  }
+  if (scope != scrub_scope::rotating) return chosen;
+  // The user may have put an intact copy back.
+  auto damaged_cursor = cursor;
+  choose_scrub_slice(std::move(damaged), damaged_cursor, chosen);
+  choose_scrub_slice(std::move(data), cursor, chosen);
+  choose_scrub_slice(std::move(metadata), metadata_cursor, chosen);
   return chosen;
+}
+
+void repository_check::expire_records(const backup_list& backups, scrub_scope scope) {
+  std::erase_if(caveats,
+                [&](const auto& each) { return std::ranges::count(backups, each.first, &backup_entry::id) == 0; });
+  if (scope == scrub_scope::metadata || scope == scrub_scope::all) caveats.clear();
+  if (scope != scrub_scope::rotating || caveats.empty()) return;
+  auto next = caveats.upper_bound(record_cursor);
+  if (next == caveats.end()) next = caveats.begin();
+  record_cursor = next->first;
+  caveats.erase(next);
 }
 
 } // namespace troupe::policies::cluster

@@ -20,8 +20,9 @@ std::set<std::string> repository_state::snapshots_except(const backup_list& kept
 }
 
 bool repository_state::has_changed() const {
-  return !backups.empty() &&
-         (check.has_lost(files) || check.key_hash != rules.key_hash || (!check.is_partial && !check.covers(backups)));
+  if (backups.empty()) return false;
+  return check.has_lost(files) || !check.unreadable.empty() || check.key_hash != rules.key_hash ||
+         (!check.is_partial && !check.covers(backups));
 }
 
 bool repository_state::has_garbage() const {

@@ -276,12 +276,31 @@ def test_an_archived_object_and_a_rolled_back_bucket_are_reported(c):
         earlier = dict(bucket.objects)
         bucket.server.archived.add(max(earlier, key=lambda key: len(earlier[key])))
         site.fails("InvalidObjectState", "verify", "files", "--restore")
-        expect_equal(site.states()["files"], "Damaged")
+        expect_equal(site.states()["files"], "Unverified")
+        bucket.server.archived.clear()
         site.backup("create", "files")
+        expect_in(site.states()["files"], FRESH)
         expect(site.restored_copy("files") == content, "the content differs")
         bucket.server.objects = earlier
         site.backup("create", "copy")
         expect_in("the last backup of default/files went to", site.run("backup", "status", ok=(0, 1))["stderr"])
+
+
+@long_variant
+def test_a_restore_waits_for_a_bucket_that_denies_downloads(c):
+    with Hosts(1) as hosts, contextlib.ExitStack() as servers:
+        bucket, content = Bucket(hosts[0], servers), os.urandom(1 << 20)
+        site = Site(c, hosts[0], *bucket.flags(hosts[0])).start()
+        site.add_claim("files").file.write_bytes(content)
+        site.backup("create", "files")
+        bucket.server.denies_data = True
+        restore = hosts[0].start(c.troupe, "backup", "restore", "files", "--to", "copy", "--data-dir", hosts[0].data)
+        restore.says("waiting for the bucket", 60)
+        expect_in("status 403: AccessDenied", restore.text())
+        bucket.server.denies_data = False
+        expect(restore.wait() == 0, restore.text())
+        expect(site.volume("copy").file.read_bytes() == content, "the content differs")
+        expect_in(site.states()["files"], FRESH)
 
 
 @long_variant

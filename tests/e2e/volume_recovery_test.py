@@ -1,6 +1,5 @@
 """A backup, a drill and the recovery from the loss of all hosts, with `troupe backup` and Debian's PostgreSQL."""
 
-import json
 import os
 import pathlib
 import shutil
@@ -9,6 +8,7 @@ from backup_sites import FRESH, BackupCommands
 from harness import Skipped, container, expect_equal, wait_for
 from hosts import Hosts
 from long_tests import long_only
+from real_buckets import seaweedfs
 from volume_backups import Lab, claim
 
 RUNS = "hosts"
@@ -123,25 +123,6 @@ def test_postgresql_comes_back_from_a_directory(c):
 
 @long_only("volume_backup.lost_data_is_restored_from_s3", "scheduled_backup.backups_are_copied_to_s3")
 def test_postgresql_comes_back_from_a_bucket(c):
-    weed = shutil.which("weed")
-    if not weed:
-        raise Skipped("SeaweedFS is not installed")
     with Hosts(4, disks=True) as hosts:
-        server, folder = hosts[3], pathlib.Path(hosts[3].folder, "s3")
-        folder.mkdir()
-        user = {"name": "lab", "credentials": [{"accessKey": "id", "secretKey": "secret"}], "actions": ["Admin"]}
-        (folder / "users.json").write_text(json.dumps({"identities": [user]}))
-        (folder / "credentials").write_text("[default]\naws_access_key_id = id\naws_secret_access_key = secret\n")
-        flags = [f"-ip={server.address}", "-volume.max=20", "-master.volumeSizeLimitMB=64", "-master.telemetry=false"]
-        server.start(weed, "server", "-s3", f"-dir={folder}", f"-s3.config={folder}/users.json", *flags)
-        url = f"http://{server.address}:8333/backups"
-        curl = ["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "id:secret"]
-        curl += ["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
-        wait_for("the bucket", lambda: server.call(*curl, "-X", "PUT", url).returncode == 0)
-
-        def download():
-            keys = [part.partition("<")[0] for part in server.run(*curl, f"{url}?list-type=2").split("<Key>")]
-            server.run(*curl, "-o", f"{folder}/saved", f"{url}/{max(key for key in keys if key.endswith('.backup'))}")
-            return f"{folder}/saved"
-
-        recover(c, hosts, ["--backup-s3-url", url, "--backup-s3-credentials-file", f"{folder}/credentials"], download)
+        bucket = seaweedfs(hosts[3])
+        recover(c, hosts, bucket.flags, bucket.download_cluster_backup)

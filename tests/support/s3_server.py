@@ -98,6 +98,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             raise RequestError(404, "NoSuchBucket")
         if self.command == "GET" and key in self.server.archived:
             raise RequestError(403, "InvalidObjectState")
+        if self.command == "GET" and "/data/" in key and self.server.denies_data:
+            raise RequestError(403, "AccessDenied")
         if self.command == "GET":
             return self.server.get(key, self.headers.get("Range", "")) if key else self.server.list_page(dict(query))
         if self.server.is_read_only:
@@ -148,6 +150,7 @@ class S3Server(socketserver.ThreadingTCPServer):
         self.continued_listings = 0
         self.page_size = 1
         self.is_read_only = False
+        self.denies_data = False  # As a download cap does once a restore has begun
         self.archived: set[str] = set()
         self.capacity: int | None = None  # In bytes
 

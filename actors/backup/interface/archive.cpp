@@ -5,6 +5,7 @@
 #include "policies/text/error.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
@@ -72,21 +73,22 @@ error_or<fingerprint> verified_fingerprint(const storage::backup::reader::source
 
 class backup_bucket final : public remote_archive {
 public:
-  backup_bucket(net::s3::bucket_config config, net::tls::context trust, net::curl::session_limits limits)
-      : place_(config.location), bucket_(std::move(config), std::move(trust), std::move(limits)) {}
+  backup_bucket(net::s3::bucket_config config, std::unique_ptr<net::s3::transport> network,
+                net::s3::retry_options retries)
+      : place_(config.location), bucket_(std::move(config), std::move(network), std::move(retries)) {}
 
   [[nodiscard]] std::string location() const override {
     return fmt::format("s3:{}/{}/{}", place_.endpoint, place_.bucket, place_.folder);
   }
   std::map<std::string, std::uint64_t> list(const std::string& folder) override {
-    return unwrap(bucket_.list_objects(folder));
+    return delivered(bucket_.list_objects(folder), folder);
   }
   std::optional<std::string> read(const std::string& name, std::uint64_t offset, std::uint64_t length) override {
-    auto content = bucket_.get_range(name, offset, length, object_bytes_max);
-    // With invalid credentials, the listing fails too.
-    if (!content && bucket_.was_denied() && bucket_.list_objects(name))
-      throw unreadable_backup(content.error().message());
-    return unwrap(std::move(content));
+    // restic names its files after their hash.
+    const auto last = std::string_view(name).substr(name.rfind('/') + 1);
+    if (offset == 0 && length == 0 && last.size() == 2 * text::sha256_size && std::ranges::all_of(last, text::is_hex))
+      return delivered(bucket_.get_hashed(name, last, object_bytes_max), name);
+    return delivered(bucket_.get_range(name, offset, length, object_bytes_max), name);
   }
   void write(const std::string& name, std::string_view content) override {
     const auto source = [rest = content](char* to, std::size_t max) mutable -> error_or<std::size_t> {
@@ -96,17 +98,25 @@ public:
     };
     const auto open = [&] { return net::curl::body_stream{content.size(), source}; };
     const auto sent = bucket_.put(name, open, text::sha256_hex(content));
-    if (!sent && bucket_.was_full()) throw destination_full(sent.error().message());
+    if (!sent && bucket_.last_failure() == net::s3::s3_failure::full) throw destination_full(sent.error().message());
     unwrap(sent);
   }
   void remove(const std::string& name) override { unwrap(bucket_.remove(name)); }
 
   std::map<std::string, std::uint64_t> list_top_level(const std::string& prefix) override {
-    return unwrap(bucket_.list_objects(prefix, false));
+    return delivered(bucket_.list_objects(prefix, false), prefix);
   }
   error_or<> stream(const std::string& name, const consumer& consume) override {
-    const auto download = [this](char* to, std::size_t max) { return bucket_.read({to, max}); };
-    return bucket_.get(name, [&] { return consume(download); });
+    net::s3::download download{name};
+    error_or<std::size_t> last_read = 0;
+    auto consumed = consume([&](char* to, std::size_t max) {
+      if (last_read) last_read = bucket_.read(download, {to, max});
+      return last_read;
+    });
+    // The consumer takes a failed download for a damaged file.
+    delivered(std::move(last_read), name);
+    if (download.is_missing) return failure(location() + name + " does not exist");
+    return consumed;
   }
 
   error_or<> copy(local_archive& from, const std::string& file, const std::string& name) override {
@@ -130,15 +140,21 @@ public:
   }
 
 private:
+  template <class T> T delivered(error_or<T> result, const std::string& name) const {
+    if (result || bucket_.last_failure() == net::s3::s3_failure::canceled) return unwrap(std::move(result));
+    throw destination_unavailable("cannot read from the bucket: " + result.error().message(), location() + name);
+  }
+
   policies::cluster::s3_location place_;
   net::s3::bucket bucket_;
 };
 
 } // namespace
 
-std::unique_ptr<remote_archive> bucket_archive(net::s3::bucket_config config, net::tls::context trust,
-                                               net::curl::session_limits limits) {
-  return std::make_unique<backup_bucket>(std::move(config), std::move(trust), std::move(limits));
+std::unique_ptr<remote_archive> bucket_archive(net::s3::bucket_config config,
+                                               std::unique_ptr<net::s3::transport> network,
+                                               net::s3::retry_options retries) {
+  return std::make_unique<backup_bucket>(std::move(config), std::move(network), std::move(retries));
 }
 
 namespace {

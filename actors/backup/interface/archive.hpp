@@ -16,7 +16,20 @@ public:
   using command_error::command_error;
 };
 
-/// The destination responds, but a file has a bad sector, is archived, or was rejected by restic.
+/// A bucket did not deliver a file or a listing, although the request was repeated. This says nothing about the stored
+/// data, so it must never be recorded as damage.
+class destination_unavailable : public command_error {
+public:
+  destination_unavailable(const std::string& message, std::string_view name)
+      : command_error(message), name_(std::make_shared<const std::string>(name)) {}
+  /// The file or folder, in the form of `object_store::location`
+  [[nodiscard]] const std::string& location() const { return *name_; }
+
+private:
+  std::shared_ptr<const std::string> name_; ///< Copying an exception must not throw.
+};
+
+/// A file has a bad sector, or was rejected by restic.
 class unreadable_backup : public command_error {
 public:
   using command_error::command_error;
@@ -51,7 +64,7 @@ public:
 
   /// Returns at least the names that start with `prefix` and are not in a folder, and their sizes.
   [[nodiscard]] virtual std::map<std::string, std::uint64_t> list_top_level(const std::string& prefix) = 0;
-  /// `consume` runs again if a download is retried.
+  /// Returns the error of `consume` or of a damaged disk. Throws `destination_unavailable` if a download fails.
   [[nodiscard]] virtual error_or<> stream(const std::string& name, const consumer& consume) = 0;
 };
 
@@ -73,7 +86,7 @@ public:
 
 class remote_archive : public archive {
 public:
-  /// Uploads a backup, downloads it again and verifies it. A copy that fails verification is deleted.
+  /// Uploads a backup, downloads it again and verifies it. A copy that is damaged is deleted.
   [[nodiscard]] virtual error_or<> copy(local_archive& from, const std::string& file, const std::string& name) = 0;
 };
 
@@ -83,7 +96,8 @@ using space_reserve = std::function<std::uintmax_t(const std::string& directory)
 /// tenth of the disk, and those of the cluster half of the free space.
 [[nodiscard]] std::shared_ptr<local_archive> directory_archive(std::string path, space_reserve reserve);
 
-[[nodiscard]] std::unique_ptr<remote_archive> bucket_archive(net::s3::bucket_config config, net::tls::context trust,
-                                                             net::curl::session_limits limits);
+[[nodiscard]] std::unique_ptr<remote_archive> bucket_archive(net::s3::bucket_config config,
+                                                             std::unique_ptr<net::s3::transport> network,
+                                                             net::s3::retry_options retries);
 
 } // namespace troupe::actors::backup

@@ -15,8 +15,45 @@ namespace troupe::actors::backup {
 using policies::cluster::backup_health;
 using policies::cluster::backup_names;
 
+std::string cluster_backups::record_folder() const { return metadata_folder(cluster_id_) + "checks/"; }
+
 std::string cluster_backups::record_file(const backup_entry& backup) const {
-  return fmt::format("{}checks/{}.json", metadata_folder(cluster_id_), backup.id);
+  return fmt::format("{}{}.json", record_folder(), backup.id);
+}
+
+std::string cluster_backups::summary_file(std::string_view node) const {
+  return fmt::format("{}summaries/{}.json", metadata_folder(cluster_id_), node);
+}
+
+// A summary has copies of one node's records, so that a listing does not read a file for each backup. An older release
+// or a concurrent command can change a record without it. Such a change keeps the record's size only if the health
+// stays the same, so a copy with the listed size is valid.
+cluster_backups::verification_records cluster_backups::records_of(std::string_view node,
+                                                                  const net::s3::object_sizes& listed) const {
+  const backup_names names(cluster_id_);
+  const auto summary = api::parse_or_empty(place_.read(summary_file(node), 0, 0).value_or(""));
+  verification_records records;
+  for (const auto& [name, size] : listed) {
+    const auto file = std::string_view(name).substr(record_folder().size());
+    const auto backup = names.parse(file.substr(0, file.rfind('.')));
+    if (!backup || backup->source != node || name != record_file(*backup)) continue;
+    const auto copy = api::string_at(summary, {backup->id});
+    records[backup->id] = copy.size() == size ? std::string(copy) : place_.read(name, 0, 0).value_or("");
+  }
+  return records;
+}
+
+void cluster_backups::update_summary(const backup_entry& backup, std::string record) const {
+  auto listed = place_.list(record_folder());
+  listed.erase(record_file(backup));
+  auto records = records_of(backup.source, listed);
+  if (!record.empty()) records[backup.id] = std::move(record);
+  if (records.empty()) return place_.remove(summary_file(backup.source));
+  try {
+    place_.write(summary_file(backup.source), api::json::serialize(api::json::value_from(records)));
+  } catch (const destination_full&) {
+    place_.remove(summary_file(backup.source)); // The records alone give the same result.
+  }
 }
 
 backup_list cluster_backups::list(std::string_view node) const {
@@ -27,7 +64,12 @@ backup_list cluster_backups::list(std::string_view node) const {
     if (!parsed || (!node.empty() && parsed->source != node)) continue;
     auto& backup = backups.emplace_back(*parsed);
     backup.bytes = static_cast<std::int64_t>(size);
-    policies::cluster::apply_verification(place_.read(record_file(backup), 0, 0).value_or(""), backup);
+  }
+  const auto listed = backups.empty() ? net::s3::object_sizes() : place_.list(record_folder());
+  std::map<std::string, verification_records> by_node;
+  for (auto& backup : backups) {
+    if (!by_node.contains(backup.source)) by_node[backup.source] = records_of(backup.source, listed);
+    policies::cluster::apply_verification(by_node[backup.source][backup.id], backup);
   }
   policies::cluster::sort_backups(backups);
   return backups;
@@ -51,7 +93,7 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
     }
   };
   auto verified = place_.stream(backup.id, read_all);
-  // An outage of the destination is no damage. It makes the listing throw.
+  // Bytes can also change in transit, so only a second failure is damage. An outage makes the listing throw.
   if (!verified && place_.list_top_level(backup.id).contains(backup.id)) verified = place_.stream(backup.id, read_all);
   backup.verified = now;
   backup.health = backup_health::verified;
@@ -63,12 +105,17 @@ void cluster_backups::verify(backup_entry& backup, api::time_point now) const {
 void cluster_backups::record(const backup_entry& backup) const {
   // The earlier result must not remain if the destination is full.
   if (backup.is_damaged()) place_.remove(record_file(backup));
-  place_.write(record_file(backup), policies::cluster::encode_verification(backup));
+  auto encoded = policies::cluster::encode_verification(backup);
+  place_.write(record_file(backup), encoded);
+  update_summary(backup, std::move(encoded));
 }
 
+void cluster_backups::forget_verification(const backup_entry& backup) const { place_.remove(record_file(backup)); }
+
 void cluster_backups::remove(const backup_entry& backup) const {
-  place_.remove(record_file(backup));
+  forget_verification(backup);
   place_.remove(backup.id);
+  update_summary(backup, "");
 }
 
 backup_series::backup_series(archive& place, const schedule_config& config, std::string lineage)

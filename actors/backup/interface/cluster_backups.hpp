@@ -15,14 +15,25 @@ public:
 
   /// Unless it is empty, `node` selects one host's backups.
   [[nodiscard]] backup_list list(std::string_view node = {}) const;
-  /// Reads the whole file, and sets the backup's health.
+  /// Reads the whole file, and sets the backup's health. A download that fails throws, and changes nothing.
   void verify(backup_entry& backup, api::time_point now) const;
   /// Saves that result in the destination.
   void record(const backup_entry& backup) const;
+  /// Deletes the saved result, so that the backup is listed as unverified.
+  void forget_verification(const backup_entry& backup) const;
   void remove(const backup_entry& backup) const;
 
 private:
+  /// Encoded verifications, by backup ID
+  using verification_records = std::map<std::string, std::string>;
+
+  [[nodiscard]] std::string record_folder() const;
   [[nodiscard]] std::string record_file(const backup_entry& backup) const;
+  [[nodiscard]] std::string summary_file(std::string_view node) const;
+  /// `listed` is the listing of the record folder.
+  [[nodiscard]] verification_records records_of(std::string_view node, const net::s3::object_sizes& listed) const;
+  /// `record` is the backup's new record, or empty if it was deleted.
+  void update_summary(const backup_entry& backup, std::string record) const;
 
   archive& place_;
   std::string cluster_id_;

@@ -3,6 +3,7 @@
 #include "actors/framework/directory/client.hpp"
 #include "actors/store/interface/client.hpp"
 #include "policies/framework/node_record.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -14,6 +15,10 @@ namespace {
 constexpr std::string_view destination_marker_text = "This file identifies a destination of Troupe's backups.\n";
 
 constexpr const char* unrecorded_damage_key = "/troupe/backup/damage";
+
+bool leaves_identity_unchanged(destination_use use) {
+  return use == destination_use::read || use == destination_use::restore;
+}
 
 std::string last_backup_key(const api::object_key& claim) { return "/troupe/backup/last/" + claim.text(); }
 
@@ -62,7 +67,7 @@ task<> check_identity(const destinations& places, object_store& place, std::stri
   if (expected.empty() && kind == directory_kind::plain) expected = co_await read_backup_record(places, mounted_key);
   auto id = identify_destination(place, places.config.cluster_id, expected, use, places.env.random()());
   if (kind == directory_kind::disposable) id.clear();
-  if (id == remembered || use == destination_use::read) co_return;
+  if (id == remembered || leaves_identity_unchanged(use)) co_return;
   if (kind == directory_kind::mounted) co_await write_backup_record(places, mounted_key, id);
   co_await write_backup_record(places, key, id);
   spdlog::info("backup: destination_initialized location={:?} id={}", place.location(), id);
@@ -84,7 +89,7 @@ std::string identify_destination(object_store& place, std::string_view cluster_i
                     "missing; mount its disk or file server, or run 'troupe backup init' if you have "
                     "replaced it",
                     place.location(), folder, remembered));
-  if (is_known || use == destination_use::read) return remembered;
+  if (is_known || leaves_identity_unchanged(use)) return remembered;
   for (const auto& each : markers)
     if (auto id = each.first.substr(folder.size()); std::ranges::all_of(id, text::is_hex)) return id;
   auto id = fmt::format("{:016x}", random);
@@ -111,7 +116,13 @@ task<std::shared_ptr<archive>> destinations::open_directory(destination_use use)
 }
 
 task<std::shared_ptr<remote_archive>> destinations::open_bucket(destination_use use) const {
-  std::shared_ptr<remote_archive> bucket = unwrap(config.open_remote({.given_up = canceled}));
+  bucket_options options{canceled};
+  if (use != destination_use::read && use != destination_use::accept) options.retries.period = bucket_retry_period;
+  options.retries.on_retry = [report = progress](const std::string& error) {
+    spdlog::info("backup: request_retried error={:?}", error);
+    if (report) report("waiting for the bucket: " + text::valid_utf8(error));
+  };
+  std::shared_ptr<remote_archive> bucket = unwrap(config.open_remote(std::move(options)));
   co_await check_identity(*this, *bucket, "", use, directory_kind::plain);
   co_return bucket;
 }

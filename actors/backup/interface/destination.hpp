@@ -4,11 +4,16 @@
 
 namespace troupe::actors::backup {
 
+/// How long a transfer waits for a bucket that fails. restic 0.18 abandons a request after five minutes.
+inline constexpr std::chrono::minutes bucket_retry_period{4};
+
+/// `read` and `accept` report an outage within seconds. The other uses wait for `bucket_retry_period`.
 enum class destination_use : std::uint8_t {
-  unchecked, ///< Reads it even if its marker is missing.
-  read,
-  write,  ///< Initializes or adopts a destination that the cluster has not used before.
-  accept, ///< Also does that if its marker is missing.
+  unchecked, ///< Restores from it even if its marker is missing.
+  read,      ///< Lists its backups.
+  restore,   ///< Restores or verifies its backups.
+  write,     ///< Initializes or adopts a destination that the cluster has not used before.
+  accept,    ///< Also does that if its marker is missing.
 };
 
 class unknown_destination : public command_error {
@@ -53,6 +58,7 @@ struct destinations {
   directory::directory_actor host_directory;
   const schedule_config& config;
   std::shared_ptr<const std::atomic<bool>> canceled;
+  std::function<void(std::string)> progress{}; ///< Reports why a request waits. It may be null.
 };
 
 } // namespace troupe::actors::backup

@@ -30,6 +30,11 @@ public:
   [[nodiscard]] virtual drill_result drill(const storage::backup::reader::source& from) const = 0;
 };
 
+struct bucket_options {
+  std::shared_ptr<const std::atomic<bool>> canceled{}; ///< May be null
+  net::s3::retry_options retries{};
+};
+
 struct schedule_config {
   std::string cluster_id{}, node_name{};
   api::duration interval = std::chrono::hours(12);
@@ -37,7 +42,7 @@ struct schedule_config {
   session_config session{};
   std::shared_ptr<local_archive> local{};
   /// Connects to the bucket, and may block. Null if there is no bucket.
-  std::function<error_or<std::unique_ptr<remote_archive>>(net::curl::session_limits)> open_remote{};
+  std::function<error_or<std::unique_ptr<remote_archive>>(bucket_options)> open_remote{};
   std::shared_ptr<const backup_host> host{}; ///< Without it, only the cluster is backed up.
 };
 

@@ -24,14 +24,19 @@ struct bucket_test : testing::Test {
 
   std::atomic<int> requests = 0;
   http::loopback server{[this](const http::request& r, const http::responder& to) { serve(r, to); }, true};
-  bucket client{{{server.url(""), "backups", "lab/"}, "eu-1", {"id", "secret", ""}},
-                tls::context::client(http::identities::get().client_options()).value(),
-                {}};
+  bucket connect(retry_options retries) {
+    const auto trust = tls::context::client(http::identities::get().client_options()).value();
+    return {{{server.url(""), "backups", "lab/"}, "eu-1", {"id", "secret", ""}},
+            curl_transport(trust, canceled),
+            std::move(retries)};
+  }
+  std::shared_ptr<std::atomic<bool>> canceled = std::make_shared<std::atomic<bool>>(false);
+  bucket client = connect({});
 };
 
 TEST_F(bucket_test, lists_names_relative_to_the_folder) {
   EXPECT_THAT(client.list_objects("a").value(), testing::ElementsAre(testing::Key("a1"), testing::Key("a2")));
-  EXPECT_THAT(client.list_objects("b").error().message(), HasSubstr("did not return an S3 object list"));
+  EXPECT_THAT(connect({}).list_objects("b").error().message(), HasSubstr("check the URL and port"));
 }
 
 TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {
@@ -55,8 +60,26 @@ TEST_F(bucket_test, repeats_a_throttled_upload_with_its_content_and_checksum) {
 }
 
 TEST_F(bucket_test, reports_the_error_after_three_attempts) {
-  EXPECT_THAT(client.get_range("down", 0, 0, 100).error().message(), HasSubstr("status 503: SlowDown"));
+  EXPECT_THAT(client.get_range("down", 0, 1, 100).error().message(), HasSubstr("status 503: SlowDown"));
   EXPECT_EQ(requests, 3);
+}
+
+TEST_F(bucket_test, wrong_credentials_fail_at_the_first_request) {
+  EXPECT_THAT(connect({std::chrono::hours(1)}).get_range("a1", 0, 1, 100).error().message(), HasSubstr("status 403"));
+  EXPECT_EQ(requests, 1);
+}
+
+TEST_F(bucket_test, reports_a_later_denial_and_waits_until_it_is_canceled) {
+  std::string reported;
+  const auto cancel = [&](const std::string& error) {
+    reported = error;
+    *canceled = true;
+  };
+  auto waiting = connect({std::chrono::hours(1), cancel});
+  ASSERT_TRUE(waiting.list_objects("a"));
+  EXPECT_FALSE(waiting.get_range("a1", 0, 1, 100));
+  EXPECT_THAT(reported, HasSubstr("/backups/lab/a1: status 403: AccessDenied"));
+  EXPECT_EQ(waiting.last_failure(), s3_failure::canceled);
 }
 
 TEST_F(bucket_test, aborts_an_upload_whose_source_fails) {

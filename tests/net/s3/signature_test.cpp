@@ -1,4 +1,4 @@
-#include "net/s3/bucket.hpp"
+#include "net/s3/signature.hpp"
 #include "policies/text/digest.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,5 @@
 #include "net/s3/bucket.hpp"
+#include "net/s3/signature.hpp"
 #include "policies/text/digest.hpp"
 #include "policies/text/strings.hpp"
 #include "tests/net/http/loopback.hpp"
@@ -56,7 +57,7 @@ struct signed_requests_test : testing::Test {
     if (has_more())
       out += fmt::format("<IsTruncated>true</IsTruncated><NextContinuationToken>{}{}</NextContinuationToken>",
                          token_prefix, escape_xml(at->first));
-    return out;
+    return out + "</ListBucketResult>";
   }
 
   /// The object's content is its name.
@@ -74,7 +75,7 @@ struct signed_requests_test : testing::Test {
   std::map<std::string, std::string> objects;
   http::loopback server{[this](const http::request& r, const http::responder& to) { serve(r, to); }, true};
   bucket client{{{server.url(""), "backups", "lab/"}, "eu-1", credentials},
-                tls::context::client(http::identities::get().client_options()).value(),
+                curl_transport(tls::context::client(http::identities::get().client_options()).value(), nullptr),
                 {}};
 };
 

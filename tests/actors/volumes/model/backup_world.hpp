@@ -3,7 +3,7 @@
 #include "actors/backup/interface/destination.hpp"
 #include "policies/backup/interface/retirement.hpp"
 #include "policies/volumes/volume_restore.hpp"
-#include "tests/actors/backup/memory_archive.hpp"
+#include "tests/actors/volumes/model/fake_bucket.hpp"
 #include "tests/actors/volumes/model/fake_restic.hpp"
 
 namespace troupe::actors::backup {
@@ -54,6 +54,14 @@ struct backup_world {
     };
   }
 
+  /// Later operations reach the files through a new client of the bucket.
+  void use_bucket() { use(bucket.connect({bucket_retry_period})); }
+  void use(std::shared_ptr<archive> destination) {
+    place = std::move(destination);
+    folder = subfolder(place, volumes_folder);
+    node.store = folder.get();
+  }
+
   [[nodiscard]] std::size_t used_bytes() const {
     std::size_t bytes = 0;
     for (const auto& file : disk->files)
@@ -64,20 +72,20 @@ struct backup_world {
   [[nodiscard]] volume_destination volumes(const model_cluster& c) const {
     return {folder, c.lineage, "key", interval, c.retention, [at = now(c)] { return at; }};
   }
-  [[nodiscard]] cluster_backups files() const { return {*disk, "cluster"}; }
+  [[nodiscard]] cluster_backups files() const { return {*place, "cluster"}; }
   [[nodiscard]] backup_list list(const model_cluster& c) const {
     auto all = files().list();
     std::ranges::copy(volumes(c).list({}), std::back_inserter(all));
     return all;
   }
   void open(model_cluster& c, destination_use use) {
-    c.destination_id = identify_destination(*disk, "cluster", c.destination_id, use, ++node.nonce);
+    c.destination_id = identify_destination(*place, "cluster", c.destination_id, use, ++node.nonce);
   }
 
   void back_up_cluster(model_cluster& c, bool only_due) {
     open(c, destination_use::write);
     const schedule_config config{"cluster", "host", interval, c.retention, {}, disk};
-    backup_series series(*disk, config, c.lineage.id);
+    backup_series series(*place, config, c.lineage.id);
     series.maintain(now(c));
     if (only_due && !is_backup_due(series.history(), interval, now(c))) return;
     const auto next = series.next(now(c));
@@ -86,7 +94,7 @@ struct backup_world {
     storage::backup::writer file({0, recorded[next.id].content}, 100);
     file.add(storage::backup::shard{0, 1});
     file.end();
-    disk->write(next.id, file.take());
+    place->write(next.id, file.take());
     series.add(next, now(c));
   }
 
@@ -125,8 +133,11 @@ struct backup_world {
       files().record(backup);
     }
     const auto destination = volumes(c);
-    for (const auto& owner : backups_of(destination.repositories({}), c.lineage.id))
-      start_task(volume_repository(destination, owner).verify(node, scrub_scope::all));
+    for (const auto& owner : backups_of(destination.repositories({}), c.lineage.id)) {
+      volume_repository repository(destination, owner);
+      start_task(repository.verify(node, scrub_scope::all));
+      start_task(repository.repeat_failed_drills(node));
+    }
   }
 
   void retire(model_cluster& c, const std::string& lineage) {
@@ -139,7 +150,20 @@ struct backup_world {
     }
   }
 
-  /// Returns nothing if the backup cannot be restored.
+  /// Restores a volume as the command does, which records the outcome. Returns nothing if restic fails.
+  std::optional<chunks> restore(const model_cluster& c, const backup_entry& backup) try {
+    const auto destination = volumes(c);
+    volume_repository repository(destination, backup);
+    start_task(run_restore(repository, backup));
+    return node.restored;
+  } catch (const unreadable_backup&) {
+    return std::nullopt;
+  }
+  task<> run_restore(volume_repository& repository, backup_entry backup) {
+    co_await repository.restore(node, std::move(backup), false);
+  }
+
+  /// Returns nothing if the backup cannot be restored. It records nothing.
   std::optional<chunks> extract(const model_cluster& c, const backup_entry& backup) {
     if (backup.claim.name.empty()) {
       const auto summary = storage::backup::verify(memory_source(disk->files.at(backup.id)));
@@ -150,7 +174,9 @@ struct backup_world {
   }
 
   std::shared_ptr<memory_archive> disk = std::make_shared<memory_archive>();
-  std::shared_ptr<object_store> folder = subfolder(disk, volumes_folder);
+  fake_bucket bucket{*disk};
+  std::shared_ptr<archive> place = disk;
+  std::shared_ptr<object_store> folder = subfolder(place, volumes_folder);
   fake_node node{*folder};
   std::map<std::string, model_backup> recorded; ///< By ID
   std::size_t backups_taken = 0;

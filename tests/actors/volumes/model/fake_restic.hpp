@@ -10,14 +10,19 @@ namespace troupe::actors::backup {
 using chunks = std::string;
 
 /// Behaves as restic does where that matters for safety: it trusts its index, `check` reads no data, `rebuild-index`
-/// reads only the headers, and `prune` stops if data is missing. Its requests pass through the production proxy.
+/// reads only the headers, `prune` stops if data is missing, and only a restore reads ranges. Its requests pass through
+/// the production proxy.
 class fake_restic {
 public:
   using failure = unreadable_backup;
   static constexpr std::size_t pack_bytes = 1000;
 
-  fake_restic(object_store& store, volume_job_kind kind, const job_volume& volume, std::uint64_t& nonce)
-      : store_(store), job_{kind, {volume}}, nonce_(nonce) {
+  /// Metadata files by ID
+  using file_cache = std::map<std::string, std::string>;
+
+  fake_restic(object_store& store, volume_job_kind kind, const job_volume& volume, std::uint64_t& nonce,
+              file_cache* cache = nullptr)
+      : store_(store), job_{kind, {volume}}, nonce_(nonce), cache_(cache) {
     const auto& password = volume.password;
     if (volume.creates_repository) {
       save("keys", "");
@@ -59,7 +64,7 @@ public:
       if (!snapshot.first.starts_with(job_.volumes[0].snapshot)) continue;
       chunks content;
       for (const char each : load("snapshots", snapshot.first))
-        content += load("data", index[each]);
+        content += load_pack(index[each]);
       return content;
     }
     throw failure("no such snapshot");
@@ -86,10 +91,22 @@ private:
     send("POST", type + "/" + id, body);
     return id;
   }
-  std::string load(const std::string& type, const std::string& id) {
-    const auto body = send("GET", type + "/" + id);
-    if (text::sha256_hex(body) != id) throw failure("a file in " + type + " is missing or invalid");
+  static std::string decrypt(const std::string& id, const std::string& body) {
+    if (text::sha256_hex(body) != id) throw failure("the file " + id + " is missing or invalid");
     return body.substr(0, body.find('|'));
+  }
+  std::string load(const std::string& type, const std::string& id) {
+    if (cache_ && cache_->contains(id)) return cache_->at(id);
+    auto content = decrypt(id, send("GET", type + "/" + id));
+    if (cache_) cache_->emplace(id, content);
+    return content;
+  }
+  std::string load_pack(const std::string& id) {
+    if (id.empty()) throw failure("a chunk is not in the index");
+    std::string body;
+    for (const auto* range : {"bytes=0-1", "bytes=2-999"})
+      body += access_repository(store_, job_, {"GET", "0/data/" + id, range}, "").value_or("");
+    return decrypt(id, body);
   }
 
   pack_index load_index() {
@@ -132,20 +149,22 @@ private:
   object_store& store_;
   volume_job job_;
   std::uint64_t& nonce_;
+  file_cache* cache_;
 };
 
 /// A node that runs jobs at once.
 struct fake_node final : repository_jobs {
-  explicit fake_node(object_store& to) : store(to) {}
+  explicit fake_node(object_store& to) : store(&to) {}
 
   /// Returns nothing if restic fails.
   std::optional<chunks> restore(const job_volume& volume) try {
-    return fake_restic(store, volume_job_kind::drill, volume, nonce).restore();
+    if (fails_restores) return std::nullopt;
+    return fake_restic(*store, volume_job_kind::drill, volume, nonce).restore();
   } catch (const fake_restic::failure&) {
     return std::nullopt;
   }
   std::string check(const job_volume& volume) try {
-    fake_restic(store, volume_job_kind::check, volume, nonce).check();
+    fake_restic(*store, volume_job_kind::check, volume, nonce, cache()).check();
     return "";
   } catch (const fake_restic::failure& error) {
     return error.what();
@@ -154,18 +173,27 @@ struct fake_node final : repository_jobs {
     job_results results;
     for (const auto& volume : job.volumes) {
       if (job.kind == volume_job_kind::check) results.repository_error = check(volume);
-      if (job.kind == volume_job_kind::prune) fake_restic(store, job.kind, volume, nonce).prune();
+      if (job.kind == volume_job_kind::prune) fake_restic(*store, job.kind, volume, nonce, cache()).prune();
+      if (job.kind == volume_job_kind::drill) results.repository_error = restore(volume) ? "" : "the drill failed";
+      if (job.kind == volume_job_kind::restore && !(restored = restore(volume)))
+        throw fake_restic::failure("the restore failed");
       if (job.kind != volume_job_kind::backup) continue;
       const auto& content = directories.at(volume.target.handle);
-      const auto id = fake_restic(store, job.kind, volume, nonce).backup(content);
+      const auto id = fake_restic(*store, job.kind, volume, nonce, cache()).backup(content);
       on_snapshot(id.substr(0, 8), content);
-      results.snapshots.push_back({id});
+      results.snapshots.push_back({.id = id, .caveat = caveat});
     }
     co_return results;
   }
   task<> keep_alive(std::string) override { co_return; }
 
-  object_store& store;
+  fake_restic::file_cache* cache() { return has_cache ? &cached_files : nullptr; }
+
+  object_store* store;
+  bool has_cache = false, fails_restores = false;
+  fake_restic::file_cache cached_files;
+  std::string caveat;                        ///< Of each backup
+  std::optional<chunks> restored;            ///< By the last restore job
   std::map<std::string, chunks> directories; ///< By handle
   std::uint64_t nonce = 0;
   std::function<void(const std::string& id, const chunks& content)> on_snapshot;

@@ -11,6 +11,9 @@
 //  2. Nothing deletes the last good copy of anything, or changes a backup of another lineage.
 //  3. Whatever is unprotected or older than its schedule is reported.
 //  4. The backups that have left the destination satisfy the invariants of retention.
+// If the destination is a bucket, the production client reaches it, and also:
+//  5. No backup is listed as damaged unless a stored file has changed.
+//  6. No operation fails because of a temporary fault that ends within three minutes.
 namespace troupe::actors::backup {
 namespace {
 
@@ -22,6 +25,15 @@ public:
     auto& first = clusters_.emplace_back();
     create_claim(first, "a", "a");
     back_up_cluster(first, false);
+  }
+
+  /// Half of the runs never change a stored file, so that any reported damage is wrong.
+  void choose_bucket() {
+    has_bucket_ = true;
+    damages_files_ = below(2) == 0;
+    node.has_cache = !damages_files_;
+    bucket.provider = bucket_providers[below(bucket_providers.size())];
+    trace += bucket.provider.name;
   }
 
   void run(int steps) {
@@ -110,6 +122,18 @@ private:
     if (clusters_.size() < 2 && restore_cluster(source, copy)) restore_volumes(clusters_.emplace_back(copy));
   }
 
+  std::optional<chunks> restore_checked(const model_cluster& c, const backup_entry& backup) {
+    auto content = restore(c, backup);
+    EXPECT_EQ(content.has_value(), good_.contains(backup.id)) << backup.id;
+    EXPECT_EQ(content.value_or(recorded.at(backup.id).content), recorded.at(backup.id).content);
+    return content;
+  }
+  void restore_any(const model_cluster& c) {
+    if (listed_.empty()) return;
+    const auto backup = listed_[below(listed_.size())];
+    if (!backup.claim.name.empty()) restore_checked(c, backup);
+  }
+
   void restore_volumes(model_cluster& c) {
     for (auto& [name, claim] : c.claims) {
       if (c.directories.contains({claim.node, claim.uid})) continue;
@@ -124,13 +148,14 @@ private:
         EXPECT_TRUE(chosen.is_reused);
         EXPECT_NE(chosen.warning.empty(), backup.has_value()) << "a newer backup is ignored silently";
         claim.node = other;
-      } else if (const auto content = backup ? extract(c, *backup) : std::nullopt) {
+      } else if (const auto content = backup ? restore_checked(c, *backup) : std::nullopt) {
         c.directories[{claim.node, claim.uid}] = *content;
       }
     }
   }
 
   void damage(const std::function<void(const std::string&)>& change) {
+    if (!damages_files_) return;
     const auto name = std::next(disk->files.begin(), static_cast<int>(below(disk->files.size())))->first;
     trace += " " + name;
     // Only the user can replace a repository's config and key.
@@ -189,7 +214,20 @@ private:
                 {"back up the cluster", [&] { back_up_cluster(c, false); }},
                 {"verify", [&] { verify_all(c); }},
                 {"restore the volumes", [&] { open(c, destination_use::read), restore_volumes(c); }},
+                {"restore a copy", [&] { open(c, destination_use::restore), restore_any(c); }},
                 {"retire the parent", retire_parent}});
+  }
+
+  /// Returns whether an operation may fail because of the bucket.
+  bool schedule_bucket_fault() {
+    use_bucket();
+    if (below(3) == 0) return false;
+    const auto& fault = bucket_faults[below(bucket_faults.size())];
+    const bool is_long = below(3) == 0;
+    const auto spared = below(2) == 0 ? below(10) : below(60);
+    bucket.schedule(fault, spared, is_long ? fake_bucket::forever : static_cast<int>(1 + below(180)) * 1s);
+    trace += fmt::format("({}{} after {} requests) ", fault.name, is_long ? " for long" : "", spared);
+    return is_long || fault.is_permanent;
   }
 
   void operate(model_cluster& c) {
@@ -200,13 +238,20 @@ private:
     std::string retired;
     if (is_unmounted_) disk->files.swap(root_disk);
     if (below(4) == 0) changes_until_kill = static_cast<std::int64_t>(below(20));
+    const bool may_be_unavailable = has_bucket_ && schedule_bucket_fault();
     try {
       run_operation(c, retired);
     } catch (const killed&) {
       trace += ", killed";
     } catch (const command_error& error) {
-      trace += fmt::format(", failed: {:.80}", error.what());
+      trace += fmt::format(", failed: {:.200}", error.what());
+      const bool is_limited = is_read_only || capacity != unlimited;
+      const std::string_view message = error.what();
+      EXPECT_TRUE(may_be_unavailable || message.find("GET http") == std::string_view::npos) << message;
+      EXPECT_TRUE(may_be_unavailable || is_limited || message.find(" http") == std::string_view::npos) << message;
     }
+    bucket.recover();
+    use(disk);
     changes_until_kill = -1;
     if (is_unmounted_) disk->files.swap(root_disk);
     EXPECT_TRUE(root_disk.empty()) << "a backup went to the root disk";
@@ -263,6 +308,8 @@ private:
       const auto& expected = recorded.at(backup.id);
       if (extract(clusters_.front(), backup) == expected.content) good_.insert(backup.id);
       EXPECT_TRUE(!backup.is_verified() || is_good(backup)) << backup.id << " is listed, but cannot be restored";
+      EXPECT_TRUE(damages_files_ || !backup.is_damaged() || !good_.contains(backup.id))
+          << backup.id << " is intact, but listed as damaged: " << backup.problem;
       const auto previous = std::exchange(last[{backup.lineage, backup.source}], expected.number);
       EXPECT_LT(previous, expected.number) << backup.id << " is listed after a newer backup";
     }
@@ -295,6 +342,7 @@ private:
   void check_recovery() {
     if (needs_user_) return;
     clear_faults();
+    if (has_bucket_) use_bucket();
     auto& c = clusters_.front();
     open(c, destination_use::accept);
     time += 2 * interval;
@@ -309,6 +357,7 @@ private:
       }
       maintain_volumes(c);
     }
+    use(disk);
     observe();
     EXPECT_EQ(error + check_reports(c), "") << "the backups did not recover";
     for (const auto& [name, claim] : c.claims) {
@@ -319,7 +368,7 @@ private:
 
   std::mt19937_64 random_;
   std::deque<model_cluster> clusters_;
-  bool is_unmounted_ = false, needs_user_ = false;
+  bool is_unmounted_ = false, needs_user_ = false, has_bucket_ = false, damages_files_ = true;
   std::set<std::string> unread_;
   std::map<std::string, std::string> observed_;
   backup_list listed_;
@@ -330,6 +379,16 @@ TEST(backup_model_test, keeps_its_invariants) {
   spdlog::set_level(spdlog::level::off);
   random_json::for_seeds(100, [](const std::mt19937_64& random) {
     backup_model model(random);
+    EXPECT_NO_THROW(model.run(40));
+    EXPECT_FALSE(HasFailure()) << model.trace;
+  });
+}
+
+TEST(backup_model_test, keeps_its_invariants_in_a_bucket) {
+  spdlog::set_level(spdlog::level::off);
+  random_json::for_seeds(40, [](const std::mt19937_64& random) {
+    backup_model model(random);
+    model.choose_bucket();
     EXPECT_NO_THROW(model.run(40));
     EXPECT_FALSE(HasFailure()) << model.trace;
   });
