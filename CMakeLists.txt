@@ -42,7 +42,7 @@ troupe_library(storage SOURCES storage EXCEPT storage/files LINKS files text tro
 
 set(hot_net net/asio net/dns net/http net/link net/tls)
 set(grpc_clients net/cri net/csi net/devices net/etcd)
-set(net_adapters net/cni net/haproxy net/policy_table net/registry net/user_files)
+set(net_adapters net/cni net/haproxy net/policy_table net/registry net/s3 net/user_files)
 troupe_library(hot_net SOURCES ${hot_net} SEPARATE net/asio/asio.cpp LINKS net)
 troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adapters}
   SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp net/firewall/xtables.cpp

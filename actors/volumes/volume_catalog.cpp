@@ -104,6 +104,13 @@ task<> warn_of_other_backups(const volume_operation& operation, const backup_lis
                                              name));
 }
 
+task<> forget_unrecorded_damage(const volume_operation& operation, const object_store& place, backup_entry restored) {
+  const auto places = destinations_of(operation);
+  auto damage = co_await places.unrecorded_damage();
+  if (std::erase(damage.backups, policies::cluster::unrecorded_damage::name_of(restored, place.location())) > 0)
+    co_await places.set_unrecorded_damage(damage);
+}
+
 task<std::string> read_backup_key(const volume_operation& operation) {
   const auto reply = co_await operation.api_client().secrets().get("kube-system", backup_key_name);
   if (reply->code == 404) co_return std::string();

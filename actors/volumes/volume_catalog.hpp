@@ -21,6 +21,8 @@ task<volume_destination> open_volume_destination(const volume_operation& operati
 /// Another host's directory, or a former destination, may have newer volume backups.
 task<> warn_of_other_backups(const volume_operation& operation, const backup_list& index,
                              std::vector<api::object_key> claims, command_report& report);
+/// A restore has read the whole backup, so damage that only the store remembers was wrong or is repaired.
+task<> forget_unrecorded_damage(const volume_operation& operation, const object_store& place, backup_entry restored);
 
 /// Returns the key from which the repositories' passwords are derived, or an empty string.
 task<std::string> read_backup_key(const volume_operation& operation);

@@ -81,6 +81,7 @@ task<> volume_restorer::run_job(node_session& session, api::object_ptr volume) c
     if (results.has_stale_mount.value_or(false))
       report.warnings.emplace_back(
           fmt::format("a pod still uses the former directory of {}/{}; delete the pod", backup.claim.ns, target));
+    co_await attempt_step(report, backup.claim.text(), forget_unrecorded_damage(operation, *source.store, backup));
     co_return;
   } catch (const unreadable_backup& error) {
     failure = error.what();

@@ -56,7 +56,7 @@ attempt<void> bucket::list_page(listing& state) {
   const auto page = client_.exchange({.query = std::move(query)});
   if (!page) return tl::unexpected(page.error());
   if (!policies::cluster::is_complete_s3_listing(*page)) {
-    if (page->find("<ListBucketResult") != std::string::npos)
+    if (page->starts_with("<?xml") || page->starts_with("<List"))
       return client_.fail(s3_failure::temporary, "the object list is incomplete");
     return client_.fail(s3_failure::unexpected, "the server did not return an S3 object list; check the URL and port");
   }

@@ -316,5 +316,8 @@ def test_damage_in_a_read_only_destination_is_remembered(c):
         expect_equal(site.states(), {"cluster": "Damaged", "files": "Damaged"})
         for name, content in intact.items():
             share.write(name, content)
+        site.restored_copy("files")
+        site.delete_claim("copy")
+        expect_in(site.states()["files"], FRESH)
         site.backup("verify")
         expect_equal(set(site.states().values()) - FRESH, set())

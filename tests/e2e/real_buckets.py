@@ -6,7 +6,8 @@ import shutil
 
 from harness import Skipped, wait_for
 
-CURL = ["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "id:secret"]
+ACCESS_KEY, SECRET_KEY = "test-id", "test-secret"  # rclone rejects very short keys.
+CURL = ["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{ACCESS_KEY}:{SECRET_KEY}"]
 CURL += ["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
 
 
@@ -24,7 +25,7 @@ class RealBucket:
         self.host, self.url, self.folder = host, f"http://{host.address}:{port}/backups", pathlib.Path(host.folder, "s3")
         self.folder.mkdir()
         credentials = self.folder / "credentials"
-        credentials.write_text("[default]\naws_access_key_id = id\naws_secret_access_key = secret\n")
+        credentials.write_text(f"[default]\naws_access_key_id = {ACCESS_KEY}\naws_secret_access_key = {SECRET_KEY}\n")
         self.flags = ["--backup-s3-url", self.url, "--backup-s3-credentials-file", str(credentials)]
 
     def create(self):
@@ -41,7 +42,7 @@ class RealBucket:
 
 def seaweedfs(host):
     weed, bucket = program("weed", "SeaweedFS"), RealBucket(host, 8333)
-    user = {"name": "lab", "credentials": [{"accessKey": "id", "secretKey": "secret"}], "actions": ["Admin"]}
+    user = {"name": "lab", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}], "actions": ["Admin"]}
     (bucket.folder / "users.json").write_text(json.dumps({"identities": [user]}))
     flags = [f"-ip={host.address}", "-volume.max=20", "-master.volumeSizeLimitMB=64", "-master.telemetry=false"]
     host.start(weed, "server", "-s3", f"-dir={bucket.folder}", f"-s3.config={bucket.folder}/users.json", *flags)
@@ -52,5 +53,6 @@ def rclone(host):
     path, bucket = program("rclone", "rclone"), RealBucket(host, 8080)
     objects = bucket.folder / "objects"
     objects.mkdir()
-    host.start(path, "serve", "s3", "--config=", f"--addr={host.address}:8080", "--auth-key=id,secret", str(objects))
+    flags = ["--config=", f"--addr={host.address}:8080", f"--auth-key={ACCESS_KEY},{SECRET_KEY}"]
+    host.start(path, "serve", "s3", *flags, str(objects))
     return bucket.create()

@@ -28,6 +28,7 @@ MODULES = {
         "differential": 25,
         "kubelet_differential": 35,
         "roundtrip": 5,
+        "real_buckets": 5,
     },
     "neighbors": {"neighbors": 8},
     "chaos": {"chaos_harness": 3, "chaos_harness_nodes": 3, "chaos_healing": 2},

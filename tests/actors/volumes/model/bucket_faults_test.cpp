@@ -175,6 +175,13 @@ TEST_F(bucket_faults_test, the_requests_of_a_backup_do_not_grow_with_the_retaine
   EXPECT_LT(requests.back(), requests.front() * 3 / 2);
 }
 
+TEST_F(bucket_faults_test, a_summary_does_not_hide_a_record_that_an_earlier_release_has_changed) {
+  auto backup = files().list().back();
+  backup.set_damaged("its checksum is wrong");
+  file_with(".troupe-cluster/checks/") = policies::cluster::encode_verification(backup);
+  EXPECT_TRUE(files().list().back().is_damaged());
+}
+
 TEST_F(bucket_faults_test, the_rotation_finds_a_corrupt_file_that_the_node_has_cached) {
   node.has_cache = true;
   for (char chunk = 'A'; chunk < 'U'; ++chunk)
