@@ -145,7 +145,7 @@ attempt<std::size_t> bucket::read_response(download::response& body, std::span<c
   if (body.position < body.end) return count;
   // Without a Content-Length, only the end of the body shows that it has the expected size.
   char extra = 0;
-  const auto more = client_.read({&extra, 1});
+  auto more = client_.read({&extra, 1});
   if (!more) return more;
   if (*more > 0 || body.position > body.end || !body.buffered.empty())
     return client_.fail(s3_failure::temporary, "the response is longer than the object");
@@ -160,7 +160,7 @@ attempt<std::size_t> bucket::read_once(download& from, std::span<char> into) {
     }
     const auto first = from.current->position;
     invariant(first <= from.position, "a download skips no byte of its object");
-    const auto count = read_response(*from.current, into);
+    auto count = read_response(*from.current, into);
     if (!count || from.current->position == from.current->end) from.current.reset();
     if (!count) return count;
     // A server that ignores the range also sends the bytes before and after it.
@@ -216,8 +216,10 @@ error_or<std::optional<std::string>> bucket::get_hashed(const std::string& name,
   std::string previous;
   for (int i = 0; i < downloads_max; ++i) {
     auto content = read_all({.name = name, .needs_listing = i > 0}, bytes_max, true);
-    if (!content || !*content) return content;
-    auto digest = text::sha256_hex(**content);
+    if (!content) return content;
+    const auto& found = *content;
+    if (!found) return content;
+    auto digest = text::sha256_hex(*found);
     if (digest == sha256 || digest == previous) return content;
     previous = std::move(digest);
   }

@@ -21,22 +21,24 @@ std::string cluster_backups::record_file(const backup_entry& backup) const {
   return fmt::format("{}{}.json", record_folder(), backup.id);
 }
 
-std::string cluster_backups::summary_file(std::string_view node) const {
-  return fmt::format("{}summaries/{}.json", metadata_folder(cluster_id_), node);
+std::string cluster_backups::summary_file(const backup_entry& backup) const {
+  return fmt::format("{}summaries/{}{}.json", metadata_folder(cluster_id_), backup.source,
+                     policies::cluster::lineage_suffix(backup.lineage));
 }
 
-// A summary has copies of one node's records, so that a listing does not read a file for each backup. An older release
+// A summary has copies of one series' records, so that a listing does not read a file for each backup. An older release
 // or a concurrent command can change a record without it. Such a change keeps the record's size only if the health
 // stays the same, so a copy with the listed size is valid.
-cluster_backups::verification_records cluster_backups::records_of(std::string_view node,
+cluster_backups::verification_records cluster_backups::records_of(const backup_entry& member,
                                                                   const net::s3::object_sizes& listed) const {
   const backup_names names(cluster_id_);
-  const auto summary = api::parse_or_empty(place_.read(summary_file(node), 0, 0).value_or(""));
+  const auto summary = api::parse_or_empty(place_.read(summary_file(member), 0, 0).value_or(""));
   verification_records records;
   for (const auto& [name, size] : listed) {
     const auto file = std::string_view(name).substr(record_folder().size());
     const auto backup = names.parse(file.substr(0, file.rfind('.')));
-    if (!backup || backup->source != node || name != record_file(*backup)) continue;
+    if (!backup || backup->source != member.source || backup->lineage != member.lineage || name != record_file(*backup))
+      continue;
     const auto copy = api::string_at(summary, {backup->id});
     records[backup->id] = copy.size() == size ? std::string(copy) : place_.read(name, 0, 0).value_or("");
   }
@@ -46,13 +48,13 @@ cluster_backups::verification_records cluster_backups::records_of(std::string_vi
 void cluster_backups::update_summary(const backup_entry& backup, std::string record) const {
   auto listed = place_.list(record_folder());
   listed.erase(record_file(backup));
-  auto records = records_of(backup.source, listed);
+  auto records = records_of(backup, listed);
   if (!record.empty()) records[backup.id] = std::move(record);
-  if (records.empty()) return place_.remove(summary_file(backup.source));
+  if (records.empty()) return place_.remove(summary_file(backup));
   try {
-    place_.write(summary_file(backup.source), api::json::serialize(api::json::value_from(records)));
+    place_.write(summary_file(backup), api::json::serialize(api::json::value_from(records)));
   } catch (const destination_full&) {
-    place_.remove(summary_file(backup.source)); // The records alone give the same result.
+    place_.remove(summary_file(backup)); // The records alone give the same result.
   }
 }
 
@@ -66,10 +68,11 @@ backup_list cluster_backups::list(std::string_view node) const {
     backup.bytes = static_cast<std::int64_t>(size);
   }
   const auto listed = backups.empty() ? net::s3::object_sizes() : place_.list(record_folder());
-  std::map<std::string, verification_records> by_node;
+  std::map<std::string, verification_records> by_summary;
   for (auto& backup : backups) {
-    if (!by_node.contains(backup.source)) by_node[backup.source] = records_of(backup.source, listed);
-    policies::cluster::apply_verification(by_node[backup.source][backup.id], backup);
+    const auto [series, is_new] = by_summary.try_emplace(summary_file(backup));
+    if (is_new) series->second = records_of(backup, listed);
+    policies::cluster::apply_verification(series->second[backup.id], backup);
   }
   policies::cluster::sort_backups(backups);
   return backups;

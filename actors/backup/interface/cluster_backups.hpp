@@ -29,9 +29,9 @@ private:
 
   [[nodiscard]] std::string record_folder() const;
   [[nodiscard]] std::string record_file(const backup_entry& backup) const;
-  [[nodiscard]] std::string summary_file(std::string_view node) const;
-  /// `listed` is the listing of the record folder.
-  [[nodiscard]] verification_records records_of(std::string_view node, const net::s3::object_sizes& listed) const;
+  [[nodiscard]] std::string summary_file(const backup_entry& backup) const;
+  /// Returns the records of the series that `member` belongs to. `listed` is the listing of the record folder.
+  [[nodiscard]] verification_records records_of(const backup_entry& member, const net::s3::object_sizes& listed) const;
   /// `record` is the backup's new record, or empty if it was deleted.
   void update_summary(const backup_entry& backup, std::string record) const;
 

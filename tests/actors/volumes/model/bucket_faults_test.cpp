@@ -182,6 +182,14 @@ TEST_F(bucket_faults_test, a_summary_does_not_hide_a_record_that_an_earlier_rele
   EXPECT_TRUE(files().list().back().is_damaged());
 }
 
+TEST_F(bucket_faults_test, a_restored_cluster_changes_no_file_of_its_source) {
+  const auto before = disk->files;
+  c.lineage = c.lineage.child(1);
+  back_up_cluster(c, false);
+  save("abd");
+  EXPECT_THAT(disk->files, testing::IsSupersetOf(before));
+}
+
 TEST_F(bucket_faults_test, the_rotation_finds_a_corrupt_file_that_the_node_has_cached) {
   node.has_cache = true;
   for (char chunk = 'A'; chunk < 'U'; ++chunk)

@@ -175,8 +175,10 @@ struct fake_node final : repository_jobs {
       if (job.kind == volume_job_kind::check) results.repository_error = check(volume);
       if (job.kind == volume_job_kind::prune) fake_restic(*store, job.kind, volume, nonce, cache()).prune();
       if (job.kind == volume_job_kind::drill) results.repository_error = restore(volume) ? "" : "the drill failed";
-      if (job.kind == volume_job_kind::restore && !(restored = restore(volume)))
-        throw fake_restic::failure("the restore failed");
+      if (job.kind == volume_job_kind::restore) {
+        restored = restore(volume);
+        if (!restored) throw fake_restic::failure("the restore failed");
+      }
       if (job.kind != volume_job_kind::backup) continue;
       const auto& content = directories.at(volume.target.handle);
       const auto id = fake_restic(*store, job.kind, volume, nonce, cache()).backup(content);
