@@ -257,6 +257,17 @@ def test_a_retirement_and_a_failed_restore_find_unread_damage(c):
 
 
 @long_variant
+def test_a_restore_of_a_corrupt_snapshot_changes_the_status(c):
+    with site_with_share(c) as (site, _):
+        site.add_claim("files")
+        (saved,) = site.backup("create", "files")
+        (snapshot,) = pathlib.Path(saved["repository"]).glob("snapshots/*")
+        snapshot.write_bytes(with_flipped_bit(snapshot.read_bytes()))
+        site.fails("restic restore", "restore", "files", "--overwrite")
+        expect_equal(site.states()["files"], "Damaged")
+
+
+@long_variant
 def test_a_restore_names_another_host_with_its_own_directory(c):
     with Hosts(2) as hosts:
         site = Site(c, hosts[0]).start()

@@ -139,7 +139,10 @@ policies::cluster::restic_summary restic_runner::run(const text::command_line& a
   channel_->throw_if_canceled();
   if (code == 0) return std::move(result.summary);
   // Go exits with 2 after a runtime error. Statuses from 126 mean that restic did not start, or got a signal.
-  throw_restic_error(fmt::format("{} exited with status {}", verb, code), result, code < 0 || code == 2 || code >= 126);
+  // restic 0.14 also exits with 2 if it cannot load the snapshot to restore.
+  const bool has_panicked = code == 2 && result.messages.find("creating restorer failed") == std::string::npos;
+  throw_restic_error(fmt::format("{} exited with status {}", verb, code), result,
+                     code < 0 || has_panicked || code >= 126);
 }
 
 } // namespace troupe::actors::kubelet
