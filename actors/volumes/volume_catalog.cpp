@@ -71,7 +71,8 @@ destinations destinations_of(const volume_operation& operation) {
           *operation.env,
           operation.host_directory,
           operation.settings,
-          {operation.status, &operation.status->canceled}};
+          {operation.status, &operation.status->canceled},
+          [status = operation.status](std::string text) { status->set_progress(std::move(text)); }};
 }
 
 task<volume_destination> open_volume_destination(const volume_operation& operation, destination_use use) {
@@ -101,6 +102,13 @@ task<> warn_of_other_backups(const volume_operation& operation, const backup_lis
     report.warnings.emplace_back(fmt::format("node {0} has not used this backup directory, so it may have newer "
                                              "backups in its own; run 'troupe backup list' on {0}",
                                              name));
+}
+
+task<> forget_unrecorded_damage(const volume_operation& operation, const object_store& place, backup_entry restored) {
+  const auto places = destinations_of(operation);
+  auto damage = co_await places.unrecorded_damage();
+  if (std::erase(damage.backups, policies::cluster::unrecorded_damage::name_of(restored, place.location())) > 0)
+    co_await places.set_unrecorded_damage(damage);
 }
 
 task<std::string> read_backup_key(const volume_operation& operation) {

@@ -257,6 +257,17 @@ def test_a_retirement_and_a_failed_restore_find_unread_damage(c):
 
 
 @long_variant
+def test_a_restore_of_a_corrupt_snapshot_changes_the_status(c):
+    with site_with_share(c) as (site, _):
+        site.add_claim("files")
+        (saved,) = site.backup("create", "files")
+        (snapshot,) = pathlib.Path(saved["repository"]).glob("snapshots/*")
+        snapshot.write_bytes(with_flipped_bit(snapshot.read_bytes()))
+        site.fails("restic restore", "restore", "files", "--overwrite")
+        expect_equal(site.states()["files"], "Damaged")
+
+
+@long_variant
 def test_a_restore_names_another_host_with_its_own_directory(c):
     with Hosts(2) as hosts:
         site = Site(c, hosts[0]).start()
@@ -276,12 +287,31 @@ def test_an_archived_object_and_a_rolled_back_bucket_are_reported(c):
         earlier = dict(bucket.objects)
         bucket.server.archived.add(max(earlier, key=lambda key: len(earlier[key])))
         site.fails("InvalidObjectState", "verify", "files", "--restore")
-        expect_equal(site.states()["files"], "Damaged")
+        expect_equal(site.states()["files"], "Unverified")
+        bucket.server.archived.clear()
         site.backup("create", "files")
+        expect_in(site.states()["files"], FRESH)
         expect(site.restored_copy("files") == content, "the content differs")
         bucket.server.objects = earlier
         site.backup("create", "copy")
         expect_in("the last backup of default/files went to", site.run("backup", "status", ok=(0, 1))["stderr"])
+
+
+@long_variant
+def test_a_restore_waits_for_a_bucket_that_denies_downloads(c):
+    with Hosts(1) as hosts, contextlib.ExitStack() as servers:
+        bucket, content = Bucket(hosts[0], servers), os.urandom(1 << 20)
+        site = Site(c, hosts[0], *bucket.flags(hosts[0])).start()
+        site.add_claim("files").file.write_bytes(content)
+        site.backup("create", "files")
+        bucket.server.denies_data = True
+        restore = hosts[0].start(c.troupe, "backup", "restore", "files", "--to", "copy", "--data-dir", hosts[0].data)
+        restore.says("waiting for the bucket", 60)
+        expect_in("status 403: AccessDenied", restore.text())
+        bucket.server.denies_data = False
+        expect(restore.wait() == 0, restore.text())
+        expect(site.volume("copy").file.read_bytes() == content, "the content differs")
+        expect_in(site.states()["files"], FRESH)
 
 
 @long_variant
@@ -297,5 +327,8 @@ def test_damage_in_a_read_only_destination_is_remembered(c):
         expect_equal(site.states(), {"cluster": "Damaged", "files": "Damaged"})
         for name, content in intact.items():
             share.write(name, content)
+        site.restored_copy("files")
+        site.delete_claim("copy")
+        expect_in(site.states()["files"], FRESH)
         site.backup("verify")
         expect_equal(set(site.states().values()) - FRESH, set())
