@@ -82,6 +82,25 @@ def test_the_status_shows_what_can_be_restored(c):
 
 
 @long_variant
+def test_a_copied_data_directory_does_not_expire_the_backups_of_its_original(c):
+    with site_with_share(c) as (site, _):
+        data, copy = pathlib.Path(site.host.data), pathlib.Path(site.host.folder, "copy")
+        site.backup("create")
+        site.stop()
+        site.host.run("cp", "-a", data, copy)
+        site.start().backup("create")
+        original = site.backup("list")
+        expect_equal({row["lineage"] for row in original}, {"initial"})
+        site.stop()
+        site.host.run("mv", data, f"{copy}.original")
+        site.host.run("mv", copy, data)
+        site.retention = 1
+        site.start().backup("create")
+        site.backup("create")
+        expect_equal(ids(row for row in site.backup("list") if row["lineage"] == "initial"), ids(original))
+        expect_in("BackupLineageShared", site.host.call(c.troupe, "inspect", "problems", "--data-dir", data).stdout)
+
+
 def test_a_clone_keeps_the_backups_of_its_source_until_they_are_retired(c):
     with site_with_share(c) as (site, share):
         volume, hosts = site.add_claim("files"), site.fleet.hosts

@@ -133,6 +133,7 @@ int stop_on_signal(cluster_process& cluster) {
                        : "stopping; containers keep running until you run 'troupe down'");
   const auto config = cluster.config();
   cluster.stop();
+  record_orderly_stop(config, local_host().disk());
   // Otherwise systemd would wait 90 seconds for containers that ignore their stop signal.
   if (with_host && actors::runtime::runs_containers(config)) actors::runtime::end_containers(config);
   return 0;

@@ -255,6 +255,7 @@ struct round_state {
   [[nodiscard]] destinations places() const { return {self->core(), *env, directory, config, request.canceled}; }
   [[nodiscard]] backup_series series(archive& place) const { return {place, config, lineage.value().id}; }
   task<> attempt(const char* reason, task<> step);
+  task<> leave_shared_lineage();
   task<> begin();
   task<> commit();
   task<> upload();
@@ -270,6 +271,7 @@ struct round_state {
   policies::cluster::unrecorded_damage damage;
   std::optional<backup_series> local;
   backup_entry next;
+  std::int64_t writer_revision = 0; ///< Set if this round takes a backup
   std::shared_ptr<draft_outlet> output;
   caf::actor writer;
   policies::cluster::backup_result result;
@@ -283,12 +285,26 @@ task<> round_state::attempt(const char* reason, task<> step) {
   }
 }
 
+task<> round_state::leave_shared_lineage() {
+  const auto known = places();
+  lineage = co_await known.leave_shared_lineage(*config.local, lineage.value());
+  if (!config.open_remote) co_return;
+  try {
+    const auto bucket = co_await known.open_bucket(destination_use::read);
+    lineage = co_await known.leave_shared_lineage(*bucket, lineage.value());
+  } catch (const std::runtime_error& error) {
+    // The local backup must not depend on the bucket, and the upload reports an outage.
+    spdlog::info("backup: writer_unknown error={:?}", std::string_view(error.what()));
+  }
+}
+
 /// Starts `writer` if a backup is due.
 task<> round_state::begin() {
   const auto known = places();
   lineage = co_await known.lineage();
   const auto use = request.list_only ? destination_use::read : destination_use::write;
   co_await known.open_directory(use);
+  if (!request.list_only) co_await leave_shared_lineage();
   auto& own = local.emplace(series(*config.local));
   if (request.list_only) co_return;
   damage = co_await known.unrecorded_damage();
@@ -303,6 +319,8 @@ task<> round_state::begin() {
   }
   if (!request.forced && !policies::cluster::is_backup_due(own.history(), config.interval, env->now())) co_return;
   next = own.next(env->now());
+  writer_revision = co_await known.next_writer_revision();
+  known.mark_writer(*config.local, lineage.value().id, writer_revision);
   output = std::make_shared<draft_outlet>(unwrap(config.local->create(next.id)));
   writer = any_actor(spawn_blocking(*self, *env, session, env, directory, config.session, outlet_ptr(output))).handle();
   self->monitor(writer);
@@ -322,6 +340,7 @@ task<> round_state::commit() {
 task<> round_state::upload() {
   const auto known = places();
   const auto bucket = co_await known.open_bucket(destination_use::write);
+  if (writer_revision > 0) known.mark_writer(*bucket, lineage.value().id, writer_revision);
   auto own = series(*bucket);
   own.add_damage(damage, env->now());
   result.uploaded = policies::cluster::last_success(own.history(), env->now());

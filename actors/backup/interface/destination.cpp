@@ -1,7 +1,9 @@
 #include "actors/backup/interface/destination.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/directory/client.hpp"
+#include "actors/framework/health/reporter.hpp"
 #include "actors/store/interface/client.hpp"
+#include "policies/framework/health/problems/backup_lineage_shared.hpp"
 #include "policies/framework/node_record.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -39,17 +41,35 @@ task<store::client> connect_to_store(const destinations& places) {
   co_return store::client(places.core, member, timeout);
 }
 
-/// Returns an empty string for a missing key.
-task<std::string> read_backup_record(const destinations& places, std::string key) {
+std::string writer_key(const destinations& places) { return "/troupe/backup/writers/" + places.config.node_name; }
+
+std::string writer_file(const destinations& places, std::string_view lineage) {
+  return fmt::format("{}writers/{}{}", metadata_folder(places.config.cluster_id), places.config.node_name,
+                     policies::cluster::lineage_suffix(lineage));
+}
+
+struct backup_record {
+  std::string value{};
+  std::int64_t revision = 0; ///< Zero if the key is missing
+};
+
+task<backup_record> find_backup_record(const destinations& places, std::string key) {
   storage::mvcc::range_request query;
   query.keys.key = std::move(key);
   try {
     const auto client = co_await connect_to_store(places);
     const auto found = co_await client.range(query);
-    co_return found->kvs.empty() ? std::string() : std::string(*found->kvs.front()->value);
+    if (found->kvs.empty()) co_return backup_record();
+    co_return backup_record{std::string(*found->kvs.front()->value), found->kvs.front()->mod_revision};
   } catch (const request_error& error) {
     throw command_error(fmt::format("the store has no quorum, or does not respond: {}", error.what()));
   }
+}
+
+/// Returns an empty string for a missing key.
+task<std::string> read_backup_record(const destinations& places, std::string key) {
+  auto found = co_await find_backup_record(places, std::move(key));
+  co_return std::move(found.value);
 }
 
 task<> write_backup_record(const destinations& places, std::string key, std::string value) {
@@ -117,6 +137,35 @@ task<policies::cluster::backup_lineage> destinations::lineage() const {
   const auto encoded = co_await read_backup_record(*this, std::string(policies::cluster::backup_lineage_key));
   if (encoded.empty()) co_return policies::cluster::backup_lineage();
   co_return unwrap(policies::cluster::backup_lineage::decode(encoded));
+}
+
+task<std::int64_t> destinations::next_writer_revision() const {
+  co_await write_backup_record(*this, writer_key(*this), "");
+  const auto written = co_await find_backup_record(*this, writer_key(*this));
+  co_return written.revision;
+}
+
+void destinations::mark_writer(object_store& place, std::string_view lineage_id, std::int64_t revision) const try {
+  place.write(writer_file(*this, lineage_id), std::to_string(revision));
+} catch (const destination_full& error) {
+  // The caller's retention may free the space, and its backup otherwise reports the error.
+  spdlog::info("backup: writer_not_marked error={:?}", std::string_view(error.what()));
+}
+
+task<policies::cluster::backup_lineage>
+destinations::leave_shared_lineage(object_store& place, policies::cluster::backup_lineage current) const {
+  // The destination is read first, because this host writes the store first.
+  const auto marked = text::parse_integer<std::int64_t>(place.read(writer_file(*this, current.id), 0, 0).value_or(""));
+  if (!marked) co_return current;
+  const auto own = co_await find_backup_record(*this, writer_key(*this));
+  if (*marked <= own.revision) co_return current;
+  auto child = current.child(static_cast<std::uint32_t>(env.random()()), env.now());
+  co_await write_backup_record(*this, std::string(policies::cluster::backup_lineage_key), child.encode());
+  health::reporter(core.self())
+      .record(health::backup_lineage_shared, "",
+              fmt::format("another copy of node {} has written to {}, so this cluster leaves lineage {} for {}",
+                          config.node_name, place.location(), current.id, child.id));
+  co_return child;
 }
 
 task<std::shared_ptr<archive>> destinations::open_directory(destination_use use) const {

@@ -50,6 +50,15 @@ struct destinations {
   /// Adds the error of each one that cannot be opened to `errors`.
   task<std::vector<std::shared_ptr<archive>>> open_all(destination_use use, std::vector<std::string>& errors) const;
 
+  // A cloned or rolled-back host must not expire backups that another copy of it has taken. Each cluster backup
+  // therefore leaves a revision of the store in the destination, which no other copy of the store has written.
+  /// Returns the revision for `mark_writer`.
+  task<std::int64_t> next_writer_revision() const;
+  void mark_writer(object_store& place, std::string_view lineage_id, std::int64_t revision) const;
+  /// Starts and returns a new lineage if another copy of this host has written to `place`. Otherwise returns `current`.
+  task<policies::cluster::backup_lineage> leave_shared_lineage(object_store& place,
+                                                               policies::cluster::backup_lineage current) const;
+
   /// Returns the other API server hosts that are not known to share the directory. It is empty if there is a bucket.
   task<std::vector<std::string>> separate_hosts() const;
   // The store keeps these records, because a new or failing destination cannot. An empty `claim` means the

@@ -87,6 +87,17 @@ bool repair_saved_settings(const cluster_config& config, node_disk& disk) {
   return write_settings_files(config, disk, state.current().values) || is_damaged;
 }
 
+void record_orderly_stop(const cluster_config& config, node_disk& disk) {
+  const auto& state = config.options.get<host_settings_ptr>();
+  if (!state || !state->copy.trial || state->copy.trial_starts == 0) return;
+  // The trial may have been reverted just before.
+  if (disk.load(settings_file(config)).value_or("") != encode(state->copy)) return;
+  auto next = state->copy;
+  --next.trial_starts;
+  if (const auto saved = disk.save_private(settings_file(config), encode(next)); !saved)
+    spdlog::warn("troupe: stop_not_recorded error={:?}", saved.error().message());
+}
+
 bool revert_settings(const cluster_config& config, node_host& host, const std::string& cause) {
   const auto& state = config.options.get<host_settings_ptr>();
   if (!state) return false;

@@ -19,6 +19,9 @@ bool write_settings_files(const cluster_config& config, node_disk& disk, const s
 /// Writes again whatever was changed on the disk. Returns whether there was anything.
 [[nodiscard]] bool repair_saved_settings(const cluster_config& config, node_disk& disk);
 
+/// Call this after the node has stopped on request. A trial of new settings then does not count the stop as a crash.
+void record_orderly_stop(const cluster_config& config, node_disk& disk);
+
 /// Call this after a trial or a start has failed. Returns true if the stored settings may be the cause. The process
 /// must then restart, and uses the previous values or none. It does not throw.
 [[nodiscard]] bool revert_settings(const cluster_config& config, node_host& host, const std::string& cause);

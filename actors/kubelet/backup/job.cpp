@@ -274,6 +274,11 @@ std::string backup_job::create_scratch_directory(const std::string& volume) {
   return path;
 }
 
+std::string backup_job::create_scratch_beside(const job_volume& volume) {
+  prepare_volume_home(config.home, volume.target.handle);
+  return create_scratch_directory(path_of(volume));
+}
+
 void backup_job::thaw_later(const std::string& freezer) {
   journal_.freezers.push_back(freezer);
   save_journal();

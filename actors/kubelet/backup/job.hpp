@@ -50,9 +50,11 @@ public:
   task<> run_pre_hook(backup_hook hook);
   [[nodiscard]] std::string path_of(const job_volume& volume) const;
 
-  // These three write the journal first.
+  // These four write the journal first.
   /// Creates a private directory on the same file system as `volume`.
   [[nodiscard]] std::string create_scratch_directory(const std::string& volume);
+  /// The same for a volume that does not have to exist.
+  [[nodiscard]] std::string create_scratch_beside(const job_volume& volume);
   void thaw_later(const std::string& freezer);
   void run_later(const backup_hook& hook);
 

@@ -28,6 +28,16 @@ namespace {
 
 } // namespace
 
+std::string restic_verification_result(const std::function<void()>& verify) {
+  std::string message;
+  try {
+    verify();
+  } catch (const restic_failure& failure) {
+    message = text::valid_utf8(failure.what());
+  }
+  return message;
+}
+
 restic_runner::restic_runner(const backup_job& job, std::size_t repository, const job_volume& volume,
                              std::string directory)
     : channel_(job.channel), disk_(job.config.disk), directory_(std::move(directory)),

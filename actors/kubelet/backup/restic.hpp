@@ -14,6 +14,9 @@ public:
   using command_error::command_error;
 };
 
+/// Returns the text of the `restic_failure` that `verify` throws, or an empty string.
+[[nodiscard]] std::string restic_verification_result(const std::function<void()>& verify);
+
 /// The free space that a restic command must leave. See `disk_guard`.
 enum class restic_reserve : std::uint8_t {
   none,     ///< For commands that write no local files

@@ -1,11 +1,9 @@
-#include "actors/kubelet/backup/cache.hpp"
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/kubelet/backup/restic.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/kubelet/volumes/project_quota.hpp"
 #include "actors/kubelet/volumes/volume_space.hpp"
 #include "net/owned/directory.hpp"
-#include "policies/text/encoding.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
@@ -28,12 +26,6 @@ task<bool> check_restore_target(const backup_job& job, const job_volume& volume)
     throw command_error(fmt::format("pod {} uses the volume; stop it first, for example by scaling its workload to 0",
                                     pods.front()->name()));
   co_return true;
-}
-
-/// The volume does not have to exist.
-std::string create_scratch_beside(backup_job& job, const job_volume& volume) {
-  prepare_volume_home(job.config.home, volume.target.handle);
-  return job.create_scratch_directory(job.path_of(volume));
 }
 
 /// restic allocates a whole file at once, so the checks during a restore can come too late.
@@ -84,23 +76,20 @@ void stage_restored_volume(const backup_job& job, const job_volume& volume, cons
   if (::syncfs(disk.number()) != 0) throw command_error(fmt::format("sync {}: {}", data, std::strerror(errno)));
 }
 
-std::string restic_verification_result(const std::function<void()>& verify) {
-  std::string message;
-  try {
-    verify();
-  } catch (const restic_failure& failure) {
-    message = text::valid_utf8(failure.what());
-  }
-  return message;
-}
-
 } // namespace
 
 task<bool> restore_volume(backup_job& job, job_volume volume) {
-  co_await check_restore_target(job, volume);
+  const bool has_directory = co_await check_restore_target(job, volume);
   const auto path = job.path_of(volume);
-  const auto scratch = create_scratch_beside(job, volume);
-  stage_restored_volume(job, volume, scratch);
+  const auto scratch = job.create_scratch_beside(volume);
+  try {
+    stage_restored_volume(job, volume, scratch);
+  } catch (const disk_space_error& error) {
+    if (!has_directory || !volume.overwrites) throw;
+    throw disk_space_error(fmt::format("{}; the current data stays until the restored copy is complete, so delete the "
+                                       "files in {} first if you no longer need them",
+                                       error.what(), path));
+  }
   const bool replaces = co_await check_restore_target(job, volume);
   job.channel->throw_if_canceled();
   const bool has_stale_mount = is_volume_mounted(volume.target.volume);
@@ -108,29 +97,8 @@ task<bool> restore_volume(backup_job& job, job_volume volume) {
   co_return has_stale_mount;
 }
 
-std::string check_repository(backup_job& job, const job_volume& volume) {
-  job.channel->report_progress("checking the repository");
-  restic_runner restic(job, 0, volume, create_scratch_beside(job, volume));
-  const auto check_with_cache = [&] {
-    const backup_cache cache(job.config.disk, volume.password);
-    restic.use_cache(cache.path());
-    const text::command_line command{"check", "--no-lock", "--quiet", "--with-cache"};
-    if (restic_verification_result([&] { restic.run(command); }).empty()) return;
-    cache.clear(); // The damage may be in the cache.
-    restic.run(command);
-  };
-  return restic_verification_result([&] {
-    try {
-      check_with_cache();
-    } catch (const disk_space_error&) {
-      // Expired backups may be what fills this disk, and they are deleted only after a check.
-      restic.run({"check", "--no-lock", "--quiet", "--no-cache"}, restic_reserve::none);
-    }
-  });
-}
-
 std::string drill_restore(backup_job& job, const job_volume& volume) {
-  const auto scratch = create_scratch_beside(job, volume);
+  const auto scratch = job.create_scratch_beside(volume);
   return restic_verification_result([&] { extract_snapshot(job, volume, scratch); });
 }
 

@@ -1,9 +1,6 @@
-#include "actors/kubelet/backup/cache.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
 #include "actors/kubelet/backup/job.hpp"
-#include "actors/kubelet/backup/restic.hpp"
 #include "actors/kubelet/backup/snapshot_group.hpp"
-#include "actors/kubelet/volumes/volume_space.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/mounts.hpp"
 #include "policies/kubelet/volumes/backup_rules.hpp"
@@ -140,22 +137,6 @@ task<> record_while_frozen(backup_job& job, snapshot_group& group, const std::ve
   pause_probes(thaw_margin);
 }
 
-void prune_repository(const backup_job& job, restic_runner restic, const job_volume& volume) {
-  const text::command_line unlock{"unlock", "--no-cache"};
-  if (volume.is_locked) restic.run(unlock, restic_reserve::none);
-  text::command_line command{"prune"};
-  if (!volume.repacks) command.add({"--max-repack-size=0"});
-  try {
-    const backup_cache cache(job.config.disk, volume.password);
-    restic.use_cache(cache.path());
-    restic.run(command);
-  } catch (const disk_space_error&) {
-    // Expired backups may be what fills this disk. This slower prune writes no local files.
-    restic.run(unlock, restic_reserve::none);
-    restic.run({"prune", "--no-cache", "--max-repack-size=0"}, restic_reserve::none);
-  }
-}
-
 } // namespace
 
 task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& job, job_volumes volumes) {
@@ -199,15 +180,6 @@ task<std::vector<policies::cluster::saved_snapshot>> save_volumes(backup_job& jo
     for (auto& each : results)
       each.has_hook = has_hook;
   co_return results;
-}
-
-void prune_repositories(backup_job& job, const job_volumes& volumes) {
-  job.channel->report_progress("deleting expired backups");
-  for (std::size_t i = 0; i < volumes.size(); ++i) {
-    if (volumes[i].is_skipped) continue;
-    const auto scratch = job.create_scratch_directory(job.path_of(volumes[i]));
-    prune_repository(job, restic_runner(job, i, volumes[i], scratch), volumes[i]);
-  }
 }
 
 } // namespace troupe::actors::kubelet
