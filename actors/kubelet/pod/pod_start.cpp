@@ -10,6 +10,7 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/kubelet/pod/pod_eviction.hpp"
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "actors/kubelet/pod/pod_sandbox.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
