@@ -118,6 +118,7 @@ def seeds() -> Iterator[Step]:
         ("simulation_store_test", "store_simulation.keeps*", 2_000),
         ("actors_disclosure_test", "disclosure_test.*", 10_000),
         ("actors_backup_model_test", "backup_model_test.*", 2_000),
+        ("actors_test", "volume_capture_test.*", 500),
         ("policies_cel_test", "cel_mutation.*", 500_000),
         ("policies_documents_test", "forms.*", 5_000_000),
     ):

@@ -2,12 +2,13 @@
 #include "net/process/process.hpp"
 #include "tests/storage/restic/fixture.hpp"
 #include "tests/support/file_tree.hpp"
+#include "tests/support/random_json.hpp"
 #include <sys/mman.h>
 
 namespace troupe::actors::kubelet {
 namespace {
 
-struct volume_capture_test : testing::Test {
+struct volume_capture_test : ::testing::Test {
   using new_chunks = storage::restic::new_chunks;
   using description = std::map<std::string, std::string>;
 
@@ -63,7 +64,9 @@ struct volume_capture_test : testing::Test {
   description restore(const std::string& snapshot) const {
     const auto target = top / snapshot;
     restic({"restore", "--verify", "--target", target.string(), snapshot});
-    return file_tree::describe(target / "data");
+    auto restored = file_tree::describe(target / "data");
+    std::filesystem::remove_all(target);
+    return restored;
   }
 
   storage::engine::test::scratch directory;
@@ -97,14 +100,15 @@ TEST_F(volume_capture_test, restic_restores_all_metadata_from_both_formats) {
 }
 
 TEST_F(volume_capture_test, a_snapshot_has_the_state_at_its_freeze_whatever_changes_before_and_after) {
-  std::mt19937 random(testing::UnitTest::GetInstance()->random_seed());
-  const auto change = [&] {
-    await_next_timestamp();
-    for (int i = 0; i < 6; ++i)
-      file_tree::change_randomly(volume, random);
-  };
-  for (int round = 0; round < 6; ++round) {
-    begin(round % 3 == 2 ? 0 : 10);
+  // Each seed continues with the files and the repository of the previous one.
+  random_json::for_seeds(6, [&](std::mt19937_64& seeded) {
+    std::mt19937 random(seeded());
+    const auto change = [&] {
+      await_next_timestamp();
+      for (int i = 0; i < 6; ++i)
+        file_tree::change_randomly(volume, random);
+    };
+    begin(random() % 3 == 0 ? 0 : 10);
     change();
     capture->prepare(new_chunks::upload);
     change();
@@ -113,8 +117,8 @@ TEST_F(volume_capture_test, a_snapshot_has_the_state_at_its_freeze_whatever_chan
     capture->record(true);
     const auto frozen = file_tree::describe(volume);
     change();
-    ASSERT_EQ(restore(commit()), frozen) << round;
-  }
+    EXPECT_EQ(restore(commit()), frozen);
+  });
   restic({"check", "--read-data"});
 }
 
