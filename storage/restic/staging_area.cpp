@@ -31,7 +31,7 @@ std::optional<staging_area::staged_chunk> staging_area::store(std::string_view d
     file_.open(path_, std::ios::in | std::ios::out | std::ios::trunc | std::ios::binary);
   }
   file_.clear();
-  if (!file_.seekp(file_bytes_).write(data.data(), std::ssize(data))) return std::nullopt;
+  if (!(file_.seekp(file_bytes_) << data)) return std::nullopt;
   file_bytes_ += std::ssize(data);
   return staged_chunk{.offset = file_bytes_ - std::ssize(data), .size = std::ssize(data)};
 }

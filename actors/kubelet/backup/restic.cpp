@@ -153,7 +153,7 @@ policies::cluster::restic_summary restic_runner::run(const text::command_line& a
   }
   const int code = net::process::reap(child);
   channel_->throw_if_canceled();
-  if (code == 0) return std::move(result.summary);
+  if (code == 0) return result.summary;
   // Go exits with 2 after a runtime error. Statuses from 126 mean that restic did not start, or got a signal.
   // restic 0.14 also exits with 2 if it cannot load the snapshot to restore.
   const bool has_panicked = code == 2 && result.messages.find("creating restorer failed") == std::string::npos;

@@ -107,6 +107,9 @@ TEST_F(volume_capture_test, a_snapshot_has_the_state_at_its_freeze_whatever_chan
       await_next_timestamp();
       for (int i = 0; i < 6; ++i)
         file_tree::change_randomly(volume, random);
+      // restic restores hard links only between regular files.
+      for (const auto& each : std::filesystem::recursive_directory_iterator(volume))
+        if (each.is_symlink() && file_tree::status_of(each).st_nlink > 1) std::filesystem::remove(each);
     };
     begin(random() % 3 == 0 ? 0 : 10);
     change();
