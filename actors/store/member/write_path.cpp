@@ -178,6 +178,7 @@ bool shard::apply(const raft::entries& committed) {
               "only a successful command changes keys, and it does so at the newest revision");
     if (renewed_.window() == 0) trimmer_.changed(out.events);
     renewed_.applied(entry.id(), *command, out.events);
+    histories_.applied(out.events);
     if (tracing::is_active())
       for (const auto& each : out.events)
         tracing::note_cause(event_key(each));
@@ -202,7 +203,6 @@ bool shard::apply(const raft::entries& committed) {
     caller.deliver(std::move(response));
   const bool was_recovering = renewals_.is_recovering();
   renewals_.update();
-  histories_.applied(events);
   histories_.record();
   if (was_recovering && !renewals_.is_recovering()) forwarder_.retry_held();
   membership_.finish_transfers();
