@@ -12,8 +12,8 @@ namespace {
 constexpr std::size_t document_bytes_max = 4 << 20, error_bytes_max = 4 << 10;
 constexpr std::chrono::minutes document_timeout{2};
 
-/// The wait for a response's head includes this time. The first attempt of a read detects a stall early. An upload or a
-/// repeated request allows for a slow server.
+/// The wait for a response's head includes this time. The first attempt of a read detects a stall early. An upload, or
+/// a request that waits out an outage, allows for a slow server.
 constexpr std::chrono::seconds quick_connect_timeout{10}, slow_connect_timeout{70};
 
 } // namespace
@@ -24,7 +24,7 @@ client::client(bucket_config config, std::unique_ptr<transport> network, retry_o
 error_or<> client::retry(const std::function<attempt<void>()>& step) {
   auto since = network_->now();
   for (int count = 1;; ++count) {
-    is_retrying_ = count > 1;
+    is_retrying_ = count > 1 && retries_.period.count() > 0;
     const auto result = step();
     if (result) {
       has_succeeded_ = true;

@@ -151,6 +151,7 @@ void repository_check::apply(backup_list& backups, const repository_files& files
     const bool is_verified = was_checked && !is_incomplete && unreadable.empty();
     backup.health = is_verified ? backup_health::verified : backup_health::unverified;
     backup.verified = was_checked ? std::optional(time) : std::nullopt;
+    backup.problem = unreadable.empty() ? "" : "the destination did not deliver the file " + *unreadable.begin();
     if (current_key_hash.empty() || (was_checked && key_hash != current_key_hash))
       backup.set_damaged("its key is not in the Secret kube-system/troupe-volume-backup-key");
     else if (!files.contains("config") || snapshot_file(files, backup).empty())

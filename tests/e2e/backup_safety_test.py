@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import time
 
 from backup_destinations import Bucket, Directory, with_flipped_bit
@@ -324,6 +325,11 @@ def test_a_restore_waits_for_a_bucket_that_denies_downloads(c):
         site.add_claim("files").file.write_bytes(content)
         site.backup("create", "files")
         bucket.server.denies_data = True
+        drill = hosts[0].start(c.troupe, "backup", "verify", "files", "--restore", "--data-dir", hosts[0].data)
+        drill.says("waiting for the bucket", 60)
+        drill.signal(signal.SIGINT)
+        drill.says("troupe volume cancel", 60)
+        expect_equal(len(site.run("volume", "cancel")["items"]), 1)
         restore = hosts[0].start(c.troupe, "backup", "restore", "files", "--to", "copy", "--data-dir", hosts[0].data)
         restore.says("waiting for the bucket", 60)
         expect_in("status 403: AccessDenied", restore.text())

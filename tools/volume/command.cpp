@@ -6,8 +6,10 @@
 #include "tools/options/unit_flags.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <fmt/format.h>
 #include <thread>
+#include <unistd.h>
 
 namespace troupe::tools::volume {
 
@@ -62,6 +64,27 @@ command_runner declare_cancel(CLI::App& parent) {
   };
 }
 
+/// While it exists, Ctrl-C explains that the API server continues the operation.
+class interruption_notice {
+public:
+  interruption_notice() : previous_(std::signal(SIGINT, explain)) {
+    if (previous_ != SIG_DFL) std::signal(SIGINT, previous_); // The caller or its shell handles the signal.
+  }
+  ~interruption_notice() { std::signal(SIGINT, previous_); }
+  interruption_notice(const interruption_notice&) = delete;
+  interruption_notice& operator=(const interruption_notice&) = delete;
+
+private:
+  static void explain(int signal) {
+    constexpr std::string_view text =
+        "\nThe operation continues in the cluster. To stop it, run 'troupe volume cancel'.\n";
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
+    ::_exit(128 + signal);
+  }
+
+  void (*previous_)(int);
+};
+
 } // namespace
 
 api::json::object run_operation(const cluster_choice& choice, const std::string& verb, api::json::object request,
@@ -77,6 +100,8 @@ api::json::object run_operation(api_client& cluster, const std::string& verb, co
   const auto started = std::chrono::steady_clock::now();
   const std::string prefix = group == operation_group::volumes ? "/troupe/v1/volumes/" : "/troupe/v1/backups/";
   const auto path = prefix + "operations/" + cell(post_volume_request(cluster, prefix + verb, request), "id");
+  std::optional<interruption_notice> notice;
+  if (verb != "list" && verb != "status" && verb != "check") notice.emplace();
   std::string shown;
   policies::queueing::backoff delays(std::chrono::milliseconds(10), std::chrono::milliseconds(500));
   while (true) {

@@ -144,7 +144,8 @@ public:
 
 private:
   template <class T> T delivered(error_or<T> result, const std::string& name) const {
-    if (result || bucket_.last_failure() == net::s3::s3_failure::canceled) return unwrap(std::move(result));
+    if (result) return unwrap(std::move(result));
+    if (bucket_.last_failure() == net::s3::s3_failure::canceled) throw command_error("the operation was canceled");
     throw destination_unavailable("cannot read from the bucket: " + result.error().message(), location() + name);
   }
 

@@ -48,7 +48,7 @@ struct backup_entry {
   backup_health health{};
   bool failed_drill{}; ///< Of a cluster backup, whose checksums may still be right
   std::optional<api::time_point> verified{};
-  std::string problem{}; ///< Why it is damaged
+  std::string problem{}; ///< Why it is damaged, or could not be verified
   /// Of a verified cluster backup: the revision that created its key for volume backups, or 0 if it has none.
   std::int64_t key_revision{};
   std::string caveat{}; ///< Of a repository's newest backup: why it may lack data, such as a skipped hook

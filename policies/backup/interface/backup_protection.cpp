@@ -44,7 +44,12 @@ protection assess_history(const protection_facts& facts, bool is_restorable, api
     return {"Stale", "A scheduled backup is overdue. Run 'troupe backup create' to see why."};
   if (std::ranges::none_of(
           history, [&](const auto& each) { return each.is_verified() && !is_older_than(each.taken, age_max, now); }))
-    return {"Unverified", "No recent backup has been verified. Run 'troupe backup verify'."};
+    return {
+        "Unverified",
+        history.back().problem.empty()
+            ? "No recent backup has been verified. Run 'troupe backup verify'."
+            : fmt::format("The backups may be intact, but {}. Check the destination, and run 'troupe backup verify'.",
+                          history.back().problem)};
   if (facts.survives == survived_loss::nothing)
     return {"SameDisk", "The backups are on the same disk as the data, or in memory. Set backup-dir to another disk "
                         "or a file server, or set backup-s3-url."};

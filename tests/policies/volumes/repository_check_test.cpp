@@ -1,4 +1,5 @@
 #include "policies/volumes/repository_check.hpp"
+#include "policies/backup/interface/backup_protection.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -36,6 +37,19 @@ TEST(repository_check_test, locks_and_foreign_files_are_not_part_of_a_backup) {
   check.set_inventory(files);
   EXPECT_FALSE(check.has_lost(packs_of_8_mib(2)));
   EXPECT_TRUE(check.has_lost(packs_of_8_mib(1)));
+}
+
+TEST(repository_check_test, the_status_names_a_file_that_was_not_delivered) {
+  const repository_files files{{"config", 1}, {"snapshots/" + std::string(64, 'a'), 1}};
+  repository_check check{{}, "key", {{"aaaaaaaa", ""}}};
+  check.unreadable = {"config"};
+  protection_facts facts;
+  facts.interval = std::chrono::hours(12);
+  facts.backups = {{.id = "aaaaaaaa"}};
+  check.apply(facts.backups, files, "key");
+  const auto status = assess_protection(facts, {});
+  EXPECT_EQ(status.state, "Unverified");
+  EXPECT_NE(status.message.find("did not deliver the file config"), std::string::npos) << status.message;
 }
 
 TEST(repository_check_test, a_backup_needs_its_key) {
