@@ -326,6 +326,7 @@ task<> volume_repository::prune(repository_jobs& jobs) {
   for (bool repacks = true;; repacks = false) {
     volume_job request{volume_job_kind::prune, {job()}};
     request.volumes.front().repacks = repacks;
+    request.volumes.front().has_spare_room = !was_full_ && state_.has_spare_room(folder_->free_bytes(""));
     // The first attempt has left its lock.
     if (!repacks) request.volumes.front().is_locked = true;
     try {
@@ -427,6 +428,7 @@ void volume_repository::commit_backup(api::time_point taken, const policies::clu
 }
 
 task<> volume_repository::discard_failed_backup(repository_jobs& jobs) {
+  was_full_ = true;
   try {
     list_files();
     state_.check.needs_prune = true;

@@ -90,6 +90,7 @@ private:
   std::shared_ptr<object_store> folder_;
   policies::cluster::repository_state state_;
   std::string recording_error_;
+  bool was_full_ = false; ///< The destination has rejected a backup.
 };
 
 /// One volume of a backup, and afterwards its outcome.

@@ -1,6 +1,7 @@
 #include "policies/volumes/repository_state.hpp"
 #include "policies/backup/interface/retention.hpp"
 #include <algorithm>
+#include <utility>
 
 namespace troupe::policies::cluster {
 
@@ -31,6 +32,13 @@ bool repository_state::has_garbage() const {
 }
 
 bool repository_state::can_prune() const { return std::ranges::none_of(backups, &backup_entry::is_damaged); }
+
+bool repository_state::has_spare_room(std::optional<std::int64_t> free_bytes) const {
+  std::uint64_t bytes = 0;
+  for (const auto& each : files)
+    bytes += each.second;
+  return !free_bytes || std::cmp_greater(*free_bytes, bytes / 2);
+}
 
 api::duration repository_state::time_to_maintenance(bool has_claim, api::time_point now) const {
   // Each backup includes a verification, so the next one gets time to finish.

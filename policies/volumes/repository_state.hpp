@@ -29,6 +29,8 @@ struct repository_state {
   [[nodiscard]] bool has_garbage() const;
   /// restic cannot prune while a snapshot refers to lost data.
   [[nodiscard]] bool can_prune() const;
+  /// Whether the destination can afford unused data. A bucket does not report its `free_bytes`.
+  [[nodiscard]] bool has_spare_room(std::optional<std::int64_t> free_bytes) const;
   /// Returns the time until a verification or a deletion is due. Retention applies only while the PVC exists.
   [[nodiscard]] api::duration time_to_maintenance(bool has_claim, api::time_point now) const;
   /// Returns how much that verification reads.

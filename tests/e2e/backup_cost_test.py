@@ -133,7 +133,7 @@ def test_thirty_backups_of_a_photo_library_with_a_busy_database(c):
             costs.append(cost_of(lambda: commands.backup("create", "a"), node, server))
             print(f"backup {number} of {size} bytes: {costs[-1]}", flush=True)
         wait_for("the load", lambda: query(path, "select count(*) from transfers") > transfers)
-        expect(max(costs[1].written, costs[1].uploaded) <= size // 20, costs[1])
+        expect(all(max(each.written, each.uploaded) <= size // 20 for each in costs[1:]), costs)
         expect(costs[-1].requests <= 2 * costs[1].requests, costs)
 
         lab.k.run("delete", "pod", "database")

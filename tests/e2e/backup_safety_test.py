@@ -194,17 +194,18 @@ def test_a_lower_retention_frees_a_full_destination(c):
 
 
 @long_variant
-def test_a_backup_fails_before_it_causes_evictions(c):
+def test_backups_and_drills_cause_no_evictions(c):
     with site_with_share(c, "--eviction-hard=nodefs.available<24Gi", disks=True) as (site, _):
         volume, filler = site.add_claim("files"), pathlib.Path(site.host.data).with_name("filler")
         volume.file.write_bytes(b"x" * (64 << 20))
         site.host.run("fallocate", "-l", shutil.disk_usage(volume.path).free - (24 << 30) - (48 << 20), filler)
-        site.fails("eviction threshold", "create", "files")
+        site.backup("create", "files")
+        site.fails("eviction threshold", "verify", "files", "--restore")
         expect_equal(list(volume.path.parent.glob(".backup-*")), [])
         expect_not_in("EvictionThresholdMet", site.fleet.kubectl(site.host).run("get", "events", "-A"))
         filler.unlink()
         site.host.run("sync", "--file-system", volume.path)
-        site.backup("create", "files")
+        site.backup("verify", "files", "--restore")
 
 
 @long_variant

@@ -39,7 +39,7 @@ def test_a_restore_leaves_free_space_and_can_be_repeated(c):
         expect_equal(target.start("mount", "-t", "tmpfs", "-o", "size=8300k", "disk", disk).wait(), 0)
         command = ("restore", "a", "--to", "copy", "--node", target.name)
         lab.fails("space", *command)
-        expect_in("troupe volume restore", lab.fleet.of(target, "inspect", "why", "pvc/copy"))
+        wait_for("the deletion of the copy's PVC", lambda: "copy" not in lab.k.names("pvc"))
         expect_equal(target.start("mount", "-o", "remount,size=32m", disk).wait(), 0)
         lab.volume(*command)
 

@@ -11,6 +11,8 @@ void prune_repository(const backup_job& job, restic_runner restic, const job_vol
   if (volume.is_locked) restic.run(unlock, restic_reserve::none);
   text::command_line command{"prune"};
   if (!volume.repacks) command.add({"--max-repack-size=0"});
+  // With restic's default of 5%, a change of 1% in scattered files rewrites a tenth of the repository.
+  if (volume.has_spare_room) command.add({"--max-unused=30%"});
   try {
     const backup_cache cache(job.config.disk, volume.password);
     restic.use_cache(cache.path());

@@ -53,6 +53,7 @@ api::json::object encode_job_volume(const job_volume& volume, volume_job_kind ki
   case volume_job_kind::prune:
     document["repack"] = volume.repacks;
     document["prune"] = true;
+    if (volume.has_spare_room) document["spareRoom"] = true;
     break;
   case volume_job_kind::check:
   case volume_job_kind::cleanup:
@@ -68,6 +69,7 @@ job_volume decode_job_volume(const api::json::value& document) {
   volume.is_locked = api::bool_at(document, {"locked"});
   volume.creates_repository = api::bool_at(document, {"create"});
   if (api::find(document, {"freeBytes"})) volume.free_bytes = api::int_at(document, {"freeBytes"});
+  volume.has_spare_room = api::bool_at(document, {"spareRoom"});
   volume.snapshot = api::string_at(document, {"snapshot"});
   volume.bytes = api::int_at(document, {"bytes"});
   volume.overwrites = api::bool_at(document, {"overwrite"});

@@ -47,8 +47,9 @@ struct job_volume {
   std::int64_t bytes{};
   bool overwrites = false;
   // For a prune
-  bool repacks = false;    ///< Rewrites partly used files. That frees the most space, but needs some first.
-  bool is_skipped = false; ///< Only an older release lists volumes that it does not prune.
+  bool repacks = false;        ///< Rewrites partly used files. That frees the most space, but needs some first.
+  bool has_spare_room = false; ///< Unused data may stay in partly used files, so that fewer of them are rewritten.
+  bool is_skipped = false;     ///< Only an older release lists volumes that it does not prune.
 };
 
 struct volume_job {

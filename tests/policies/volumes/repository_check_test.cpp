@@ -1,5 +1,5 @@
-#include "policies/volumes/repository_check.hpp"
 #include "policies/backup/interface/backup_protection.hpp"
+#include "policies/volumes/repository_check.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

@@ -53,5 +53,13 @@ TEST_F(repository_state_test, the_index_of_an_interrupted_backup_is_hidden_and_r
   EXPECT_EQ(state.unverified_index_files("b"), std::set{added});
 }
 
+TEST(repository_room_test, unused_data_may_stay_unless_the_destination_is_short_of_space) {
+  repository_state state;
+  state.files = {{"data/00/a", 600}, {"data/00/b", 400}};
+  EXPECT_TRUE(state.has_spare_room(std::nullopt));
+  EXPECT_TRUE(state.has_spare_room(501));
+  EXPECT_FALSE(state.has_spare_room(500));
+}
+
 } // namespace
 } // namespace troupe::policies::cluster
