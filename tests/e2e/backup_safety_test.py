@@ -326,7 +326,9 @@ def test_a_restore_waits_for_a_bucket_that_denies_downloads(c):
         site.add_claim("files").file.write_bytes(content)
         site.backup("create", "files")
         bucket.server.denies_data = True
-        drill = hosts[0].start(c.troupe, "backup", "verify", "files", "--restore", "--data-dir", hosts[0].data)
+        # A test run in the background ignores SIGINT, and its commands would inherit that.
+        command = "env", "--default-signal=INT", c.troupe, "backup", "verify", "files", "--restore"
+        drill = hosts[0].start(*command, "--data-dir", hosts[0].data)
         drill.says("waiting for the bucket", 60)
         drill.signal(signal.SIGINT)
         drill.says("troupe volume cancel", 60)
