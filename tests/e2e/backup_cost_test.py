@@ -11,7 +11,7 @@ import time
 from typing import NamedTuple
 
 from backup_sites import BackupCommands, Site
-from harness import Skipped, expect, expect_equal, pod, wait_for
+from harness import Skipped, expect, expect_equal, expect_not_in, pod, wait_for
 from hosts import Hosts
 from long_tests import long_only
 from scheduled_backup_test import s3_flags, s3_server
@@ -167,3 +167,18 @@ def test_a_large_busy_database_on_ext4(c):
 @long_only("backup_cost.a_volume_that_fills_its_disk_costs_only_its_changes")
 def test_a_large_busy_database_on_xfs(c):
     back_up_large_database(c, "xfs")
+
+
+@long_only("backup_cost.a_volume_that_fills_its_disk_costs_only_its_changes")
+def test_a_clone_never_takes_the_space_that_overwrites_need(c):
+    with Hosts(1, disks=True, file_system="xfs", disk_bytes=512 << 20) as hosts, s3_server(hosts[0]) as server:
+        lab = Lab(c, hosts).start(*s3_flags(server, hosts[0]), claims="a")
+        lab.k.run("delete", "pod", "writer")
+        (lab.path("a") / "db").write_bytes(bytes(250 << 20))
+        script = "while dd if=/dev/urandom of=/a/db bs=1M count=250 conv=notrunc; do :; done; echo failed; sleep 999"
+        spec = {"volumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}}]}
+        annotations, mounts = {"troupe.dev/backup-freeze-timeout": "2m"}, [{"name": "a", "mountPath": "/a"}]
+        lab.k.apply(pod("database", script, spec=spec, annotations=annotations, volumeMounts=mounts))
+        lab.k.ready("database")
+        BackupCommands(lab.fleet, hosts[0]).backup("create", "a")
+        expect_not_in("failed", lab.k.run("logs", "database"))

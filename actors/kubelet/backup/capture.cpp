@@ -165,6 +165,8 @@ bool volume_capture::record_clone(const tree_entry& opened, const storage::resti
   tree_entry clone{{}, opened.path};
   clone.handle.reset(::open(options_.clone_directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
   if (!clone.handle || !opened.reflink_to(clone.handle.number())) return false;
+  // The clone has shown that the file system supports it, and is deleted with its descriptor.
+  if (!options_.may_clone(file.status.st_blocks * S_BLKSIZE)) return false;
   const auto size = clone.status().st_size;
   draft_.add_clone(file, source_of(std::make_shared<const tree_entry>(std::move(clone)), size));
   return true;

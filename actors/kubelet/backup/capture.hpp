@@ -16,6 +16,8 @@ struct capture_options {
   std::function<std::time_t()> now = [] { return std::time(nullptr); };
   /// A pass leaves recently changed files to `record` until they have this size together.
   std::int64_t busy_bytes_max = std::int64_t{64} << 20;
+  /// Gets the allocated bytes of a file before it is cloned. If it returns false, `record` reads the file instead.
+  std::function<bool(std::int64_t)> may_clone = [](std::int64_t) { return true; };
 };
 
 /// Saves an untrusted directory as it was at one instant, without a copy of it. Passes over the live directory store

@@ -71,11 +71,8 @@ snapshot_group::snapshot_group(backup_job& job, const job_volumes& volumes)
     : job_(job), memory_bytes_(copy_memory_bytes(*job.config.node->env)),
       scratch_(scratch_beside_existing(job, volumes.at(0))),
       table_(scratch_ + "/table", memory_bytes_, std::bind_front(&snapshot_group::has_room, this, scratch_)),
-      // The pods need free space too, so the staged chunks take at most half of it.
-      staging_(scratch_ + "/chunks", memory_bytes_,
-               [this, kept = std::filesystem::space(scratch_).available / 2](std::int64_t bytes) {
-                 return has_room(scratch_, bytes) && std::filesystem::space(scratch_).available >= kept + bytes;
-               }) {
+      staging_(scratch_ + "/chunks", memory_bytes_, std::bind_front(&snapshot_group::may_hold, this)),
+      kept_free_bytes_(static_cast<std::int64_t>(std::filesystem::space(scratch_).available / 2)) {
   for (const auto& volume : volumes)
     add_member(volume);
   require_room_in_destination(volumes);
@@ -106,7 +103,8 @@ void snapshot_group::add_member(const job_volume& volume) {
                       .clone_directory = scratch,
                       .tag = tag_of_this_boot(),
                       .memory_bytes = memory_bytes_,
-                      .on_progress = std::bind_front(&snapshot_group::note_progress, this)});
+                      .on_progress = std::bind_front(&snapshot_group::note_progress, this),
+                      .may_clone = std::bind_front(&snapshot_group::reserve_for_clone, this, scratch)});
 }
 
 bool snapshot_group::has_room(const std::string& directory, std::int64_t bytes) const try {
@@ -114,6 +112,22 @@ bool snapshot_group::has_room(const std::string& directory, std::int64_t bytes) 
   return true;
 } catch (const disk_space_error&) {
   return false;
+}
+
+/// The pods need free space too, so staged chunks and clones take at most half of it.
+bool snapshot_group::may_hold(std::int64_t bytes) const {
+  bytes += cloned_bytes_;
+  return has_room(scratch_, bytes) &&
+         std::cmp_greater_equal(std::filesystem::space(scratch_).available, kept_free_bytes_ + bytes);
+}
+
+/// While a clone exists, each write to the original takes new blocks, up to the size of the file. The application
+/// would fail if those were missing.
+bool snapshot_group::reserve_for_clone(const std::string& directory, std::int64_t bytes) {
+  const bool fits = directory == scratch_ ? may_hold(bytes) : has_room(directory, 2 * (cloned_bytes_ + bytes));
+  if (fits) cloned_bytes_ += bytes;
+  lacked_room_for_clone_ = lacked_room_for_clone_ || !fits;
+  return fits;
 }
 
 void snapshot_group::require_room_in_destination(const job_volumes& volumes) {
@@ -148,9 +162,10 @@ void snapshot_group::note_progress(std::int64_t read_bytes) {
 
 void snapshot_group::require_frozen() const {
   if (!freeze_ || freeze_->is_frozen()) return;
+  const bool lacked_room = staging_.has_overflowed() || lacked_room_for_clone_;
   throw command_error(fmt::format("the pod was thawed before its last changes were saved; {}raise its annotation "
                                   "troupe.dev/backup-freeze-timeout",
-                                  staging_.has_overflowed() ? "free some space on the volume's disk, or " : ""));
+                                  lacked_room ? "free some space on the volume's disk, or " : ""));
 }
 
 void snapshot_group::upload_live_files() {

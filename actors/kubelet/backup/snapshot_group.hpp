@@ -26,6 +26,8 @@ private:
   void add_member(const job_volume& volume);
   void require_room_in_destination(const job_volumes& volumes);
   [[nodiscard]] bool has_room(const std::string& directory, std::int64_t bytes) const;
+  [[nodiscard]] bool may_hold(std::int64_t bytes) const;
+  [[nodiscard]] bool reserve_for_clone(const std::string& directory, std::int64_t bytes);
   void note_progress(std::int64_t read_bytes);
   void require_frozen() const;
 
@@ -34,6 +36,8 @@ private:
   std::string scratch_;
   storage::restic::scratch_table table_;
   storage::restic::staging_area staging_;
+  std::int64_t kept_free_bytes_, cloned_bytes_ = 0;
+  bool lacked_room_for_clone_ = false;
   std::vector<std::unique_ptr<member>> members_;
   const cgroup_freeze* freeze_ = nullptr; ///< During `record`
   std::string_view activity_ = "preparing";
