@@ -21,6 +21,14 @@ thread_local std::unique_ptr<burst> together; ///< of an I/O thread; what is lef
 bool allocates_addresses(std::string_view group, std::string_view resource) {
   return writes_in_one_order(group, resource) || (resource == "ipaddresses" && group == "networking.k8s.io");
 }
+
+/// `kubectl proxy` and other reverse proxies add one of these headers. The proxy of Troupe 0.3.0 adds none and removes
+/// Origin, but forwards a browser's User-Agent.
+bool may_have_passed_a_path_filter(const net::http::headers& fields) {
+  for (const std::string_view name : {"x-forwarded-for", "forwarded", "via", "x-real-ip", "origin"})
+    if (fields.contains(name)) return true;
+  return fields.find("user-agent").starts_with("Mozilla/");
+}
 } // namespace
 
 bool writes_in_one_order(std::string_view group, std::string_view resource) noexcept {
@@ -50,7 +58,14 @@ void entrance::accept(http_exchange_ptr x) const {
   if (!workers || workers->empty())
     return respond_status(x->responder, api::service_unavailable("the API server is starting"));
   auto& raw = x->request.path;
-  const auto tag = tracing::take_trace_prefix(raw);
+  auto tag = tracing::take_trace_prefix(raw);
+  // The prefix hides the real path from a proxy's filter, so the client must send that path through the proxy.
+  if (tag && may_have_passed_a_path_filter(x->request.fields)) {
+    x->responder.respond(307, {{"Location", tracing::location_without_prefix(raw, x->request.query, tag)}},
+                         std::string("a request that passes a proxy must not start with /troupe/trace/\n"));
+    return;
+  }
+  if (!tag) tag = tracing::take_trace_parameter(x->request.query);
   auto plain = raw.find('%') == raw.npos ? std::nullopt : net::http::percent_decode(raw);
   auto path = policies::routing::parse_path(plain ? *plain : raw);
   std::size_t index = 0;

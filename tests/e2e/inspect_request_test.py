@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import tempfile
 from subprocess import CompletedProcess
 from typing import Any
@@ -95,3 +96,19 @@ def test_a_deployment_is_traced_to_a_ready_pod_on_a_worker(c: Any) -> None:
         expect_in("No traced request reached", request("--", "sh", "-c", "exit 7", status=7).stderr)
         expect_equal(request("--", "sh", "-c", "umask", status=1).stdout.strip(), server.run("sh", "-c", "umask").strip())
         expect_equal(os.listdir(home), [])
+
+        # The trace prefix must not hide a path from a proxy's filter, and tracing must work through the proxy.
+        for port, client in ((8001, [c.kubectl]), (8002, [c.troupe, "kubectl"])):
+            flags = [f"--port={port}", "--reject-paths=^/api/v1/secrets", f"--kubeconfig={server.data}/kubeconfig"]
+            server.start(*client, "proxy", *flags, env={**os.environ, "HOME": home}).says("Starting to serve")
+            url = f"http://127.0.0.1:{port}"
+            curl = ["curl", "-sL", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}"]
+            for resource, status in (("secrets", "403"), ("services", "200")):
+                expect_equal(server.run(*curl, f"{url}/troupe/trace/{'1' * 32}/api/v1/{resource}"), status)
+            proxied = pathlib.Path(home, "proxied")
+            cluster = {"name": "proxied", "cluster": {"server": url}}
+            context = {"name": "proxied", "context": {"cluster": "proxied"}}
+            proxied.write_text(json.dumps({"current-context": "proxied", "clusters": [cluster], "contexts": [context]}))
+            label = [*client, "label", "svc/web", f"port{port}=yes"]
+            traced = server.run(c.troupe, "inspect", "request", "--kubeconfig", proxied, "--timeout=0", "--", *label)
+            expect_in("store write", traced)

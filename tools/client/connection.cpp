@@ -2,6 +2,7 @@
 #include "net/http/loop.hpp"
 #include "net/http/message.hpp"
 #include "net/http/target.hpp"
+#include "policies/framework/tracing/traceparent.hpp"
 #include <algorithm>
 #include <condition_variable>
 #include <deque>
@@ -105,12 +106,22 @@ http::client_request connection::prepared(const api_request& what) const {
   http::client_request out{what.method, to_.path + what.path, to_.user_headers(), nullptr, timeout_};
   if (!what.path.starts_with('/') || what.path.find_first_of(" \r\n") != std::string::npos)
     fail("{} is not a valid URL path", quote(what.path));
+  if (redirected_trace_) out.target = tracing::with_trace_parameter(out.target, redirected_trace_);
   out.fields.add("Accept", what.accept);
   if (!what.user_agent.empty()) out.fields.add("User-Agent", what.user_agent);
   if (!what.body.empty()) out.fields.add("Content-Type", what.content_type);
   if (what.method != "GET") out.body = std::make_shared<const std::string>(what.body);
   log_request(out);
   return out;
+}
+
+bool connection::follow_trace_redirect(int status) {
+  const auto start = to_.path.rfind("/troupe/trace/");
+  if (status != 307 || start == std::string::npos) return false;
+  auto prefix = to_.path.substr(start);
+  redirected_trace_ = tracing::take_trace_prefix(prefix);
+  to_.path.erase(start);
+  return true;
 }
 
 void connection::log_body(std::string_view title, std::string_view body) const {
@@ -167,6 +178,7 @@ std::string connection::call(const api_request& what) {
       accepted_ = true;
       return std::move(answer->body);
     }
+    if (follow_trace_redirect(answer->status)) continue;
     const auto pause = parse_integer(answer->fields.find("Retry-After"));
     // An eviction that a budget refuses has that answer, too; who drains tells the user and waits.
     const bool busy = (answer->status == 429 && !has(what.path, "/eviction")) || answer->status >= 500;
@@ -220,6 +232,7 @@ bool connection::stream(const std::vector<api_request>& what, deadline until,
       tell_warnings(next.head->fields);
       continue;
     }
+    if (follow_trace_redirect(next.status)) return stream(what, until, take);
     if (next.status >= 300) throw failure::of_answer(next.status, next.bytes);
     if (next.error && next.status == 0) throw unreachable(*next.error);
     // A watch goes on from where it was; any other answer that breaks off is incomplete.

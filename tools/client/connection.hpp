@@ -1,5 +1,6 @@
 #pragma once
 #include "net/http/client.hpp"
+#include "policies/framework/tracing/context.hpp"
 #include "tools/client/access.hpp"
 #include <functional>
 #include <set>
@@ -55,6 +56,8 @@ public:
 
 private:
   void open();
+  /// Behind a proxy, the server redirects a URL with a trace prefix. Returns whether to send the request again.
+  bool follow_trace_redirect(int status);
   [[nodiscard]] failure unreachable(const net::http::client_error& why) const;
   void log_request(const net::http::client_request& request) const;
   void log_response(const api_request& request, const net::http::client_response& response, deadline sent) const;
@@ -65,6 +68,7 @@ private:
   endpoint to_;
   std::chrono::milliseconds timeout_;
   bool accepted_ = false;
+  tracing::trace_id redirected_trace_{};
   std::set<std::string> warnings_;
   std::shared_ptr<net::http::loop> loop_;
   std::shared_ptr<net::http::client> client_;

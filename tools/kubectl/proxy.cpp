@@ -94,6 +94,7 @@ void run_proxy(session& s) {
       return respond_with_status(to, route.to == proxy_route::target::forbidden ? 403 : 404);
     const bool upgrade = r.fields.has_token("connection", "upgrade");
     r.path = route.path;
+    r.fields.add("X-Forwarded-For", r.peer->address);
     auto request = relayed_request(std::move(r), prefix, user);
     request.timeout = timeout;
     (upgrade ? relay_socket : relay_response)(*upstream, std::move(request), to);

@@ -7,6 +7,8 @@ namespace troupe::tracing {
 
 namespace {
 
+constexpr std::string_view trace_parameter = "troupeTrace=";
+
 bool is_header_hex(std::string_view field, std::size_t digits) {
   return field.size() == digits && field.find_first_not_of("0123456789abcdef") == field.npos;
 }
@@ -46,6 +48,29 @@ trace_id take_trace_prefix(std::string& path) {
   const auto trace = header_trace_id(text::take_until(rest, '/'));
   if (trace) path = fmt::format("/{}", rest);
   return trace;
+}
+
+std::string with_trace_parameter(std::string_view target, trace_id trace) {
+  const char separator = target.find('?') == target.npos ? '?' : '&';
+  return fmt::format("{}{}{}{:016x}{:016x}", target, separator, trace_parameter, trace.high, trace.low);
+}
+
+trace_id take_trace_parameter(std::string& query) {
+  const auto separator = query.rfind('&');
+  const auto last = std::string_view(query).substr(separator == query.npos ? 0 : separator + 1);
+  if (!last.starts_with(trace_parameter)) return {};
+  const auto trace = header_trace_id(last.substr(trace_parameter.size()));
+  if (trace) query.erase(separator == query.npos ? 0 : separator);
+  return trace;
+}
+
+std::string location_without_prefix(std::string_view path, std::string_view query, trace_id trace) {
+  std::string out = "../.."; // "troupe/trace"; each slash in the path stands for one more directory.
+  for (auto directories = std::ranges::count(path, '/'); directories > 0; --directories)
+    out += "/..";
+  out += path;
+  if (!query.empty()) out.append("?").append(query);
+  return with_trace_parameter(out, trace);
 }
 
 bool sample_limiter::try_take(std::chrono::steady_clock::time_point now) {

@@ -20,6 +20,13 @@ struct traceparent {
 [[nodiscard]] std::string format_traceparent(const traceparent& header);
 /// Removes "/troupe/trace/<ID>" from the start of `path`. Returns an empty ID if the path has no such prefix.
 [[nodiscard]] trace_id take_trace_prefix(std::string& path);
+/// Appends the query parameter "troupeTrace=<ID>" to a request target. It has the same effect as the path prefix.
+[[nodiscard]] std::string with_trace_parameter(std::string_view target, trace_id trace);
+/// Removes that parameter from the end of `query`. Returns an empty ID if it is not there.
+[[nodiscard]] trace_id take_trace_parameter(std::string& query);
+/// The redirect that replaces the prefix with the parameter. `path` is the part after the prefix. The result is
+/// relative, because a proxy may serve the API below a path of its own.
+[[nodiscard]] std::string location_without_prefix(std::string_view path, std::string_view query, trace_id trace);
 
 /// Limits random samples, so that a flood of requests cannot start a flood of traces.
 class sample_limiter {

@@ -38,6 +38,23 @@ TEST(traceparent_header, only_a_complete_path_prefix_is_removed) {
   EXPECT_EQ(path, prefix + "7/api");
 }
 
+TEST(traceparent_header, a_redirect_moves_the_trace_from_the_path_to_the_query) {
+  const auto parameter = "troupeTrace=" + std::string(31, '0') + "7";
+  EXPECT_EQ(location_without_prefix("/api", "", {0, 7}), "../../../api?" + parameter);
+  EXPECT_EQ(location_without_prefix("/api/v1/pods", "limit=1", {0, 7}),
+            "../../../../../api/v1/pods?limit=1&" + parameter);
+  for (const std::string rest : {"", "limit=1"}) {
+    auto query = rest + (rest.empty() ? "" : "&") + parameter;
+    EXPECT_EQ(take_trace_parameter(query).low, 7U);
+    EXPECT_EQ(query, rest);
+  }
+  for (const auto& other : {"x" + parameter, parameter + "7", parameter + "&limit=1", std::string()}) {
+    auto query = other;
+    EXPECT_FALSE(take_trace_parameter(query));
+    EXPECT_EQ(query, other);
+  }
+}
+
 TEST(trace_sampling, a_flood_gets_one_burst_and_then_a_steady_rate) {
   sample_limiter limiter;
   int taken = 0;
