@@ -91,6 +91,7 @@ error_or<std::unique_ptr<net::http::server>> serve_api(const cluster_config& con
   c.limits.buffered_bytes_max = request_buffer_bytes(budget);
   c.limits.strangers_bytes_max = budget.share(32, 4 << 20, c.limits.strangers_bytes_max);
   c.limits.handled_bytes_max = budget.share(128, 1 << 20, 64 << 20);
+  c.limits.connection_bytes_max = budget.share(8, 16 << 20, std::size_t{4} << 30);
   c.long_running = [](const net::http::request& r) {
     if (r.method == "GET") return true;
     auto path = r.path;
@@ -121,6 +122,8 @@ std::string metrics_text(const net::http::server& server) {
           m.bad_requests);
   counter("troupe_http_slow_streams_closed_total", "Watches closed because their client did not read.", "counter",
           m.slow_streams_closed);
+  counter("troupe_http_connections_evicted_total", "Connections closed because their client held too many resources.",
+          "counter", m.evictions);
   counter("troupe_http_received_bytes_total", "Bytes read from clients.", "counter", m.bytes_in);
   counter("troupe_http_sent_bytes_total", "Bytes written to clients.", "counter", m.bytes_out);
   auto rows = probe_table::instance().rows();
@@ -170,6 +173,7 @@ std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const p
     c.limits.body_bytes_max = 64 << 10;
     c.limits.buffered_bytes_max = 1 << 20;
     c.limits.connections_max = 256;
+    c.limits.connection_bytes_max = 32 << 20;
     c.limits.streams_per_connection_max = 8;
     auto started = net::http::server::start(std::move(c), [entry](net::http::request r, net::http::responder to) {
       entry->accept(std::move(r), std::move(to));

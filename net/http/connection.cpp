@@ -333,6 +333,7 @@ void connection::end(ending why) {
   io_.bury(self);
   io_.move_out(*this);
   tenancy_.reset();
+  account_.reset();
 }
 
 void connection::set_deadline(clock::time_point when) {

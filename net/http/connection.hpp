@@ -12,6 +12,7 @@
 namespace troupe::net::http {
 
 class connection;
+class connection_account;
 
 /// Why a connection ended.
 enum class ending { peer_closed, failed, timed_out, aborted, finished };
@@ -59,6 +60,9 @@ public:
              clock::duration handshake_limit);
   /// Held until the connection ends: the owner's book-keeping, whatever driver is in place.
   void keep(std::shared_ptr<void> tenancy) { tenancy_ = std::move(tenancy); }
+  /// Null unless the server has a connection budget. It lasts until the connection ends, also after an upgrade.
+  [[nodiscard]] const std::shared_ptr<connection_account>& account() const noexcept { return account_; }
+  void set_account(std::shared_ptr<connection_account> account) { account_ = std::move(account); }
   /// Puts another driver in place; the old one lives until the end of the step.
   void replace(std::unique_ptr<driver> next);
 
@@ -125,6 +129,7 @@ private:
   std::unique_ptr<tls::channel> channel_;
   std::unique_ptr<driver> driver_;
   std::shared_ptr<void> tenancy_;
+  std::shared_ptr<connection_account> account_;
   std::shared_ptr<const tls::context> newer_trust_; ///< Set if the context was replaced during the handshake
 
   std::vector<segment> out_;  ///< from `head_` on, the first one from `offset_` on

@@ -113,11 +113,13 @@ tl::expected<void, refusal> split_target(std::string_view target, request& into)
   return {};
 }
 
+void head_reader::discard() noexcept {
+  std::string().swap(partial_);
+  done_ = false;
+}
+
 tl::expected<std::string_view, refusal> head_reader::feed(std::string_view& input) {
-  if (done_) {
-    std::string().swap(partial_);
-    done_ = false;
-  }
+  if (done_) discard();
   // Robustness of RFC 9112 section 2.2: empty lines before a request are skipped.
   while (partial_.empty() && input.starts_with("\r\n")) input.remove_prefix(2);
   std::size_t from = 0;

@@ -41,6 +41,8 @@ public:
   /// Takes bytes off the front of `input`. The head with its empty line, valid until the next call; empty if more bytes
   /// are needed. Lines that end in a bare LF and heads above the limit (431) are refused.
   [[nodiscard]] tl::expected<std::string_view, refusal> feed(std::string_view& input);
+  /// Frees the head that `feed` has returned, which an idle connection would otherwise keep.
+  void discard() noexcept;
   /// True once a byte of a head has come.
   [[nodiscard]] bool started() const noexcept { return !done_ && !partial_.empty(); }
   /// Bytes of an unfinished head.

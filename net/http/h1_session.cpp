@@ -14,7 +14,7 @@ bool bodiless(int status) noexcept { return status == 204 || status == 304; }
 
 h1_session::h1_session(connection& link, std::shared_ptr<server_core> core, std::shared_ptr<const http::peer> peer)
     : link_(link), core_(std::move(core)), peer_(std::move(peer)), reader_(core_->config.limits.header_bytes_max),
-      held_(*core_, core_->first_look(*peer_)) {}
+      held_(*core_, core_->first_look(*peer_)), charge_(link.account()) {}
 
 h1_session::~h1_session() = default;
 
@@ -58,6 +58,7 @@ bool h1_session::consume_head(std::string_view& bytes) {
     return false;
   }
   auto head = h1::parse_request(*text);
+  reader_.discard();
   if (!head) return refuse(head.error().status, head.error().message), false;
   head_ = std::move(*head);
   version_ = head_.request.version;
@@ -100,6 +101,8 @@ void h1_session::start_request() {
   phase_ = phase::handling;
   link_.set_deadline(clock::time_point::max());
   auto& request = head_.request;
+  sender_known_.identify(link_.account().get(), *core_, request);
+  charge_.add(connection_budget::request_bytes);
   exchange::traits traits;
   traits.accepts_gzip = request.fields.has_token("accept-encoding", "gzip");
   traits.head = request.method == "HEAD";
@@ -130,7 +133,10 @@ void h1_session::answer(exchange& of, int status, const headers& fields, std::sh
   h1::outgoing_body framing;
   if (!bodiless(status)) framing.length = body ? body->size() : 0;
   link_.send(h1::encode_response(status, fields, framing, keep_alive_, link_.io().date()));
-  if (body && !no_body_ && !bodiless(status)) link_.send(std::move(body));
+  if (body && !no_body_ && !bodiless(status)) {
+    charge_.add(body->size());
+    link_.send(std::move(body));
+  }
   complete();
 }
 
@@ -186,6 +192,7 @@ void h1_session::sent(std::size_t bytes) {
 
 void h1_session::drained() {
   if (phase_ != phase::idle) return;
+  charge_.release();
   if (!ahead_.empty()) {
     const auto waiting = std::move(ahead_);
     ahead_.clear();

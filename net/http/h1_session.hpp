@@ -52,7 +52,8 @@ private:
   std::shared_ptr<exchange> current_;
   std::string ahead_;             ///< bytes of requests after the one in progress
   acquaintance sender_known_;
-  holding held_;                  ///< of the request in progress
+  holding held_;             ///< of the request in progress
+  connection_charge charge_; ///< For the request in progress, and for its response until that has been sent.
   phase phase_ = phase::idle;
   http::version version_ = version::http_1_1;
   bool keep_alive_ = true, chunked_ = false, peer_ended_ = false, no_body_ = false;

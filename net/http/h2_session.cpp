@@ -18,7 +18,9 @@ namespace troupe::net::http {
 class h2_stream final : public exchange_sink {
 public:
   h2_stream(h2_session& session, int id)
-      : session_(session), id_(id), held_(session.core(), session.first_look()) {}
+      : session_(session), id_(id), held_(session.core(), session.first_look()), charge_(session.link().account()) {
+    charge_.add(connection_budget::request_bytes);
+  }
   ~h2_stream() override;
 
   // The request, as nghttp2 delivers it.
@@ -56,6 +58,7 @@ private:
   std::string target_;
   std::size_t header_bytes_ = 0;
   holding held_;
+  connection_charge charge_;
   std::deque<std::shared_ptr<const std::string>> out_;
   std::size_t offset_ = 0;
   bool dispatched_ = false, refused_ = false, finished_ = false, deferred_ = false, streaming_ = false,
@@ -201,7 +204,10 @@ void h2_stream::submit(int status, const headers& fields, bool body) {
 void h2_stream::answer(exchange&, int status, const headers& fields, std::shared_ptr<const std::string> body) {
   finished_ = true;
   const bool has_body = body && !body->empty() && status != 204 && status != 304;
-  if (has_body) out_.push_back(std::move(body));
+  if (has_body) {
+    charge_.add(body->size());
+    out_.push_back(std::move(body));
+  }
   submit(status, fields, has_body);
 }
 
@@ -434,6 +440,7 @@ void h2_session::dispatch(h2_stream& stream) {
   core_->counters.requests.fetch_add(1, std::memory_order_relaxed);
   auto& request = stream.request;
   request.peer = peer_;
+  sender_known_.identify(link_.account().get(), *core_, request);
   exchange::traits traits;
   traits.accepts_gzip = request.fields.has_token("accept-encoding", "gzip");
   traits.head = request.method == "HEAD";

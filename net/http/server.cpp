@@ -10,6 +10,19 @@ namespace troupe::net::http {
 
 namespace {
 
+peer remote_peer(const connection& link) {
+  peer out;
+  boost::system::error_code error;
+  const auto remote = link.socket().remote_endpoint(error);
+  if (error) return out;
+  auto address = remote.address();
+  if (address.is_v6() && address.to_v6().is_v4_mapped())
+    address = boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6());
+  out.address = address.to_string();
+  out.port = remote.port();
+  return out;
+}
+
 /// The driver of an accepted connection until its handshake is done: then HTTP/2 or HTTP/1.1 takes its place, as ALPN
 /// says; without ALPN it is HTTP/1.1.
 class negotiation final : public driver {
@@ -31,18 +44,11 @@ private:
 } // namespace
 
 void negotiation::opened() {
-  auto who = std::make_shared<http::peer>();
-  boost::system::error_code error;
-  const auto remote = link_.socket().remote_endpoint(error);
-  if (!error) {
-    auto address = remote.address();
-    if (address.is_v6() && address.to_v6().is_v4_mapped())
-      address = boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6());
-    who->address = address.to_string();
-    who->port = remote.port();
-  }
+  auto who = std::make_shared<http::peer>(remote_peer(link_));
   who->tls = link_.transport().secure();
   who->certificate = link_.transport().peer();
+  if (link_.account() && who->certificate.verified)
+    link_.account()->identify("certificate " + who->certificate.common_name);
   std::unique_ptr<driver> next;
   if (link_.transport().alpn() == "h2") next = std::make_unique<h2_session>(link_, core_, std::move(who));
   else next = std::make_unique<h1_session>(link_, core_, std::move(who));
@@ -68,6 +74,8 @@ error_or<std::unique_ptr<server>> server::start(server_config config, handler on
   core->on_request = std::move(on_request);
   const auto& given = core->config;
   if (given.limits.handled_bytes_max > 0) core->bodies = std::make_shared<body_queue>(given.limits.handled_bytes_max);
+  if (const auto& limits = given.limits; limits.connection_bytes_max > 0)
+    core->connections = std::make_shared<connection_budget>(limits.connection_bytes_max, limits.connections_max);
   listener_config where;
   where.address = given.address;
   where.port = given.port;
@@ -77,7 +85,10 @@ error_or<std::unique_ptr<server>> server::start(server_config config, handler on
   where.connections_max = given.limits.connections_max;
   where.handshake_timeout = given.limits.handshake_timeout;
   where.write_timeout = given.limits.write_timeout;
-  auto door = listener::start(where, [core](connection& link) { return std::make_unique<negotiation>(link, core); });
+  auto door = listener::start(where, [core](connection& link) {
+    if (core->connections) link.set_account(core->connections->open(link, remote_peer(link).address));
+    return std::make_unique<negotiation>(link, core);
+  });
   if (!door) return tl::unexpected(door.error());
   made->door = std::move(*door);
   return std::unique_ptr<server>(new server(std::move(made)));
@@ -113,6 +124,7 @@ server_metrics server::metrics() const noexcept {
   now.bad_requests = from.bad_requests;
   now.timeouts = from.timeouts;
   now.slow_streams_closed = from.slow_streams_closed;
+  if (const auto& budget = impl_->core->connections) now.evictions = budget->evictions();
   return now;
 }
 

@@ -19,9 +19,12 @@ struct limits {
   std::size_t buffered_bytes_max = 512 << 20; ///< request bodies in memory at one time, all connections; beyond: 503
   std::size_t strangers_bytes_max = 16 << 20; ///< the same for senders whom nobody knows; apart from the other
   std::size_t handled_bytes_max = 0; ///< Of large bodies that the handler has at once. Others wait. 0 means no limit.
-  std::size_t stream_pending_bytes_max = 4 << 20;  ///< unread bytes of one streamed answer; beyond: stream closed
-  std::size_t connections_max = 20'000;            ///< beyond: closed on accept
-  std::uint32_t streams_per_connection_max = 250;  ///< HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS
+  std::size_t stream_pending_bytes_max = 4 << 20; ///< unread bytes of one streamed answer; beyond: stream closed
+  std::size_t connections_max = 20'000;           ///< beyond: closed on accept
+  /// Of all connections, with their requests and unread responses. Past it and at `connections_max`, the clients that
+  /// hold the most lose connections. 0 turns that off.
+  std::size_t connection_bytes_max = 0;
+  std::uint32_t streams_per_connection_max = 250; ///< HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS
   std::chrono::milliseconds handshake_timeout{10'000};
   std::chrono::milliseconds header_timeout{32'000};  ///< from the first byte of a request to the end of its head
   std::chrono::milliseconds body_timeout{60'000};    ///< from the end of the head to the end of the body
@@ -55,7 +58,7 @@ struct server_config {
 struct server_metrics {
   std::uint64_t connections = 0, requests_in_flight = 0, buffered_bytes = 0;
   std::uint64_t accepted = 0, refused = 0, handshake_failures = 0, requests = 0, bad_requests = 0, timeouts = 0,
-                slow_streams_closed = 0, bytes_in = 0, bytes_out = 0;
+                slow_streams_closed = 0, bytes_in = 0, bytes_out = 0, evictions = 0;
 };
 
 /// An HTTP(S) server: HTTP/2 or HTTP/1.1 as ALPN says, own I/O threads, none per connection.

@@ -154,6 +154,13 @@ sender acquaintance::of(const server_core& core, const request& head) {
   return sender::known;
 }
 
+void acquaintance::identify(connection_account* account, const server_core& core, const request& head) {
+  if (account == nullptr || account->is_identified() || !core.config.knows) return;
+  const auto authorization = head.fields.find("authorization");
+  if (!authorization.empty() && of(core, head) == sender::known)
+    account->identify(fmt::format("token {}", std::hash<std::string_view>()(authorization)));
+}
+
 std::string too_large_message(std::size_t limit) { return fmt::format("Request entity too large: limit is {}", limit); }
 
 } // namespace troupe::net::http

@@ -1,4 +1,5 @@
 #pragma once
+#include "net/http/connection_budget.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/server.hpp"
 #include <atomic>
@@ -49,7 +50,8 @@ enum class sender : std::uint8_t { known, stranger };
 struct server_core {
   server_config config;
   server::handler on_request;
-  std::shared_ptr<body_queue> bodies; ///< Null without `handled_bytes_max`
+  std::shared_ptr<body_queue> bodies;             ///< Null without `handled_bytes_max`
+  std::shared_ptr<connection_budget> connections; ///< Null without `connection_bytes_max`
   std::atomic<bool> draining{false};
   struct {
     std::atomic<std::uint64_t> requests_in_flight{0}, buffered_bytes{0}, strangers_bytes{0}, handshake_failures{0},
@@ -102,6 +104,8 @@ private:
 class acquaintance {
 public:
   [[nodiscard]] sender of(const server_core& core, const request& head);
+  /// Records a valid token as the connection's credential, unless it has one. `account` may be null.
+  void identify(connection_account* account, const server_core& core, const request& head);
 
 private:
   bool known_ = false;
