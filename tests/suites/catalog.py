@@ -43,7 +43,7 @@ MODULES = {
         "backup_model": 25,
         "backup_cost": 15,
     },
-    "soak": {"leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 10, "soak": 125},
+    "soak": {"flood": 140, "leak": 5, "plateau": 25, "long_run": 5, "small_host": 15, "year": 10, "soak": 125},
 }
 
 
