@@ -53,7 +53,10 @@ void disk_monitor_state::on_probed(const error_or<disk_space>& space) {
   last_error = space ? std::string() : space.error().message();
   if (!space) return;
   awaits_success = false;
-  if (space->total > 0) config.free_store_bytes->store(static_cast<std::int64_t>(space->store_available));
+  if (space->total > 0) {
+    config.store->total_bytes = space->store_total;
+    config.store->free_bytes = static_cast<std::int64_t>(space->store_available);
+  }
   const bool is_unknown = config.has_store && space->total == 0;
   const health::reporter problems(*self);
   problems.set(health::capacity_unknown, "disk", is_unknown ? "cannot read the free space of the data directory" : "");

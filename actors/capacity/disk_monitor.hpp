@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/capacity/store_space.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "policies/framework/health/disk_health.hpp"
@@ -17,8 +18,7 @@ struct disk_monitor_config {
   std::string node_name;
   bool has_store = false; ///< The store reports a full disk itself, because it knows its reserve.
   disk_probe probe{};
-  /// Receives `store_available` from each probe, so that the capacity monitor need not wake. It is -1 before the first.
-  std::shared_ptr<std::atomic<std::int64_t>> free_store_bytes = std::make_shared<std::atomic<std::int64_t>>(-1);
+  std::shared_ptr<store_space> store = std::make_shared<store_space>();
 };
 
 /// Returns the actor that reports a hung, failed or full data directory, and marks the host as impaired meanwhile.

@@ -9,6 +9,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/settings/table.hpp"
+#include "policies/framework/capacity/disk_shares.hpp"
 #include "policies/framework/capacity/pressure.hpp"
 #include "policies/framework/health/problems/capacity_unknown.hpp"
 #include "policies/framework/health/problems/controllers_paused.hpp"
@@ -211,13 +212,12 @@ void capacity_monitor_state::read_limits() {
 }
 
 void capacity_monitor_state::update_quota() {
-  // A small store on a disk that other files have filled is left to the store's disk reserve.
-  constexpr auto least_quota = std::uint64_t{2} << 30, no_quota = std::uint64_t{1} << 60;
+  constexpr auto no_quota = std::uint64_t{1} << 60;
   stored.state.limit = config.options.storage > 0 ? config.options.storage : no_quota;
-  if (stored.state.follows_disk) free_disk_bytes = config.free_store_bytes->load();
+  if (stored.state.follows_disk) free_disk_bytes = config.store->free_bytes;
   if (free_disk_bytes < 0) return;
-  // History, the journal and compactions need the other half.
-  stored.state.limit = std::max(least_quota, stored.state.used + static_cast<std::uint64_t>(free_disk_bytes / 2));
+  stored.state.limit = policies::capacity::default_storage_quota(
+      stored.state.used, static_cast<std::uint64_t>(free_disk_bytes), config.store->total_bytes);
 }
 
 void capacity_monitor_state::save_pauses() {
@@ -374,7 +374,7 @@ capacity_monitor_actor::behavior_type capacity_monitor(capacity_monitor_state::s
   s.budget = env->memory();
   s.problems = health::reporter(*self);
   s.memory.state.node = s.stored.state.node = config.node_name;
-  s.stored.state.follows_disk = config.options.storage == 0 && config.has_store && config.free_store_bytes != nullptr;
+  s.stored.state.follows_disk = config.options.storage == 0 && config.has_store && config.store != nullptr;
   s.low_memory = std::make_unique<impairment_flag>(env->fitness(), impairment::low_memory);
   s.saved_pauses = config.probe->saved_pauses();
   s.pause = policies::capacity::controller_pause(s.saved_pauses, s.now());

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/capacity/store_space.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/directory/interface.hpp"
@@ -41,8 +42,9 @@ struct capacity_config {
   bool serves_api = false, has_store = false;
   capacity_options options{};
   std::shared_ptr<capacity_probe> probe{};
-  /// See `disk_monitor_config`. If it is null, the disk does not limit the storage quota.
-  std::shared_ptr<const std::atomic<std::int64_t>> free_store_bytes{};
+  /// If it is null, the disk does not limit the storage quota.
+  std::shared_ptr<const store_space> store{};
+};
 };
 
 /// Sets the limit and the initial pause. Call it before any component sizes its buffers.

@@ -37,6 +37,7 @@ error_or<policies::health::disk_space> probe_data_disk(const std::string& data_d
   struct statvfs mounted{};
   if (::statvfs((data_dir + "/store").c_str(), &mounted) == 0) found = mounted;
   space.store_available = found.f_bavail * found.f_frsize;
+  space.store_total = found.f_blocks * found.f_frsize;
   return space;
 }
 

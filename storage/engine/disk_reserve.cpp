@@ -51,6 +51,7 @@ struct reserve_file {
   std::vector<int> spare_inodes; ///< Open files without a name. An exit frees them for the next start.
   std::atomic<bool> active{false};
   std::atomic<disk_level> level{disk_level::ample};
+  std::atomic<std::uint64_t> free_bytes{UINT64_MAX};
 
   /// A new store requires an empty directory, so the file is created only after the store's FORMAT file.
   bool open() {
@@ -114,6 +115,7 @@ struct reserve_file {
     // Btrfs has no blocks for root. Its free blocks include those that only metadata can use.
     const std::uint64_t available =
         (::geteuid() == 0 && !is_on_btrfs(fd) ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+    free_bytes = disk.f_bavail * disk.f_frsize;
     const auto headroom = std::min(headroom_max, total / 8);
     target = std::min(wanted, total / 8);
     if (held < target && available > headroom) grow(std::min(target - held, available - headroom));
@@ -163,6 +165,7 @@ disk_reserve::~disk_reserve() {
   r.open_error = 0;
   r.active = false;
   r.level = disk_level::ample;
+  r.free_bytes = UINT64_MAX;
 }
 
 disk_level disk_reserve::refresh() {
@@ -181,6 +184,7 @@ std::string disk_reserve::error() const {
 
 disk_level current_disk_level() noexcept { return process_reserve().level; }
 bool has_disk_reserve() noexcept { return process_reserve().active; }
+std::uint64_t free_disk_bytes() noexcept { return process_reserve().free_bytes; }
 
 void allocate_with_reserve(int fd, std::uint64_t offset, std::uint64_t bytes) {
   // Another writer can take freed space first. Small steps limit what one lost race costs.

@@ -33,6 +33,8 @@ public:
 
 [[nodiscard]] disk_level current_disk_level() noexcept;
 [[nodiscard]] bool has_disk_reserve() noexcept;
+/// The free space beside the reserve at the last refresh. Without a reserve, it is the largest number.
+[[nodiscard]] std::uint64_t free_disk_bytes() noexcept;
 
 /// Allocates a range of a file without changing its size, from the reserve if the file system is full. The caller's
 /// next write reports any failure. Space is freed only as it is needed, because the workload would take the rest.

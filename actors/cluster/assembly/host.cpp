@@ -293,7 +293,7 @@ child_spec capacity_child(const cluster_config& config, const host_parts& parts,
                                            .has_store = config.runs(component::store) && config.sync,
                                            .options = config.options.get<capacity::capacity_options>(),
                                            .probe = parts.machine_capacity,
-                                           .free_store_bytes = disk.probe ? disk.free_store_bytes : nullptr};
+                                           .store = disk.probe ? disk.store : nullptr};
   return {.name = "capacity_monitor", .make = [node = parts.node, settings](caf::event_based_actor* parent) {
             return capacity::spawn_capacity_monitor(*parent, node.env, node.directory, settings);
           }};

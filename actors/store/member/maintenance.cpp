@@ -1,6 +1,7 @@
 #include "actors/store/member/maintenance.hpp"
 #include "actors/framework/base/ticks.hpp"
 #include "actors/store/interface/error.hpp"
+#include "policies/framework/capacity/disk_shares.hpp"
 #include "policies/framework/tunable.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
@@ -61,9 +62,25 @@ void history_compactor::compact_while_idle(bool is_urgent) {
   compact_every(is_urgent ? 3 * config_.compact_interval : delay_max);
 }
 
+void history_compactor::applied(const raft::entry& entry) {
+  while (!size_marks_.empty() && size_marks_.front() <= member_.kv().compacted())
+    size_marks_.pop_front();
+  for (bytes_since_mark_ += entry.bytes(); bytes_since_mark_ >= size_mark_bytes; bytes_since_mark_ -= size_mark_bytes)
+    size_marks_.push_back(member_.kv().current());
+}
+
+mvcc::revision history_compactor::target_by_size() {
+  const auto marks_max = policies::capacity::history_bytes_max(member_.files()->free_disk_bytes()) / size_mark_bytes;
+  if (size_marks_.size() <= marks_max) return 0;
+  return size_marks_[size_marks_.size() - (marks_max / 2)];
+}
+
 void history_compactor::compact_every(std::chrono::seconds interval) {
-  const auto revision = target();
-  if (revision <= member_.kv().compacted() || member_.now() < compacted_at_ + interval) return;
+  const auto oversize = target_by_size();
+  const auto revision = std::max(target(), oversize);
+  // Large writes can fill a small disk within the usual interval.
+  const auto delay = oversize > member_.kv().compacted() ? config_.tick : std::chrono::milliseconds(interval);
+  if (revision <= member_.kv().compacted() || member_.now() < compacted_at_ + delay) return;
   if (proposals_.propose_internal(mvcc::compact_request{revision})) compacted_at_ = member_.now();
 }
 

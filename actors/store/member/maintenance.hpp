@@ -55,20 +55,30 @@ public:
   /// Every member deletes some of the compacted versions in each tick.
   void scrub();
   [[nodiscard]] bool scrubbing() const { return scrubbing_; }
-  void state_replaced() { samples_.clear(); }
+  /// Every member counts the bytes of its entries, because it may become the leader.
+  void applied(const raft::entry& entry);
+  void state_replaced() {
+    samples_.clear();
+    size_marks_.clear();
+  }
 
 private:
+  static constexpr std::uint64_t size_mark_bytes = 1 << 20;
   struct sample {
     std::chrono::nanoseconds at;
     mvcc::revision newest;
   };
   [[nodiscard]] mvcc::revision target();
+  /// Returns 0 while the history fits its share of the disk.
+  [[nodiscard]] mvcc::revision target_by_size();
   void compact_every(std::chrono::seconds interval);
 
   replica& member_;
   const store_config& config_;
   proposal_queue& proposals_;
-  std::deque<sample> samples_; ///< They span the history window.
+  std::deque<sample> samples_;            ///< They span the history window.
+  std::deque<mvcc::revision> size_marks_; ///< The revision after each MiB of entries that is not yet compacted.
+  std::uint64_t bytes_since_mark_ = 0;
   std::chrono::nanoseconds compacted_at_{0};
   bool scrubbing_ = false;
 };

@@ -29,6 +29,7 @@ struct shard_files {
   std::shared_ptr<sync_board> syncs; ///< null: nobody counts
   /// The simulation replaces this, because its hosts share one process.
   std::function<storage::engine::disk_level()> disk_level = storage::engine::current_disk_level;
+  std::function<std::uint64_t()> free_disk_bytes = storage::engine::free_disk_bytes;
   /// Writes to the log and counts how long it took if there was something to sync. `now` is a clock that never jumps.
   [[nodiscard]] storage::engine::result<void> write_log(std::span<const storage::log::record> records,
                                                         const std::function<std::chrono::nanoseconds()>& now);

@@ -162,6 +162,7 @@ bool shard::apply(const raft::entries& committed) {
     invariant(entry.index.value == kv.applied_index() + 1, "each log entry is applied once, in order");
     auto caller = proposals_.settle(entry.id(), responses);
     trimmer_.applied(entry);
+    compactor_.applied(entry);
     if (entry.kind != raft::entry_kind::command) {
       kv.skip(entry.index.value, entry.term.value);
       if (caller) responses.emplace_back(std::move(*caller), make_envelope(share(member_.response())));

@@ -8,6 +8,7 @@ namespace troupe::policies::health {
 struct disk_space {
   std::uint64_t total = 0, available = 0;
   std::uint64_t store_available = 0; ///< For the storage quota. The store can have its own file system.
+  std::uint64_t store_total = 0;
 };
 
 /// Decides from periodic probes whether a disk hangs or is full. It counts ticks instead of reading a clock, so that a

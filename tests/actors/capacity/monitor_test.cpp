@@ -135,7 +135,7 @@ TEST_F(capacity_monitor_test, the_storage_quota_follows_the_probe_of_the_disk_mo
   own(sys.spawn(supervisor::supervisor, supervisor::supervisor_config{"node", {disk_monitor_child(env, disk)}}));
   type_usage usage(env->memory(), "secrets");
   usage.add("a", std::size_t{3} << 30, false);
-  own(spawn_capacity_monitor(*self.ptr(), env, dir, {1, "n1", true, true, {}, local, disk.free_store_bytes}));
+  own(spawn_capacity_monitor(*self.ptr(), env, dir, {1, "n1", true, true, {}, local, disk.store}));
   pass(std::chrono::seconds(3));
   EXPECT_TRUE(lists_problem(sys, "NearStorageQuota"));
   *reading = disk_space{disk_bytes, disk_bytes, disk_bytes};

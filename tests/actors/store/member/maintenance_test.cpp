@@ -57,6 +57,20 @@ TEST_F(maintenance_test, history_has_a_bound_in_revisions) {
   EXPECT_EQ(status().compact_revision, 201);
 }
 
+TEST_F(maintenance_test, history_has_a_bound_in_bytes_that_follows_the_free_disk_space) {
+  const std::string mebibyte(1 << 20, 'x');
+  for (int i = 0; i < 40; ++i)
+    put("a", mebibyte);
+  pass(1s);
+  EXPECT_LE(status().compact_revision, 1);
+  files->free_disk_bytes = [] { return std::uint64_t{320} << 20; };
+  pass(1s);
+  EXPECT_EQ(status().compact_revision, 31); // Half of the 20 MiB remains.
+  const auto before = status().last_index;
+  pass(5s);
+  EXPECT_EQ(status().last_index, before);
+}
+
 TEST_F(maintenance_test, an_idle_store_writes_nothing) {
   put("a", "x");
   pass(700s);
