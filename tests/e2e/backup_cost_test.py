@@ -44,7 +44,7 @@ def cost_of(backup, node, server):
 
     before = counters()
     backup()
-    return Cost(*(last - first for first, last in zip(before, counters())))
+    return Cost(*(last - first for first, last in zip(before, counters(), strict=True)))
 
 
 def digests(directory):
