@@ -125,8 +125,9 @@ bool basp_filter::feed(stream& s, std::span<const unsigned char> in, bytes* pass
 bool basp_filter::begin(stream& s, bytes* pass) {
   if (!pass) {
     note(s.head);
-    return true;
+    return count_proxy(s.head);
   }
+  ++frame_count_;
   if (s.head[0] == aside) {
     s.keep = false;
     aside_.comes = true;
@@ -134,6 +135,7 @@ bool basp_filter::begin(stream& s, bytes* pass) {
     return true;
   }
   auto v = judged(s.head);
+  if (v == verdict::pass && is_untrusted_) v = check_size(s.head);
   s.keep = v == verdict::pass;
   auto& target = is_untrusted_ && (s.head[0] == direct_message || s.head[0] == down_message) ? pending_ : *pass;
   if (s.keep) target.insert(target.end(), s.head.begin(), s.head.end());
@@ -155,8 +157,11 @@ bool basp_filter::release(bytes& pass) {
     whole[flags_at] |= untrusted_flag;
   }
   const auto v = judge_(complete);
-  if (v == verdict::pass && pass.empty()) pass = std::move(whole);
-  else if (v == verdict::pass) pass.insert(pass.end(), whole.begin(), whole.end());
+  if (v == verdict::pass && !is_message) proxies_.erase(big_endian(&whole[source_at], 8));
+  if (v == verdict::pass && pass.empty())
+    pass = std::move(whole);
+  else if (v == verdict::pass)
+    pass.insert(pass.end(), whole.begin(), whole.end());
   return v != verdict::close;
 }
 
@@ -170,6 +175,26 @@ void basp_filter::note(const bytes& head) {
   }
   if (head[0] <= client_handshake && head.size() >= header_bytes + node_id_bytes)
     own_node_.assign(head.begin() + header_bytes, head.begin() + header_bytes + node_id_bytes);
+}
+
+/// CAF sends one monitor message for each proxy that it creates. Pausing the link would not help, because the down
+/// messages that release proxies arrive on the same link.
+bool basp_filter::count_proxy(const bytes& head) {
+  if (!is_untrusted_ || head[0] != monitor_message) return true;
+  proxies_.insert(big_endian(&head[destination_at], 8));
+  if (proxies_.size() <= limits_.proxies) return true;
+  violation_ = "the link was closed, because too many of the worker's actors were in contact with the server";
+  return false;
+}
+
+/// A message that is too large is skipped without being buffered. Other frames must not get lost.
+verdict basp_filter::check_size(const bytes& head) {
+  const bool is_message = head[0] == direct_message;
+  const bool is_response = is_message && (big_endian(&head[message_id_at], 8) & response_flag) != 0;
+  if (big_endian(&head[length_at], 4) <= (is_response ? limits_.response_bytes : limits_.frame_bytes))
+    return verdict::pass;
+  violation_ = "a message from the worker was dropped, because it was too large";
+  return is_message ? verdict::drop : verdict::close;
 }
 
 void basp_filter::remember(std::uint64_t writer) {

@@ -50,6 +50,16 @@ void add_trailer(std::vector<char>& output, std::size_t start, std::string_view 
 /// Removes the trailer from the end of a payload. Returns an empty string if its length is invalid.
 [[nodiscard]] std::string_view take_trailer(std::string_view& payload);
 
+/// The limits on what an untrusted peer can make CAF allocate.
+struct untrusted_limits {
+  /// Applies to every frame but a response.
+  std::size_t frame_bytes = 8U << 20;
+  /// The usage of all pods, from a host that runs the metrics component, grows with the cluster.
+  std::size_t response_bytes = 64U << 20;
+  /// CAF keeps a proxy for each actor that the peer has mentioned, until the peer reports that the actor has exited.
+  std::size_t proxies = 262'144;
+};
+
 /// Cuts both directions of a connection into frames and asks the judge about inbound ones. Refuses by itself what no
 /// peer of ours sends: unknown operations, empty payloads, payloads above the bound, routed and staged messages, and
 /// messages that carry an exit signal or a link. Drops messages to registered names, and what a peer says about the
@@ -62,10 +72,11 @@ public:
   static constexpr std::uint32_t payload_bytes_max = 64U << 20;
   static constexpr std::size_t writers_max = 65'536; ///< some 3 MB of memory if it comes to that
 
-  explicit basp_filter(judge j, hearer hear = {}) : judge_(std::move(j)), hear_(std::move(hear)) {}
+  explicit basp_filter(judge j, hearer hear = {}, untrusted_limits limits = {})
+      : judge_(std::move(j)), hear_(std::move(hear)), limits_(limits) {}
   /// Appends to `pass` what CAF may see. False: the connection has to be closed.
   [[nodiscard]] bool inbound(std::span<const unsigned char> in, std::vector<unsigned char>& pass);
-  /// Notes who writes to the peer. False: the own side broke the framing.
+  /// Notes who writes to the peer. Returns false if this side broke the framing, or the peer has too many proxies.
   [[nodiscard]] bool outbound(std::span<const unsigned char> in);
   /// How many bytes of what the own side sent last belong to a frame that has no end yet.
   [[nodiscard]] std::uint64_t unfinished() const noexcept { return out_.since; }
@@ -73,6 +84,11 @@ public:
   [[nodiscard]] std::size_t buffered_bytes() const noexcept { return pending_.size() + aside_.said.size(); }
   /// How many of our actors are known as writers; at most `writers_max`.
   [[nodiscard]] std::size_t writers() const noexcept { return wrote_.size() + wrote_before_.size(); }
+  [[nodiscard]] bool is_untrusted() const noexcept { return is_untrusted_; }
+  /// Returns the number of inbound frames, including dropped ones, that have begun since the previous call.
+  [[nodiscard]] std::size_t take_frame_count() noexcept { return std::exchange(frame_count_, 0); }
+  /// Describes the latest of the `untrusted_limits` that was exceeded since the previous call, or returns null.
+  [[nodiscard]] const char* take_violation() noexcept { return std::exchange(violation_, nullptr); }
 
 private:
   using bytes = std::vector<unsigned char>;
@@ -86,6 +102,8 @@ private:
   bool begin(stream& s, bytes* pass);
   bool release(bytes& pass);
   void note(const bytes& head);
+  [[nodiscard]] bool count_proxy(const bytes& head);
+  [[nodiscard]] verdict check_size(const bytes& head);
   void remember(std::uint64_t writer);
   [[nodiscard]] verdict judged(const bytes& head);
   [[nodiscard]] verdict judged_handshake(const bytes& head);
@@ -94,6 +112,10 @@ private:
 
   judge judge_;
   hearer hear_;
+  untrusted_limits limits_;
+  std::size_t frame_count_ = 0;
+  const char* violation_ = nullptr;
+  std::unordered_set<std::uint64_t> proxies_; ///< The actors of an untrusted peer for which CAF has a proxy
   struct {
     bool comes = false; ///< the frame that is being read is one
     std::uint64_t to = 0;

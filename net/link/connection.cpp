@@ -97,7 +97,9 @@ void connection::read_peer() {
 }
 
 error_or<int> connection::attach(judge j, std::function<void()> closed) {
-  return begin(std::make_unique<basp_filter>(std::move(j), std::move(hearer_)), std::move(closed));
+  // A frame is copied several times before an actor gets it, and a proxy takes about 400 bytes.
+  const untrusted_limits limits{.response_bytes = backlog_.limit() / 4, .proxies = backlog_.limit() / 1024};
+  return begin(std::make_unique<basp_filter>(std::move(j), std::move(hearer_), limits), std::move(closed));
 }
 
 error_or<int> connection::relay() {
@@ -216,7 +218,22 @@ void connection::pause_reading() {
   start_timer(resume_, poll_interval, [self = shared_from_this()] { self->inbound(); });
 }
 
+void connection::report_violation() {
+  if (const char* violation = filter_ ? filter_->take_violation() : nullptr) overflow_ = violation;
+}
+
+void connection::throttle_reading(std::size_t received_bytes) {
+  if (!filter_ || !filter_->is_untrusted()) return;
+  const auto now = std::chrono::steady_clock::now();
+  const auto delay = throttle_.charge(filter_->take_frame_count(), received_bytes, now);
+  if (delay == throttle::clock::duration::zero()) return;
+  next_read_ = now + delay;
+  overflow_ = "the link was throttled, because the worker exceeded its rate of messages or bytes";
+}
+
 void connection::inbound() {
+  if (const auto due = std::exchange(next_read_, {}); due != next_read_ && !shut_)
+    return start_timer(resume_, due, [self = shared_from_this()] { self->inbound(); });
   if (must_pause_ && must_pause_()) return pause_reading();
   paused_for_ = std::chrono::milliseconds(0);
   heard_ = std::chrono::steady_clock::now();
@@ -243,7 +260,10 @@ void connection::read() try {
   // The filter passes a worker's frame in one piece, and a large one must not keep its memory.
   if (clean_.capacity() > 2 * in_.size()) std::vector<unsigned char>().swap(clean_);
   clean_.clear();
-  if (got.state != tls::progress::done || (filter_ && !filter_->inbound(octets(said), clean_))) return shut();
+  const bool is_valid = got.state == tls::progress::done && (!filter_ || filter_->inbound(octets(said), clean_));
+  report_violation();
+  if (!is_valid) return shut();
+  throttle_reading(got.bytes);
   traffic_ += got.bytes;
   partly_received_ = filter_ ? filter_->buffered_bytes() : 0;
   if (partly_received_ > backlog_.limit() / 2) {
@@ -269,7 +289,10 @@ void connection::outbound() {
       self->output_ended_ = true;
       return;
     }
-    if (error || (self->filter_ && !self->filter_->outbound(octets(said)))) return self->shut();
+    if (error || (self->filter_ && !self->filter_->outbound(octets(said)))) {
+      self->report_violation();
+      return self->shut();
+    }
     const std::uint64_t open = self->filter_ ? self->filter_->unfinished() : 0;
     if (!self->held_) {
       self->pass(said, open);

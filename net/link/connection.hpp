@@ -1,6 +1,7 @@
 #pragma once
 #include "net/link/basp_filter.hpp"
 #include "net/link/send_queue.hpp"
+#include "net/link/throttle.hpp"
 #include "net/tls/channel.hpp"
 #include "policies/text/error.hpp"
 #include <boost/asio/local/stream_protocol.hpp>
@@ -109,6 +110,8 @@ private:
   void read_peer();
   [[nodiscard]] error_or<int> begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed);
   void inbound(), read(), pause_reading();
+  void report_violation();
+  void throttle_reading(std::size_t received_bytes);
   void outbound(), pass(std::string_view said, std::uint64_t open), resume_output();
   void flush(), write(), write_soon(), await_writable(), unblock();
   void listen_for_life(std::chrono::steady_clock::time_point until);
@@ -135,6 +138,8 @@ private:
   hearer hearer_;
   std::function<bool()> must_pause_;
   std::chrono::milliseconds paused_for_{0};
+  throttle throttle_;
+  std::chrono::steady_clock::time_point next_read_; ///< Set while `throttle_` delays the next read
   std::shared_ptr<void> place_;
 
   std::mutex mutex_; ///< guards what follows

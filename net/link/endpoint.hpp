@@ -32,7 +32,7 @@ struct endpoint_config {
   /// strangers keeps him out.
   std::size_t strangers_max = 256;
   /// The budget of all send queues. Each link can also hold a quarter of this in unsent Raft messages, and half of it
-  /// in a partly received message.
+  /// in a partly received message. It also sets a worker's `untrusted_limits`.
   std::size_t queue_bytes = 256U << 20;
 };
 

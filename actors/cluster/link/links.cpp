@@ -11,6 +11,7 @@
 #include "policies/cluster/notice_roles.hpp"
 #include "policies/cluster/reach.hpp"
 #include "policies/framework/health/problems/component_unavailable.hpp"
+#include "policies/framework/health/problems/link_overflow.hpp"
 #include "policies/framework/health/problems/node_unreachable.hpp"
 #include "policies/framework/health/problems/server_data_outdated.hpp"
 #include "policies/text/ip.hpp"
@@ -50,6 +51,7 @@ void links_state::drop_removed() {
   std::vector<std::uint64_t> strangers;
   for (auto& [number, l] : links)
     if (is_removed(l.peer.id)) strangers.push_back(number);
+  std::erase_if(connection_rates, [this](const auto& each) { return is_removed(each.first); });
   for (auto number : strangers)
     drop(number, "the node was removed");
 }
@@ -85,6 +87,7 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
       spdlog::warn("link: refused peer={} address={} why=\"{}\"", subject.common_name, c->address(), wrong);
     return;
   }
+  if (dialed == 0 && !admits_connection(peer.value())) return c->close();
   // If the two sides keep different connections, neither comes up, and the side that dials first retries sooner.
   if (!existing)
     add_link(c, peer.value(), dialed != 0);
@@ -92,6 +95,16 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
     c->close();
   else
     start_task(resolve_duplicate(c, peer.value()));
+}
+
+/// Each new link gets a new node API and new allowances, so a worker could otherwise evade its limits by reconnecting.
+bool links_state::admits_connection(const node_identity& peer) {
+  constexpr double per_second = 2, burst = 30;
+  if (peer.control_plane) return true;
+  if (connection_rates.try_emplace(peer.id, per_second, burst).first->second.try_take(self->clock().now())) return true;
+  health::reporter(*self).record(health::link_overflow, "links/" + config.self.name + "," + peer.name,
+                                 "a connection was closed, because the worker reconnects too often");
+  return false;
 }
 
 /// Repeated connections come from a copy of the node, or from a node whose first link is dead but still open.

@@ -12,6 +12,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/proxy/interface/service_proxy.hpp"
 #include "policies/cluster/member_search.hpp"
+#include "policies/framework/queueing/token_bucket.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/io/scribe.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -106,6 +107,7 @@ struct links_state {
   void tell_linked() const;
   void schedule_member_check();
   void check_members();
+  [[nodiscard]] bool admits_connection(const policies::cluster::node_identity& peer);
   task<> resolve_duplicate(net::link::channel_ptr c, policies::cluster::node_identity peer);
   void add_link(const net::link::channel_ptr& c, const policies::cluster::node_identity& peer, bool dialed);
   [[nodiscard]] bool has_channel(const policies::cluster::node_identity& peer) const;
@@ -150,9 +152,10 @@ struct links_state {
   shared<node_list> nodes;
   std::vector<caf::actor> subscribers;
   proxy::service_proxy_actor service_proxy; ///< gets `nodes`, so that no Service captures the traffic between them
-  std::map<std::uint64_t, peer_link> links;   ///< by number
-  std::map<std::uint64_t, dialing> dials;     ///< by node
-  std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process
+  std::map<std::uint64_t, peer_link> links; ///< by number
+  std::map<std::uint64_t, dialing> dials;   ///< by node
+  std::map<std::uint64_t, policies::queueing::token_bucket> connection_rates; ///< By worker
+  std::map<std::string, caf::strong_actor_ptr> own;                           ///< roles of this process
   /// The problems that `check_members` has raised, by reason and subject
   std::map<std::pair<std::string, std::string>, health::problem_kind> missing;
   actor_timer member_timer{self->core(), "check_members", [this] { check_members(); }};

@@ -66,6 +66,47 @@ TEST(basp_filter, the_trailer_of_an_untrusted_peer_is_marked_and_limited) {
   }
 }
 
+struct untrusted_peer : testing::Test {
+  void SetUp() override {
+    ASSERT_TRUE(filter.outbound(bytes(frame_of(0, ours))));
+    ASSERT_TRUE(filter.inbound(bytes(frame_of(1, theirs)), seen));
+    seen.clear();
+  }
+  bool adds_proxy(std::uint64_t actor) { return filter.outbound(bytes(frame_of(4, ours + theirs, 0, actor))); }
+
+  std::vector<unsigned char> seen;
+  basp_filter filter{
+      [](const frame& f) { return f.what == frame::kind::handshake ? verdict::pass_untrusted : verdict::pass; },
+      {},
+      {.frame_bytes = 1000, .response_bytes = 2000, .proxies = 2}};
+};
+
+TEST_F(untrusted_peer, only_a_response_may_exceed_the_frame_limit) {
+  for (const bool is_response : {false, true})
+    for (const std::size_t size : {1000U, 1001U, 2000U, 2001U}) {
+      auto sent = frame_of(2, std::string("\0\0\0\10@<>+@str", 12) + std::string(size - 12, 'x'), 7, 5);
+      sent[8] = static_cast<char>(is_response ? 0x80 : 0);
+      const bool fits = size <= (is_response ? 2000U : 1000U);
+      seen.clear();
+      ASSERT_TRUE(filter.inbound(bytes(sent.substr(0, 900)), seen));
+      EXPECT_EQ(filter.buffered_bytes(), fits ? 900U : 0U);
+      ASSERT_TRUE(filter.inbound(bytes(sent.substr(900)), seen));
+      EXPECT_EQ(seen.size(), fits ? sent.size() : 0U);
+      EXPECT_EQ(filter.take_violation() == nullptr, fits);
+    }
+  EXPECT_FALSE(filter.inbound(bytes(frame_of(5, theirs + ours + std::string(1000, 'x'), 7)), seen));
+}
+
+TEST_F(untrusted_peer, a_down_message_releases_a_proxy) {
+  for (std::uint64_t actor = 1; actor < 10; ++actor) {
+    ASSERT_TRUE(adds_proxy(actor));
+    ASSERT_TRUE(filter.inbound(bytes(frame_of(5, theirs + ours + "reason", actor)), seen));
+  }
+  ASSERT_TRUE(adds_proxy(10) && adds_proxy(11));
+  ASSERT_TRUE(filter.inbound(bytes(frame_of(5, third + ours + "reason", 10)), seen)); // CAF does not see this one.
+  EXPECT_FALSE(adds_proxy(12));
+}
+
 enum class fate { passes, vanishes, closes };
 
 TEST(basp_filter, what_becomes_of_a_frame) {

@@ -5,6 +5,7 @@
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
+#include <thread>
 
 namespace troupe::net::link {
 namespace {
@@ -66,6 +67,78 @@ TEST(link_back_pressure, a_paused_connection_resumes_and_loses_nothing) {
   EXPECT_EQ(receiver.read(sent.size()), sent);
   EXPECT_GT(polls.load(), 5);
   EXPECT_TRUE(from->take_overflow().empty());
+}
+
+/// A server with a memory budget of 256 MiB, and a mock of a worker or of another server.
+struct link_limits : testing::Test {
+  void connect(bool is_worker) {
+    const auto accept = [is_worker](const frame& f) {
+      return is_worker && f.what == frame::kind::handshake ? verdict::pass_untrusted : verdict::pass;
+    };
+    peer_end.fd = to->attach([](const frame&) { return verdict::pass; }, {}).value();
+    server_end.fd = from->attach(accept, closed.told()).value();
+    peer_end.write(greeting);
+    ASSERT_EQ(server_end.read(greeting.size()), greeting);
+  }
+  /// Sends `sent`, and returns whether the server's CAF receives `expected`.
+  bool delivers(const std::string& sent, const std::string& expected) const {
+    const std::jthread sender([&] { peer_end.write(sent); });
+    return server_end.read(expected.size()) == expected;
+  }
+  static std::string repeated(const std::string& part, std::size_t count) {
+    std::string out;
+    for (; count > 0; --count)
+      out += part;
+    return out;
+  }
+  /// CAF sends this for each proxy that it creates.
+  static std::string monitor_of(std::uint64_t actor) { return frame_of(4, std::string(64, 'n'), actor); }
+
+  ending closed;
+  node peer{home().node("peer")}, server{home().node("server"), 10s, 100, 100, 1h, 1h, 32U << 20};
+  connection_ptr to = peer.dial(server).value(), from = server.next();
+  descriptor peer_end{-1}, server_end{-1};
+};
+
+TEST_F(link_limits, a_flood_from_a_worker_is_delayed_and_reported_but_not_lost) {
+  connect(true);
+  const auto flood = repeated(message(5), 50'000);
+  const auto start = std::chrono::steady_clock::now();
+  EXPECT_TRUE(delivers(flood, flood));
+  EXPECT_GE(std::chrono::steady_clock::now() - start, 400ms);
+  EXPECT_EQ(closed.times(), 0);
+  // A slow machine stays below the rate by itself.
+  if (std::chrono::steady_clock::now() - start < 600ms)
+    EXPECT_NE(from->take_overflow().find("throttled"), std::string_view::npos);
+}
+
+TEST_F(link_limits, another_server_has_no_limits) {
+  connect(false);
+  const auto flood = repeated(message(5), 100'000) + message(5, 0, std::string(9U << 20, 'x'));
+  EXPECT_TRUE(delivers(flood, flood));
+  EXPECT_EQ(from->take_overflow(), "");
+}
+
+TEST_F(link_limits, an_oversized_message_is_skipped_and_the_link_stays) {
+  connect(true);
+  const auto large = message(5, 0, std::string(7U << 20, 'x'));
+  EXPECT_TRUE(delivers(large, large));
+  EXPECT_EQ(from->take_overflow(), "");
+  EXPECT_TRUE(delivers(message(5, 0, std::string(9U << 20, 'x')) + message(6), message(6)));
+  EXPECT_NE(from->take_overflow().find("too large"), std::string_view::npos);
+  EXPECT_EQ(closed.times(), 0);
+}
+
+TEST_F(link_limits, a_worker_with_too_many_proxies_is_disconnected) {
+  connect(true);
+  std::string monitors;
+  for (std::uint64_t actor = 1; actor <= 32'768; ++actor)
+    monitors += monitor_of(actor);
+  server_end.write(monitors);
+  EXPECT_EQ(from->take_overflow(), "");
+  server_end.write(monitor_of(32'769));
+  EXPECT_TRUE(closed.came());
+  EXPECT_NE(from->take_overflow().find("too many"), std::string_view::npos);
 }
 
 /// Two nodes with an attached connection.

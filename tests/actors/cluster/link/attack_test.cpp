@@ -95,6 +95,18 @@ TEST_F(attack, a_worker_is_not_believed_that_an_actor_of_another_node_has_ended)
   expect_unharmed();
 }
 
+TEST_F(attack, a_worker_that_keeps_reconnecting_is_rejected_for_a_while) {
+  const auto is_served = [this] { return !stranger(worker, a.outside->port()).hears().empty(); };
+  villain.reset();
+  const auto start = std::chrono::steady_clock::now();
+  int served = 0;
+  for (int attempt = 0; attempt < 80; ++attempt)
+    served += static_cast<int>(is_served());
+  EXPECT_LE(served, 31 + (2 * ((std::chrono::steady_clock::now() - start) / 1s + 1)));
+  EXPECT_TRUE(eventually(is_served));
+  expect_unharmed();
+}
+
 TEST_F(attack, a_worker_that_links_the_store_to_itself_is_put_out_and_takes_nothing_with_it) {
   greet();
   auto link = caf::make_message(caf::link_atom::value, caf::actor_cast<caf::strong_actor_ptr>(member));

@@ -57,7 +57,8 @@ struct host {
   };
   explicit host(node_identity who, node_api_maker api = {}, std::uint16_t port = 0,
                 std::chrono::milliseconds hello_limit = 5s,
-                std::chrono::milliseconds silence = middleman_config{}.silence, std::shared_ptr<channels> ways = {})
+                std::chrono::milliseconds silence = middleman_config{}.silence, std::shared_ptr<channels> ways = {},
+                std::size_t queue_bytes = 256U << 20)
       : self(std::move(who)), made(std::move(ways)) {
     net::link::endpoint_config e;
     e.address = "127.0.0.1";
@@ -66,6 +67,7 @@ struct host {
     e.handshake_limit = 5s;
     e.hello_limit = hello_limit;
     e.silence = silence;
+    e.queue_bytes = queue_bytes;
     outside = *transport::open(e);
     links_config c;
     c.self = self;

@@ -39,6 +39,36 @@ TEST(links, what_a_node_offered_goes_with_it_and_comes_back_with_its_next_proces
   EXPECT_EQ(ask(a, a.find("kubelet/b")), 42);
 }
 
+TEST(links, only_living_actors_of_a_worker_count_as_proxies) {
+  std::atomic<int> responses = 0;
+  std::atomic<bool> is_closed = false;
+  host a(first, {}, 0, 5s, 1min, {}, 64U << 10), w(worker); // The server allows 64 proxies.
+  a.knows({a.record(), w.record()});
+  w.knows({a.record(), w.record()});
+  ASSERT_TRUE(w.finds("node/1"));
+  const auto server = w.find("node/1", 10s);
+  const auto client = [&](stateful<doubler_state>* self, bool stays) -> caf::behavior {
+    const auto done = [&responses, self, stays] {
+      ++responses;
+      if (!stays) self->quit();
+    };
+    self->request(server, 20s, status_atom::value).then([done](bool) { done(); }, [done](caf::error&) { done(); });
+    return {[](int) {}};
+  };
+  const auto start_clients = [&](int count, bool stays) {
+    for (; count > 0 && !is_closed; --count) {
+      const int before = responses;
+      w.owned.push_back(w.sys.spawn(client, stays));
+      ASSERT_TRUE(eventually([&] { return responses > before; }));
+    }
+  };
+  server->attach_functor([&is_closed] { is_closed = true; });
+  start_clients(200, false);
+  EXPECT_FALSE(is_closed);
+  start_clients(70, true);
+  EXPECT_TRUE(eventually([&] { return is_closed.load(); }));
+}
+
 TEST(links, a_request_fails_as_soon_as_the_host_of_its_receiver_is_lost) {
   std::atomic<bool> received = false, timed_out = false;
   host a(first);
