@@ -15,6 +15,7 @@
 #include "policies/framework/grants.hpp"
 #include "policies/framework/tunable.hpp"
 #include <algorithm>
+#include <utility>
 
 namespace troupe::actors::node_api {
 
@@ -132,7 +133,8 @@ watch_cache_actor::behavior_type whole_cache(whole_cache_state::self_pointer sel
           actors::notify(s.cache, cancel, id, subscriber);
       },
       [&s](credit_atom credit, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
-        actors::notify(s.cache, credit, id, subscriber, std::min(batches, s.config.limits.credit_max));
+        if (std::ranges::count(s.subscriptions, whole_cache_state::subscription{id, subscriber}) > 0)
+          actors::notify(s.cache, credit, id, subscriber, std::min(batches, s.config.limits.credit_max));
       },
       [](event_atom, const shared<store::event_batch>&) {},
   };
@@ -289,6 +291,20 @@ void cache_proxy_state::note_sender() {
   if (const auto& sender = self->current_sender()) process = sender->node();
 }
 
+std::shared_ptr<const bool> cache_proxy_state::begin_request(std::string_view ns, std::string_view object) const {
+  constexpr std::size_t requests_per_waiting_read = 16, key_bytes_max = 4096;
+  if (ns.size() + object.size() > key_bytes_max) throw request_error(refused("the name is too long"));
+  if (std::cmp_greater(open_requests.use_count(), requests_per_waiting_read * limits.reads_max))
+    throw request_error(make_error(errc::overloaded, type));
+  return open_requests;
+}
+
+task<std::int64_t> cache_proxy_state::watch(shared<watch_cache::watch_query> query, caf::actor subscriber) {
+  const auto counted = begin_request(query->where.ns, query->where.name);
+  const auto oldest = co_await cache().watch_for(subscriber, query);
+  co_return oldest;
+}
+
 task<cache_proxy_state::list_ptr> cache_proxy_state::complete(list_ptr found) {
   const auto wait_limit = delayed < limits.reads_max ? limits.call_timeout : caf::timespan::zero();
   ++delayed;
@@ -306,6 +322,7 @@ task<cache_proxy_state::list_ptr> cache_proxy_state::complete(list_ptr found) {
 }
 
 task<object_handle> cache_proxy_state::read(api::object_key key, std::int64_t at_least) {
+  const auto counted = begin_request(key.ns, key.name);
   const auto found = co_await cache().get(key.ns, key.name, at_least);
   const auto single = share(watch_cache::list_result{0, {found}});
   const auto loaded = co_await complete(single);
@@ -313,11 +330,13 @@ task<object_handle> cache_proxy_state::read(api::object_key key, std::int64_t at
 }
 
 task<cache_proxy_state::list_ptr> cache_proxy_state::list(shared<watch_cache::list_query> query) {
+  const auto counted = begin_request(query->where.ns, query->where.name);
   const auto found = co_await cache().list(query);
   co_return co_await complete(found);
 }
 
 task<cache_proxy_state::list_ptr> cache_proxy_state::list_page(std::uint64_t position) {
+  const auto counted = begin_request({}, {});
   if (position == 0) {
     const auto everything = share(watch_cache::list_query{});
     paged = co_await cache().list(everything);
@@ -363,7 +382,7 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
         if (!query) return refused("the query is missing");
         if (!self->state.belongs_to_sender(subscriber)) return refused("the subscriber belongs to another node");
-        return relay_response(self->core(), self->state.cache().watch_for(subscriber, query));
+        return self->respond_with(self->state.watch(query, subscriber));
       },
       [=](cancel_atom a, std::uint64_t id, const caf::actor& subscriber) {
         if (self->state.belongs_to_sender(subscriber)) actors::notify(self->state.behind, a, id, subscriber);

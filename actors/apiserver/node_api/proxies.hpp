@@ -24,6 +24,10 @@ struct cache_proxy_state {
   task<object_handle> read(api::object_key key, std::int64_t at_least);
   task<list_ptr> list(shared<watch_cache::list_query> query);
   task<list_ptr> list_page(std::uint64_t position);
+  task<std::int64_t> watch(shared<watch_cache::watch_query> query, caf::actor subscriber);
+  /// Counts a request while the result exists. Throws if the node has too many, or if the key is too long. The link
+  /// measures only this actor's mailbox, so this limits the mailbox of the cache behind it.
+  [[nodiscard]] std::shared_ptr<const bool> begin_request(std::string_view ns, std::string_view object) const;
   /// Remembers the sender of the current request as `process`.
   void note_sender();
   /// Waits until the link has no backlog, and loads the bodies of partial items.
@@ -38,8 +42,9 @@ struct cache_proxy_state {
   std::size_t page_bytes = 0;
   node_api_config limits;
   caf::node_id process;
-  std::size_t delayed = 0;                ///< Responses that wait for the link
-  shared<watch_cache::list_result> paged; ///< The list that the node is reading
+  std::size_t delayed = 0;                                                    ///< Responses that wait for the link
+  shared<watch_cache::list_result> paged;                                     ///< The list that the node is reading
+  std::shared_ptr<const bool> open_requests = std::make_shared<const bool>(); ///< Each request has a copy.
 };
 
 /// `cache_proxy(self, config, directory)`. Makes its filtered or whole cache; both end together.

@@ -95,6 +95,33 @@ TEST_F(proxies_test, a_cancelled_watch_gets_nothing_and_too_many_end_the_oldest)
   EXPECT_EQ(batches[0]->ended, event_batch::end::expired);
 }
 
+TEST_F(proxies_test, a_node_has_a_limited_number_of_requests_for_one_cache) {
+  start();
+  put(pods, "a", "p", on("n1"));
+  to = cache_of(open("n1", {.reads_max = 1}), "pods");
+  const auto rejected = std::make_shared<int>(0);
+  own(sys.spawn([this, rejected](caf::event_based_actor* node) {
+    for (int i = 0; i < 100; ++i)
+      node->request(to, 1min, list_atom::value, share(watch_cache::list_query{.at_least = 0}))
+          .then([](const shared<watch_cache::list_result>&) {},
+                [rejected](caf::error& e) { *rejected += static_cast<int>(code_of(e) == errc::overloaded); });
+  }));
+  while (!sched.jobs.empty()) { // The proxy runs whenever it can, so the cache behind it is the slow one.
+    sched.prioritize(to);
+    sched.run_once();
+  }
+  EXPECT_EQ(*rejected, 100 - 16);
+  EXPECT_EQ(names(to), list{"a/p"});
+}
+
+TEST_F(proxies_test, a_watch_cannot_keep_a_huge_name) {
+  start();
+  to = cache_of(open("n1"), "pods");
+  const watch_cache::watch_query query{.where = {"a", std::string(5000, 'x')}, .after = listed()};
+  EXPECT_FALSE(ask<std::int64_t>(to, watch_atom::value, share(query), caf::actor_cast<caf::actor>(self)));
+  EXPECT_EQ(code_of(error), errc::invalid_argument);
+}
+
 TEST_F(proxies_test, what_no_reader_would_send_is_refused_or_ignored) {
   start();
   put(pods, "a", "p", on("n1"));
