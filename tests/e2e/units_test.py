@@ -49,6 +49,51 @@ def test_shared_flags_take_the_same_forms_in_every_command(k):
                 expect_equal((path, flag, parse(k.cluster.troupe, path, flag, value).stderr), (path, flag, ""))
 
 
-def test_the_store_accepts_minus_one_for_unlimited(k):
-    for flag in ("--history", "--cache"):
-        expect_equal(parse(k.cluster.troupe, ["store", "serve-etcd"], flag, "-1").stderr, "")
+# Each row has a command, a flag, and values that release 0.2 accepted. The octal ones are too large if read as decimal.
+ACCEPTED_BY_0_2 = [
+    ("store serve-etcd", "--history", ["-1", "-60", "", "99999999999"]),
+    ("store serve-etcd", "--cache", ["-1", "-2", "", "18446744073709551615"]),
+    ("store serve-etcd", "--quota-bytes", ["-1", "-2", "", "18446744073709551615"]),
+    ("store serve-etcd", "--max-request-bytes", ["0x100000", "02000000000"]),
+    ("up", "--hollow-delay-ms", ["", "030000000000"]),
+    ("up", "--link-silence-ms", ["0100000"]),
+    ("up", "--audit-log-maxage", ["0100000"]),
+    ("up", "--audit-log-maxsize", ["03000000"]),
+    ("node", "--discover-seconds", ["0200000"]),
+    ("doctor", "--timeout", ["07000"]),
+    ("inspect pause", "--seconds", ["01000"]),
+    ("bench idle", "--seconds", ["1e12", "0.0001"]),
+    ("upgrade", "--timeout", ["2000000h"]),
+    ("volume move", "--timeout", ["2000000h", "1ns"]),
+]
+# The exit status of release 0.2 for an invalid value
+STATUS_OF_0_2 = [
+    ("token create", "--ttl", 1),
+    ("kubeconfig create", "--ttl", 1),
+    ("rotate ca", "--timeout", 1),
+    ("rotate cancel", "--timeout", 1),
+    ("rotate cancel", "--grace", 1),
+    ("upgrade", "--timeout", 1),
+    ("volume move", "--timeout", 1),
+    ("chaos inject", "--for", 1),
+    ("chaos run", "--time", 2),
+    ("component add", "--timeout", 105),
+    ("config set", "--timeout", 105),
+    ("doctor", "--timeout", 105),
+]
+
+
+def test_values_that_release_0_2_accepted_are_valid(k):
+    def error_of(command, flag, value):
+        return run_command([k.cluster.troupe, *command.split(), flag, value, "--help"]).stderr
+
+    rows = [(command, flag, value) for command, flag, values in ACCEPTED_BY_0_2 for value in values]
+    expect_equal([row for row in rows if error_of(*row)], [])
+    expect_equal([row for row in rows if not error_of(*row[:2], "invalid")], [])
+
+
+def test_an_invalid_value_has_the_exit_status_of_release_0_2(k):
+    for command, flag, status in STATUS_OF_0_2:
+        result = parse(k.cluster.troupe, command.split(), flag, "soon")
+        expect_in(f'{flag}: "soon" is not a duration', result.stderr)
+        expect_equal((command, flag, result.returncode), (command, flag, status))

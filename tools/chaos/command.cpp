@@ -359,7 +359,7 @@ part declare_inject(CLI::App& chaos) {
       ->transform(bare_node_name);
   add_unit_flag(*c, "--for", what->time,
                 units::durations(units::millisecond, 0, 10 * units::minute).or_number(units::second),
-                "Duration of the fault");
+                "Duration of the fault", invalid_status::failure);
   c->add_option("--other", what->other,
                 "For cut, oneWay and loss: comma-separated nodes on the other side (default: all)")
       ->transform([](const std::string& list) {
@@ -449,7 +449,7 @@ part declare_run(CLI::App& chaos) {
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
   add_unit_flag(*running, "--time", s->time, units::durations(units::millisecond, 0, 7 * units::day),
-                "Duration of the workload and faults. Overrides the scenario");
+                "Duration of the workload and faults. Overrides the scenario", invalid_status::unable);
   running->add_option("--runtime", s->runtime, "Container runtime of a live run. Overrides the scenario")
       ->check(CLI::IsMember({"hollow", "embedded"}));
   running->add_option("--image", s->image,

@@ -96,16 +96,16 @@ CLI::App* declare_serve(CLI::App& parent, const std::shared_ptr<serve_settings>&
                 "Maximum size of a request");
   add_with_default(*serve, "--max-txn-ops", s->operations_max, "Maximum number of operations in a transaction",
                    CLI::Range(1, 1 << 20));
-  // Earlier releases also accepted -1 for "no limit".
-  add_unit_flag(*serve, "--quota-bytes", s->quota_bytes, units::sizes(1, -1).or_number(),
-                "Store size above which writes are rejected, or 0 for no limit");
-  // Release 0.2 accepted -1 for "unlimited".
-  add_unit_flag(*serve, "--history", s->history_seconds, units::whole_seconds(),
-                "Compact revisions older than this (default: 0, which never compacts)")
-      ->transform([](const std::string& input) { return input == "-1" ? "0" : input; });
-  add_unit_flag(*serve, "--cache", s->cache_mb, units::sizes(units::mebibyte, 0, units::mebibyte << 40).or_number(),
-                "Cache size, in Mi if it has no unit")
-      ->transform([](const std::string& input) { return input == "-1" ? "1Ei" : input; });
+  const auto quotas = units::sizes(1).or_number(), histories = units::whole_seconds(),
+             caches = units::sizes(units::mebibyte, 0, units::mebibyte << 40).or_number();
+  accept_unlimited(*add_unit_flag(*serve, "--quota-bytes", s->quota_bytes, quotas,
+                                  "Store size above which writes are rejected, or 0 for no limit"),
+                   quotas, "0");
+  accept_unlimited(*add_unit_flag(*serve, "--history", s->history_seconds, histories,
+                                  "Compact revisions older than this (default: 0, which never compacts)"),
+                   histories, "0");
+  accept_unlimited(*add_unit_flag(*serve, "--cache", s->cache_mb, caches, "Cache size, in Mi if it has no unit"),
+                   caches, "1Ei");
   declare_log_level(*serve, s->log_level);
   serve->footer("Examples:\n  troupe store serve-etcd --data-dir /tmp/kv --listen 127.0.0.1:2379\n"
                 "  ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:2379 put greeting hello");

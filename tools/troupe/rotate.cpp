@@ -329,7 +329,8 @@ CLI::App* declare_rotation(CLI::App& rotate, const std::shared_ptr<rotate_settin
                            const std::string& summary) {
   auto* command = rotate.add_subcommand(std::string(joining::key_name(key)), summary);
   command->add_flag("-y,--yes", s->yes, "Perform the rotation. Without this flag, the command only shows its effects");
-  add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node");
+  add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node",
+                invalid_status::failure);
   if (key != key_kind::encryption) {
     auto* keep_old =
         command->add_flag("--keep-old", s->keep_old, "Stop while the old key is still trusted. Run again to remove it");
@@ -359,12 +360,13 @@ command_runner declare_rotate(CLI::App& app) {
   auto* tokens =
       declare_rotation(*rotate, s, key_kind::service_account, "Replace the key that signs ServiceAccount tokens");
   add_unit_flag(*tokens, "--grace", s->grace, units::whole_seconds(),
-                "How long pods can use their old tokens after they get new ones");
+                "How long pods can use their old tokens after they get new ones", invalid_status::failure);
   auto* encryption = declare_rotation(*rotate, s, key_kind::encryption, "Replace the secret that encrypts the store");
   auto* cancel = rotate->add_subcommand("cancel", "Undo an unfinished rotation and keep the old key");
-  add_unit_flag(*cancel, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node");
+  add_unit_flag(*cancel, "--timeout", s->timeout, units::whole_seconds(), "How long to wait for each node",
+                invalid_status::failure);
   add_unit_flag(*cancel, "--grace", s->grace, units::whole_seconds(),
-                "How long pods can still use tokens from the new key");
+                "How long pods can still use tokens from the new key", invalid_status::failure);
   cancel->add_flag("-y,--yes", s->yes)->group(""); // Scripts pass it to all the other rotation commands.
   declare_choice(*cancel, s);
   cancel->footer("Certificates and tokens from the new key stop working.\n\nExamples:\n  troupe rotate cancel");

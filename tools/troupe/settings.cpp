@@ -1,5 +1,6 @@
 #include "tools/troupe/settings.hpp"
 #include "actors/diagnostics/component.hpp"
+#include "actors/framework/settings/lists.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/words.hpp"
@@ -12,6 +13,7 @@
 #include "tools/troupe/flag_group.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -96,6 +98,10 @@ CLI::Validator range_validator(double min, double max, bool is_integer) {
   return is_integer ? CLI::Range(std::llround(min), std::llround(max)) : CLI::Range(min, max);
 }
 
+/// Release 0.2 read these durations and sizes as integers.
+constexpr std::array<std::string_view, 5> former_integers{"audit-log-maxage", "audit-log-maxsize", "discover-seconds",
+                                                          "hollow-delay-ms", "link-silence-ms"};
+
 void declare_flag(CLI::App& app, const actors::settings::setting& row) {
   const option_builder builder{flag_group(app, std::string(group_headings().at(row.group))),
                                fmt::format("--{}", row.name), std::string(row.value_name), std::string(row.help),
@@ -103,6 +109,9 @@ void declare_flag(CLI::App& app, const actors::settings::setting& row) {
   auto* option = std::visit(builder, row.target);
   if (!std::holds_alternative<bool*>(row.target)) option->default_str(row.default_text);
   if (row.normalization) option->transform(cli_validator(row.normalization));
+  if (std::ranges::count(former_integers, row.name) > 0) accept_integer_syntax(*option);
+  if (row.name == "hollow-delay-ms") // Release 0.2 checked no range for it, so an empty value meant 0.
+    option->transform([](const std::string& input) { return input.empty() ? "0" : input; });
   if (row.limits)
     option->check(range_validator(row.limits->first, row.limits->second, !std::holds_alternative<double*>(row.target)));
   // CLI11 wraps a negative number around, and NaN passes its range checks.
@@ -254,16 +263,24 @@ std::vector<std::string> setting_names(const CLI::App& app) {
   return out;
 }
 
-/// A list is accepted only for a flag that can be repeated. An empty list clears the setting.
-std::optional<std::vector<std::string>> setting_values(const api::json::value& value, const CLI::Option& option) {
+std::optional<char> separator_of(std::string_view name) {
+  start_settings unused;
+  const auto table = settings_table(unused);
+  const auto row = std::ranges::find(table.rows(), name, &actors::settings::setting::name);
+  return row == table.rows().end() ? std::nullopt : actors::settings::list_separator(*row);
+}
+
+/// Returns the arguments of the flag that has the same effect. An empty list clears the setting.
+std::optional<std::vector<std::string>> setting_values(const api::json::value& value, const CLI::Option& option,
+                                                       std::optional<char> separator) {
   if (value.is_string()) return std::vector{std::string(value.get_string())};
-  if (!value.is_array() || option.get_expected_max() <= 1) return std::nullopt;
+  if (!value.is_array() || !separator) return std::nullopt;
   std::vector<std::string> out;
   for (const auto& item : value.get_array()) {
     if (!item.is_string()) return std::nullopt;
     out.emplace_back(item.get_string());
   }
-  if (out.empty()) out.emplace_back();
+  if (out.empty() || option.get_expected_max() <= 1) return std::vector{text::join(out, std::string(1, *separator))};
   return out;
 }
 
@@ -280,14 +297,14 @@ void apply_setting(CLI::App& app, const std::string& name, const api::json::valu
     return;
   }
   auto& option = *app.get_option("--" + name);
-  const auto values = setting_values(value, option);
+  const auto separator = value.is_string() ? std::nullopt : separator_of(name);
+  const auto values = setting_values(value, option, separator);
   if (value.is_null()) {
     error.what = fmt::format("{} has no value", name);
     error.advice = "add a value or remove the line";
   } else if (!values) {
-    error.what =
-        fmt::format("{} takes {}", name, option.get_expected_max() > 1 ? "a list of strings" : "a single value");
-    if (value.is_array() && name != "data-dir" && option.get_expected_max() <= 1)
+    error.what = fmt::format("{} takes {}", name, separator ? "a list of strings" : "a single value");
+    if (value.is_array() && name != "data-dir" && !separator)
       error.advice = policies::k3s::equivalent_of(name, value, known);
   } else if (!is_overridden(option)) {
     try {

@@ -1,3 +1,4 @@
+#include "policies/cluster/join/token.hpp"
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/placement_fields.hpp"
@@ -118,7 +119,8 @@ command_runner declare_token(CLI::App& app) {
       ->excludes("--roles");
   add_unit_flag(*making, "--ttl", s->ttl,
                 units::durations(units::second, 0, joining::token_ttl_seconds_max * units::second),
-                "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
+                "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires",
+                invalid_status::failure);
   add_with_default(*making, "--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit",
                    CLI::Range(0, 1'000'000));
   making->add_option("--description", s->description, "Description to show in the token list");

@@ -153,7 +153,7 @@ command_runner declare_user_kubeconfig(CLI::App& app) {
       ->delimiter(',')
       ->allow_extra_args(false);
   add_unit_flag(*create, "--ttl", s->ttl, units::durations(units::second, 10 * units::minute, 365 * units::day),
-                "How long the certificate is valid");
+                "How long the certificate is valid", invalid_status::failure);
   create->add_option("--server", s->server, "URL at which the user reaches the API (default: the virtual IP or a node)")
       ->type_name("URL");
   create->add_option("--out", s->out, "File to create, readable only by its owner (default: standard output)")

@@ -336,7 +336,7 @@ command_runner declare(CLI::App& app) {
       ->transform(bare_node_name);
   command->add_flag("--dry-run", s->dry_run, "Check the cluster and print the plan, without copying the file");
   add_unit_flag(*command, "--timeout", s->timeout, units::whole_seconds(units::second),
-                "How long a node may take to become ready");
+                "How long a node may take to become ready", invalid_status::failure);
   // Nodes of every release call this on a new binary, so its name and output must not change.
   command->add_flag("--print-build", s->print_build)->group("");
   declare_choice(*command, s);

@@ -64,7 +64,7 @@ command_runner declare_move(CLI::App& parent) {
   command->add_flag("--disable-eviction", options->disable_eviction,
                     "Delete the pods instead of evicting them, which ignores PodDisruptionBudgets");
   add_unit_flag(*command, "--timeout", options->timeout, units::whole_seconds(units::second),
-                "How long to wait for each step other than the copy");
+                "How long to wait for each step other than the copy", invalid_status::failure);
   declare_choice(*command, options);
   command->footer("Copies the data while the pods run, then evicts them and copies the rest. The volumes of one pod\n"
                   "move together. The move continues if you interrupt this command.\n\n"

@@ -1,5 +1,6 @@
 #include "actors/cluster/settings/catalog.hpp"
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/settings/lists.hpp"
 #include "actors/framework/settings/table.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -29,7 +30,8 @@ error_or<std::string> parse_setting(const std::string& name, const std::string& 
     if (const auto valid = row.format->validate(value); !valid) return failure(valid.error());
     return value;
   }
-  const std::string word(text::trim(value, "\r\n")); // A YAML block or --from-file adds a line break.
+  // A YAML block or --from-file adds a line break.
+  const auto word = settings::flatten_list(row, std::string(text::trim(value, "\r\n")));
   if (row.is_host_path() && !word.empty() && !word.starts_with('/') && (word != "-" || row.value_name == "DIR"))
     return failure("the path must be absolute");
   if (const auto assigned = settings::assign(row, word); !assigned) return failure(assigned.error());
@@ -66,7 +68,7 @@ error_or<std::string> read_setting(const std::string& name, const std::string& a
   const auto* row = stored_row(table, name);
   // The server, or an older release after a rollback, may read only the canonical form.
   if (row && (row->value_name == "DURATION" || row->value_name == "SIZE")) return parse_setting(name, argument);
-  return row ? settings::stored_value(*row, argument) : error_or<std::string>(argument);
+  return row ? settings::stored_value(*row, settings::flatten_list(*row, argument)) : error_or<std::string>(argument);
 }
 
 stored_settings::value_map overriding_flags(process_config config) {

@@ -1,8 +1,11 @@
-#include "actors/process/local_host.hpp"
-#include "actors/diagnostics/component.hpp"
 #include "actors/cluster/lifecycle/instance.hpp"
+#include "actors/cluster/settings/catalog.hpp"
+#include "actors/diagnostics/component.hpp"
+#include "actors/framework/settings/lists.hpp"
+#include "actors/framework/settings/table.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/settings.hpp"
+#include "actors/process/local_host.hpp"
 #include "actors/store/component.hpp"
 #include "tests/actors/cluster/lifecycle/server.hpp"
 #include "tools/troupe/settings.hpp"
@@ -10,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>
+#include <regex>
 
 namespace troupe::tools {
 
@@ -36,15 +40,17 @@ struct settings_test : testing::Test {
   }
 };
 
-start_settings read(const std::vector<std::string>& arguments) {
+start_settings read_as(void (*declare)(CLI::App&, start_settings&), const std::vector<std::string>& arguments) {
   CLI::App app;
   start_settings s;
-  declare_up(app, s);
+  declare(app, s);
   auto reversed = std::vector(arguments.rbegin(), arguments.rend());
   app.parse(reversed);
   read_settings_file(app, s);
   return s;
 }
+
+start_settings read(const std::vector<std::string>& arguments) { return read_as(declare_up, arguments); }
 
 TEST_F(settings_test, only_sysctls_that_each_pod_has_for_itself_can_be_allowed) {
   EXPECT_EQ(read({"--allowed-unsafe-sysctls", "kernel.msg*,net.core.somaxconn"})
@@ -66,10 +72,69 @@ TEST_F(settings_test, components_are_lists_and_an_empty_one_clears_disable) {
   EXPECT_THROW(read({"--components", "network"}), CLI::ValidationError);
 }
 
+/// Returns two items of a list. Those of an unknown setting may be invalid, but must then fail alike in every form.
+std::optional<std::pair<std::string, std::string>> sample_items(std::string_view setting) {
+  static const std::map<std::string_view, std::pair<std::string, std::string>> samples{
+      {"allowed-unsafe-sysctls", {"kernel.msg*", "net.core.somaxconn"}},
+      {"cluster-cidr", {"10.42.0.0/16", "fd00:42::/56"}},
+      {"cni-bin-dir", {"/a", "/b"}},
+      {"components", {"store", "apiserver"}},
+      {"disable", {"proxy", "dns"}},
+      {"eviction-hard", {"memory.available<1Gi", "nodefs.available<5%"}},
+      {"ingress-trusted-proxies", {"192.0.2.2", "198.51.100.0/24"}},
+      {"load-balancer-pool", {"192.0.2.240-192.0.2.250", "198.51.100.0/28"}},
+      {"node-ip", {"192.0.2.1", "2001:db8::1"}},
+      {"pod-security-exempt-namespaces", {"010", "off"}},
+      {"roles", {"control-plane", "worker"}},
+      {"runtime-handlers", {"a=/bin/a", "b=/bin/b"}},
+      {"service-cidr", {"10.43.0.0/16", "fd00:43::/112"}}};
+  const auto found = samples.find(setting);
+  return found == samples.end() ? std::nullopt : std::optional(found->second);
+}
+
+TEST_F(settings_test, every_list_setting_accepts_a_yaml_list) {
+  const auto from_file = [this](const std::string& name, const std::string& value) -> std::string {
+    try {
+      auto loaded = read_as(declare_node, {"--config", file(name + ":\n  " + value)});
+      const auto table = settings_table(loaded);
+      return std::ranges::find(table.rows(), name, &actors::settings::setting::name)->value();
+    } catch (const CLI::ParseError& e) {
+      return std::string_view(e.what()).find(name + " takes ") == std::string_view::npos ? "invalid" : e.what();
+    }
+  };
+  const std::regex describes_list(R"([Cc]omma\b|colons|separated|each IP family|\w,\w)");
+  const auto& catalog = actors::cluster::settings_catalog();
+  start_settings defaults;
+  const auto table = settings_table(defaults);
+  for (const auto& row : table.rows()) {
+    const std::string name(row.name);
+    if (name == "config") continue; // A file cannot name another one.
+    SCOPED_TRACE(name);
+    const auto separator = actors::settings::list_separator(row);
+    if (!separator) {
+      EXPECT_FALSE(std::regex_search(std::string(row.help), describes_list)) << "name its value LIST";
+      EXPECT_NE(from_file(name, "[a, b]").find("takes a single value"), std::string::npos);
+      continue;
+    }
+    const auto [first, second] = sample_items(name).value_or(std::pair("a", "b"));
+    const auto joined = first + *separator + second, expected = from_file(name, joined);
+    if (sample_items(name)) EXPECT_NE(expected, "invalid");
+    EXPECT_EQ(from_file(name, "[]"), from_file(name, "''"));
+    for (const auto& list : {fmt::format("[{}, {}]", first, second), fmt::format(R"(["{}","{}"])", first, second),
+                             fmt::format("- {}\n- {}\n", first, second)}) {
+      EXPECT_EQ(from_file(name, std::regex_replace(list, std::regex("\n"), "\n  ")), expected) << list;
+      if (!catalog.definitions.contains(name)) continue;
+      EXPECT_EQ(catalog.parse(name, list).value_or("invalid"), catalog.parse(name, joined).value_or("invalid"));
+      EXPECT_EQ(actors::cluster::read_setting(name, list).value_or(""), joined) << "older servers need this form";
+    }
+  }
+}
+
 TEST_F(settings_test, static_pods_and_swap_are_settings_of_a_node) {
   EXPECT_EQ(read({}).cluster.options.get<kubelet_options>().pod_manifest_path, "");
   EXPECT_EQ(read({"--config", file("pod-manifest-path: /etc/troupe/../pods\nswap-behavior: limitedswap\n")})
-                .cluster.options.get<kubelet_options>().pod_manifest_path,
+                .cluster.options.get<kubelet_options>()
+                .pod_manifest_path,
             "/etc/pods");
   EXPECT_TRUE(read({"--swap-behavior", "LimitedSwap"}).cluster.options.get<kubelet_config>().facts.limited_swap);
   EXPECT_FALSE(read({"--swap-behavior", "NoSwap"}).cluster.options.get<kubelet_config>().facts.limited_swap);
