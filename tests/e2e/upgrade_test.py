@@ -226,3 +226,19 @@ def test_a_release_that_is_too_new_is_refused(c):
         # One that is a single release ahead may come.
         fleet.programs[hosts[1]] = c.ahead(1)
         fleet.join(hosts[1], roles="worker")
+
+
+def test_an_upgraded_worker_that_starts_before_its_server_is_listed_with_its_release(c):
+    following = c.ahead(1)
+    version = run_command([following, "version"]).stdout.split()[1]
+    with Hosts(2) as hosts:
+        fleet = Fleet(c, hosts)
+        server, worker = hosts
+        fleet.up(server)
+        fleet.join(worker, roles="worker")
+        for host in hosts:
+            expect_equal(fleet.processes[host].stop(), 0)
+        fleet.programs[worker] = following
+        fleet.start(worker, "node").says("link: not_reached", 30)
+        fleet.again(server)
+        wait_for("the worker's new release in the list of nodes", lambda: version in fleet.of(server, "node", "list"))
