@@ -10,6 +10,7 @@
 #include "policies/framework/health/problems/actor_crashed.hpp"
 #include "policies/framework/health/problems/invariant_violated.hpp"
 #include "policies/framework/invariant.hpp"
+#include "policies/framework/outside_text.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -194,7 +195,9 @@ caf::error on_exception(caf::scheduled_actor* self, std::exception_ptr& thrown) 
     is_violation = dynamic_cast<const invariant_violation*>(&e) != nullptr;
   } catch (...) {
   }
-  spdlog::error("{}: handler_threw actor={} what=\"{}\"", self->name(), self->id(), what);
+  spdlog::error(
+      "{}: handler_threw actor={} what=\"{}\"", self->name(), self->id(),
+      policies::outside_text::from_tenants(policies::secrecy::none, what).shown_to(policies::audience::node_log()));
   health::reporter(*self).record(is_violation ? health::invariant_violated : health::actor_crashed, self->name(), what);
   const current_actor_scope crashed(self->id());
   crash_signal().raise();

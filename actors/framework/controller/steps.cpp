@@ -287,8 +287,8 @@ void controller_state::step_done(const api::object_key& key, const controllers::
 void controller_state::step_failed(const api::object_key& key, const controllers::step& s, const std::string& why,
                                    error_code code) {
   auto& j = jobs.at(key);
-  spdlog::debug("controller: step_failed name={} key={} type={} error=\"{}\"", what.name, key.text(), s.type.text(),
-                why);
+  // The error is not logged, because a webhook can quote the object. Events and health problems have it.
+  spdlog::debug("controller: step_failed name={} key={} type={}", what.name, key.text(), s.type.text());
   tracing::set_failed();
   if (!j.error) j.error.emplace(code, why.empty() ? "failed" : why);
   if (s.on_failure) record(*s.on_failure, s.key.name, why);

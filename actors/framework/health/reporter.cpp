@@ -1,5 +1,6 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/instruments.hpp"
+#include "policies/framework/health/problem_origin.hpp"
 #include "policies/framework/health/problem_table.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
@@ -51,7 +52,7 @@ std::shared_ptr<board> board_of(caf::actor_system& system) {
 void log_problem(std::string_view event, std::string_view actor, const problem_text& found) {
   spdlog::log(found.warning ? spdlog::level::warn : spdlog::level::err,
               "health: {} reason={} subject={:?} actor={} cause={:?} fix={:?}", event, found.reason, found.subject,
-              actor, found.cause, found.fix);
+              actor, cause_for_log(found), found.fix);
 }
 
 } // namespace

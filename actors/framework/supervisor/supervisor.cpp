@@ -6,6 +6,7 @@
 #include "policies/api/json.hpp"
 #include "policies/framework/health/problems/actor_abandoned.hpp"
 #include "policies/framework/health/problems/actor_keeps_failing.hpp"
+#include "policies/framework/outside_text.hpp"
 #include <algorithm>
 #include <array>
 #include <caf/actor_clock.hpp>
@@ -196,7 +197,9 @@ void supervisor_state::failed(std::size_t index, supervision::exit_kind how, std
   if (decision.verdict == verdict::leave)
     return health::reporter(*self).clear(health::actor_keeps_failing, c.spec.name);
   report_failures(*this, c, decision.verdict != verdict::restart);
-  spdlog::warn("supervisor: child_ended name={} error=\"{}\" decision=\"{}\"", c.spec.name, c.last_error,
+  spdlog::warn("supervisor: child_ended name={} error=\"{}\" decision=\"{}\"", c.spec.name,
+               policies::outside_text::from_tenants(policies::secrecy::none, c.last_error)
+                   .shown_to(policies::audience::node_log()),
                decision.reason);
   if (decision.verdict == verdict::escalate) {
     outcome = make_error(errc::unavailable, c.spec.name + " keeps failing: " + c.last_error);

@@ -1,5 +1,6 @@
 #include "policies/framework/events/event_correlator.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/framework/outside_text.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -43,20 +44,20 @@ api::json::object event_document(const event& e, const std::string& name, const 
   api::json::object source{{"component", e.component}};
   if (!e.host.empty()) corev1::event_source_editor(source).set_host(e.host);
   return {
-    {"apiVersion", "v1"},
-    {"kind", "Event"},
-    {"metadata", {{"name", name}, {"namespace", e.about.ns.empty() ? "default" : e.about.ns}}},
-    {"involvedObject", reference_document(e.about)},
-    {"reason", e.reason},
-    {"message", message},
-    {"source", std::move(source)},
-    {"firstTimestamp", api::format_time(first)},
-    {"lastTimestamp", api::format_time(last)},
-    {"count", count},
-    {"type", e.warning ? "Warning" : "Normal"},
-    {"eventTime", nullptr},
-    {"reportingComponent", e.component},
-    {"reportingInstance", e.host},
+      {"apiVersion", "v1"},
+      {"kind", "Event"},
+      {"metadata", {{"name", name}, {"namespace", e.about.ns.empty() ? "default" : e.about.ns}}},
+      {"involvedObject", reference_document(e.about)},
+      {"reason", e.reason},
+      {"message", printable_excerpt(message, outside_text::bytes_max)},
+      {"source", std::move(source)},
+      {"firstTimestamp", api::format_time(first)},
+      {"lastTimestamp", api::format_time(last)},
+      {"count", count},
+      {"type", e.warning ? "Warning" : "Normal"},
+      {"eventTime", nullptr},
+      {"reportingComponent", e.component},
+      {"reportingInstance", e.host},
   };
 }
 

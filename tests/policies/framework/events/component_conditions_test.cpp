@@ -13,6 +13,7 @@ TEST(component_conditions, the_transition_time_changes_only_with_the_status) {
   EXPECT_FALSE(component_conditions_patch(*node, {{"A", {"Broken", "first"}}, {"B", {}}}, {}));
   EXPECT_EQ(patched({"Broken", "second"}).at("message"), "second");
   EXPECT_FALSE(patched({"Broken", "second"}).as_object().contains("lastTransitionTime"));
+  EXPECT_EQ(patched({"Broken", std::string(5000, 'x')}).at("message").as_string().size(), 2048U);
   EXPECT_EQ(patched({}).at("status"), "False");
   EXPECT_TRUE(patched({}).as_object().contains("lastTransitionTime"));
 }

@@ -19,6 +19,13 @@ event pulled(std::string message, std::string name = "web") {
   return e;
 }
 
+TEST(event_correlator, a_message_is_escaped_and_bounded) {
+  const auto write = event_correlator().observe(pulled("\x1b[2J" + std::string(1U << 20U, 'x')), start).value();
+  const auto message = api::string_at(write.event, {"message"});
+  EXPECT_TRUE(message.starts_with("\\x1b[2Jxxx"));
+  EXPECT_EQ(message.size(), 16U << 10U);
+}
+
 TEST(event_correlator, a_new_event_is_created_with_its_object_source_and_times) {
   event_correlator c;
   auto w = c.observe(pulled("done"), start);
