@@ -1,10 +1,13 @@
 #include "actors/diagnostics/inspector/caller_reads.hpp"
+#include "actors/diagnostics/inspector/caller_access.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/memory.hpp"
 #include "actors/framework/directory/client.hpp"
 #include "actors/framework/node/kubelet.hpp"
+#include "policies/api/untrusted_json.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
+#include "policies/framework/outside_text.hpp"
 
 namespace troupe::actors::inspector {
 
@@ -13,6 +16,7 @@ namespace {
 using query_topic = inspection::node_query::topic;
 
 constexpr std::size_t parallel_reads_max = 16;
+constexpr std::size_t page_bytes_max = std::size_t{1} << 20, page_error_bytes_max = 1024;
 
 shared<apiserver::call> call_for(const apiserver::user& who, const inspection::reading& r) {
   apiserver::call c;
@@ -179,24 +183,15 @@ task<> caller_reads::read_objects(const inspection::reading& wanted) {
 }
 
 task<bool> caller_reads::is_allowed(json::object spec) {
-  json::object review;
-  review["apiVersion"] = "authorization.k8s.io/v1";
-  review["kind"] = "SelfSubjectAccessReview";
-  review["spec"] = std::move(spec);
-  const apiserver::resource_path type{"authorization.k8s.io", "v1", "selfsubjectaccessreviews"};
-  const auto call = apiserver::create(user_, type, std::move(review));
-  const auto server = state_.api_client();
-  const auto response = co_await server.execute(call).or_error();
-  const bool allowed =
-      response && (*response)->ok() && api::bool_at((*response)->object->body(), {"status", "allowed"});
-  co_return allowed;
+  const auto allowed = co_await review_access(state_, user_, std::move(spec));
+  co_return allowed.value_or(false);
 }
 
 task<> caller_reads::read_actors() {
   const auto allowed = co_await is_allowed(path_permission("/troupe/v1/inspect/actors"));
   if (!allowed) co_return notes.learn(std::nullopt);
   const inspection::inspector_query query{inspection::actors_query()};
-  const auto samples = co_await query_all_nodes(state_, query);
+  const auto samples = co_await query_all_nodes_for(state_, user_, query);
   notes.learn(inspection::read_nodes(samples));
 }
 
@@ -209,7 +204,7 @@ task<> caller_reads::read_from_nodes(const inspection::node_query& query) {
   if (!allowed) co_return notes.learn(query, failed_read(403, "forbidden"));
   if (query.about == query_topic::health) {
     const inspection::inspector_query problems_query{inspection::problems_query()};
-    auto problems = co_await query_all_nodes(state_, problems_query);
+    auto problems = co_await query_all_nodes_for(state_, user_, problems_query);
     co_return notes.learn(query, std::move(problems));
   }
   try {
@@ -229,8 +224,13 @@ task<inspection::node_response> caller_reads::read_kubelet(const inspection::nod
     const std::string path = query.about == query_topic::listeners ? "/listeners" : "/throttling";
     const kubelet::kubelet_client pages(self->core(), source, timeout);
     const auto page = co_await pages.read_page(path);
-    if (std::get<0>(page) != 200) co_return failed_read(static_cast<int>(std::get<0>(page)), std::get<2>(page));
-    co_return api::parse_or_empty(std::get<2>(page));
+    const auto code = static_cast<int>(std::get<0>(page));
+    const auto& body = std::get<2>(page);
+    if (code != 200) co_return failed_read(code, policies::printable_excerpt(body, page_error_bytes_max));
+    auto parsed = body.size() <= page_bytes_max ? api::parse_untrusted(body) : std::nullopt;
+    if (!parsed) co_return failed_read(502, "the node's response is not a JSON object of at most 1 MiB");
+    charge(body.size());
+    co_return std::move(*parsed);
   }
   caf::local_actor* parent = self;
   const auto reader = parent->spawn(log_tail, source, log_request_for(query), timeout);

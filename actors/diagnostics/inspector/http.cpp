@@ -1,5 +1,6 @@
 #include "actors/diagnostics/inspector/http.hpp"
 #include "actors/apiserver/interface/render.hpp"
+#include "actors/diagnostics/inspector/caller_access.hpp"
 #include "actors/diagnostics/inspector/pod_failures.hpp"
 #include "actors/diagnostics/inspector/requests.hpp"
 #include "policies/api/documents/document.hpp"
@@ -220,8 +221,9 @@ void send_results(const apiserver::http_exchange& x, const node_request& request
   reject(x, {request.changes ? 409 : 404, request.changes ? "Conflict" : "NotFound", message});
 }
 
-task<> serve_query(inspector_state& state, apiserver::http_exchange_ptr x, node_request request, std::string node) {
-  auto results = co_await state.gather(request.query, node, request.work_timeout);
+task<> serve_query(inspector_state& state, apiserver::http_exchange_ptr x, apiserver::user user, node_request request,
+                   std::string node) {
+  auto results = co_await gather_for(state, std::move(user), request.query, node, request.work_timeout);
   if (request.changes) record_changes(state, request, results);
   send_results(*x, request, node, std::move(results));
 }
@@ -237,7 +239,7 @@ parsed_request parse_node_request(const inspector_state& state, std::string_view
 }
 
 void route(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& user,
-           std::string_view path, std::string node) {
+           std::string_view path, std::string node, bool is_direct) {
   const auto& method = x->request.method;
   const bool follow = path == "/troupe/v1/inspect/follow";
   if (follow || path == "/troupe/v1/inspect/why")
@@ -250,7 +252,8 @@ void route(inspector_state& state, const apiserver::http_exchange_ptr& x, const 
   if (request->is_for_one_node && node.empty())
     return reject(*x, api::bad_request("actor IDs are unique only within a node: select one with ?node="));
   if (request->changes) request->query.user = user.name;
-  start_task(serve_query(state, x, std::move(*request), std::move(node)));
+  // A direct request has the certificate of an administrator or of the queried node, whose holder is root there.
+  start_task(serve_query(state, x, is_direct ? apiserver::admin() : user, std::move(*request), std::move(node)));
 }
 
 } // namespace
@@ -292,7 +295,7 @@ void serve(inspector_state& state, const apiserver::http_exchange_ptr& x, const 
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={}", net::http::percent_encode(user.name),
                r.method, r.path, r.query.empty() ? "" : "?", r.query, x->allowed.has_value());
   if (!x->allowed) return reject(*x, x->allowed.error());
-  route(state, x, user, *path, std::string(net::http::first(net::http::parse_query(r.query), "node")));
+  route(state, x, user, *path, std::string(net::http::first(net::http::parse_query(r.query), "node")), false);
 }
 
 void serve_direct(inspector_state& state, const apiserver::http_exchange_ptr& x, const apiserver::user& user,
@@ -307,7 +310,7 @@ void serve_direct(inspector_state& state, const apiserver::http_exchange_ptr& x,
   spdlog::info("inspector: audit user=\"{}\" verb={} path=\"{}{}{}\" allowed={} address={}",
                net::http::percent_encode(user.name), r.method, r.path, r.query.empty() ? "" : "?", r.query, allowed,
                r.peer->address);
-  if (allowed) return route(state, x, user, *path, all_nodes ? node : state.config().node_name);
+  if (allowed) return route(state, x, user, *path, all_nodes ? node : state.config().node_name, true);
   reject(*x, {403, "Forbidden",
               fmt::format("forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate is valid for that "
                           "node only",

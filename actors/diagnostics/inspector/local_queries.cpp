@@ -8,6 +8,7 @@
 #include "actors/framework/health/reporter.hpp"
 #include "actors/framework/metrics/process.hpp"
 #include "policies/diagnostics/inspector/health_report.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -92,6 +93,7 @@ json::object report_steps(const environment_ptr& env, const peer_table& peers, s
         step.node = peers.node_of_process(step.who.substr(inspection::remote_store_prefix.size()));
         step.who = "store";
       }
+      step.detail = policies::printable_excerpt(step.detail, policies::outside_text::bytes_max);
       steps.emplace_back(document(step)).as_object()["object"] = object;
     }
   return out;

@@ -1,3 +1,5 @@
+#include "actors/diagnostics/inspector/caller_access.hpp"
+#include "actors/diagnostics/inspector/caller_reads.hpp"
 #include "actors/diagnostics/inspector/http.hpp"
 #include "actors/diagnostics/inspector/caller_reads.hpp"
 #include "policies/diagnostics/inspector/follow.hpp"
@@ -21,7 +23,7 @@ tl::expected<json::object, inspection::read_error> diagnose(const inspector_conf
                         : diagnose_object(object, ns, notes, now).map(to_document);
 }
 
-task<> send_stations(inspector_state& state, const apiserver::http_exchange& x,
+task<> send_stations(inspector_state& state, const apiserver::http_exchange& x, const apiserver::user& user,
                      const tl::expected<inspection::evidence, inspection::read_error>& found,
                      const inspection::target& target, const std::string& ns) {
   constexpr int not_found = 404;
@@ -35,7 +37,7 @@ task<> send_stations(inspector_state& state, const apiserver::http_exchange& x,
   std::string names;
   for (auto& o : cast.objects) names += (names.empty() ? "" : ",") + inspection::noted_name(o);
   const inspection::inspector_query query{inspection::steps_query{names}};
-  const auto steps = co_await query_all_nodes(state, query);
+  const auto steps = co_await query_all_nodes_for(state, user, query);
   auto ways = inspection::read_ways(steps, cast.objects);
   if (!found && ways.empty()) {
     reject(x, status_of(found.error()));
@@ -56,7 +58,7 @@ task<> serve_object(inspector_state& state, apiserver::http_exchange_ptr x, apis
   std::string ns(net::http::first(query, "namespace"));
   if (ns.empty()) ns = "default";
   if (object.empty() && net::http::first(query, "allNamespaces") == "true") ns.clear();
-  caller_reads reads(state, std::move(user));
+  caller_reads reads(state, user);
   tl::expected<json::object, inspection::read_error> result;
   tl::expected<inspection::target, inspection::read_error> target;
   tl::expected<inspection::evidence, inspection::read_error> found;
@@ -74,7 +76,7 @@ task<> serve_object(inspector_state& state, apiserver::http_exchange_ptr x, apis
   if (!target) co_return reject(*x, status_of(target.error()));
   if (!result) co_return reject(*x, status_of(result.error()));
   if (!follow) co_return respond(*x, 200, *result);
-  co_await send_stations(state, *x, found, *target, ns);
+  co_await send_stations(state, *x, user, found, *target, ns);
 }
 
 } // namespace troupe::actors::inspector

@@ -4,6 +4,7 @@
 #include "policies/framework/health/problems/fault_injected.hpp"
 #include "policies/framework/health/problems/replica_damaged.hpp"
 #include "policies/framework/health/problems/state_lost.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
@@ -376,7 +377,8 @@ const reason* root_cause(const std::vector<reason>& reasons) {
 }
 
 api::json::object document(const reason& found) {
-  api::json::object out{{"object", found.object}, {"reason", found.code}, {"message", found.text}};
+  const auto message = printable_excerpt(found.text, outside_text::bytes_max);
+  api::json::object out{{"object", found.object}, {"reason", found.code}, {"message", message}};
   if (!found.ns.empty()) out["namespace"] = found.ns;
   if (!found.detail.empty()) out["detail"] = found.detail;
   if (is_notice(found)) out["notice"] = true;

@@ -11,6 +11,7 @@
 #include "policies/diagnostics/why/log_rules.hpp"
 #include "policies/diagnostics/why/settings.hpp"
 #include "policies/diagnostics/why/statements.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -42,18 +43,8 @@ std::set<std::string> lacking_sources(std::set<std::string>& unreadable, std::se
   return unavailable;
 }
 
-/// Removes the escape sequences that set colors and text styles. `printable` makes all others visible.
-std::string without_color_codes(std::string_view log) {
-  constexpr std::string_view introducer = "\x1b[";
-  std::string plain;
-  for (auto start = log.find(introducer); start != std::string_view::npos; start = log.find(introducer)) {
-    const auto end = std::min(log.find_first_not_of("0123456789;:", start + introducer.size()), log.size());
-    const bool is_color = log.substr(end).starts_with('m');
-    plain += log.substr(0, is_color ? start : end);
-    log.remove_prefix(is_color ? end + 1 : end);
-  }
-  return plain.append(log);
-}
+/// Messages can quote logs, in which colors are common and any other escape sequence must become visible.
+std::string terminal_text(std::string_view input) { return kubectl::printable(without_color_codes(input)); }
 
 /// There are no lines if the log cannot be read. It illustrates a cause, and no check depends on it.
 log_sample read_log(const reason& cause, notebook& notes) {
@@ -285,15 +276,15 @@ std::string diagnosis_text(const diagnosis& result) {
       const bool is_stated = words.context.empty() || (each.first->object == groups.front().first->object &&
                                                        groups.front().first->text.ends_with(words.context));
       const auto message = is_stated ? words.sentence : fmt::format("{}; {}", words.sentence, words.context);
-      rows.push_back({objects_text(each), kubectl::printable(each.first->code), kubectl::printable(message)});
+      rows.push_back({objects_text(each), kubectl::printable(each.first->code), terminal_text(message)});
     }
     const auto table = groups.size() > 1 ? "\n" + rendered(rows) : std::string();
-    return kubectl::printable(reason_text("Cause:", groups.front(), result.log) + table);
+    return terminal_text(reason_text("Cause:", groups.front(), result.log) + table);
   }
   std::string out;
   for (const auto& each : groups)
     out += reason_text("Note:", each, {});
-  return kubectl::printable(out + result.summary + "\n" + scope_text(result.scope));
+  return terminal_text(out + result.summary + "\n" + scope_text(result.scope));
 }
 
 std::string diagnosis_text(const scan_diagnosis& result) {
@@ -313,7 +304,7 @@ std::string diagnosis_text(const scan_diagnosis& result) {
   out += fmt::format("Problems found: {}. Objects examined in {}: {}.\n{}", problems.size(),
                      result.ns.empty() ? "the cluster" : "the namespace " + result.ns, result.found.examined,
                      scope_text(result.scope));
-  return kubectl::printable(out);
+  return terminal_text(out);
 }
 
 } // namespace troupe::policies::inspection

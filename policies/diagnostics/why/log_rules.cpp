@@ -3,6 +3,7 @@
 #include "policies/diagnostics/why/advice.hpp"
 #include "policies/diagnostics/why/log_causes.hpp"
 #include "policies/diagnostics/why/rules.hpp"
+#include "policies/framework/outside_text.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::inspection {
@@ -69,7 +70,8 @@ void log_examiner::examine_container(const evidence& pod, corev1::container cont
   if (!has_crashed && !view.status().container_statuses().find_if(runs) &&
       !view.status().init_container_statuses().find_if(runs))
     return;
-  const auto lines = parse_logged_lines(read(pod, source));
+  const auto log = without_color_codes(read(pod, source));
+  const auto lines = parse_logged_lines(log);
   const auto errors = has_crashed ? final_errors(lines) : ongoing_errors(lines, now_);
   const auto report = [&](const logged_error& error, const log_cause& cause, const char* detail) {
     reason found{name_of(pod.object),

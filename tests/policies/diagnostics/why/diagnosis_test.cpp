@@ -68,6 +68,18 @@ TEST(diagnosis, a_log_loses_its_colors_and_shows_other_escape_sequences) {
   EXPECT_THAT(api.diagnose("pod/p").log.lines, testing::ElementsAre("panic ^[[2J^[["));
 }
 
+TEST(diagnosis, a_message_that_quotes_a_log_has_no_color_codes) {
+  fake_api api;
+  api.log = "2026-01-01T00:00:00Z \x1b[31mopen /data:\x1b[0m read-only file system";
+  api.ready_node("n").add("Pod", "p", R"("spec": {"nodeName": "n", "containers": [{"name": "app"}]},
+    "status": {"containerStatuses": [{"name": "app", "state": {"terminated": {"exitCode": 1,
+    "message": "\u001b[31mgave up\u001b[0m"}}}]})");
+  const auto result = api.diagnose("pod/p");
+  EXPECT_THAT(api::json::serialize(document(result)), testing::Not(HasSubstr("[31m")));
+  EXPECT_THAT(diagnosis_text(result), testing::Not(HasSubstr("[31m")));
+  EXPECT_THAT(diagnosis_text(result), HasSubstr("open /data: read-only file system"));
+}
+
 TEST(diagnosis, a_state_that_may_be_intended_is_a_notice) {
   fake_api api;
   api.add("CronJob", "a", R"("spec": {"suspend": true})").add("Job", "b", R"("spec": {"suspend": true})");
