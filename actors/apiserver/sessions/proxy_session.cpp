@@ -11,6 +11,7 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/pipeline/route.hpp"
 #include "policies/framework/kubelet_port.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/text/ip.hpp"
 #include <fmt/format.h>
 
@@ -378,7 +379,13 @@ task<> proxy_session_state::answer_for_kubelet(const object_handle& node) {
     const kubelet::kubelet_client pages(self->core(), provider, s.context->read_timeout);
     const auto response = co_await pages.read_page(page_target);
     const auto& [code, type, text] = response;
-    s.exchange->responder.respond(static_cast<int>(code), answer_headers(type), text);
+    constexpr std::size_t type_bytes_max = 256;
+    const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
+    if (code < 200 || code > 599 || type.size() > type_bytes_max || !std::ranges::all_of(type, is_printable))
+      co_return fail_to_reach("the kubelet's response has an invalid status or content type");
+    // Clients print the body of an error. Other pages, such as the node's log files, must arrive unchanged.
+    const auto body = code < 400 ? text : policies::printable_excerpt(text, policies::outside_text::bytes_max);
+    s.exchange->responder.respond(static_cast<int>(code), answer_headers(type), body);
     self->quit();
   } catch (const request_error& error) {
     fail_to_reach(provider ? text_of(error.cause()) : "the kubelet of this node is not connected");

@@ -53,10 +53,13 @@ inline void respond_refusal(const net::http::responder& to, const net::streams::
 /// A session ends if it receives more output before its client is ready.
 inline constexpr std::size_t early_output_max = std::size_t{4} * streams::initial_credit;
 
-/// Adds a part of the status channel, which clients print. Text beyond 64 KiB is cut off.
+/// Adds a part of the status channel, which clients print. Control characters are escaped, and text beyond 64 KiB
+/// is cut off.
 inline void append_node_status(std::string& status, std::string_view part) {
   constexpr std::size_t status_bytes_max = std::size_t{64} << 10;
-  status += troupe::text::first_bytes(part, status_bytes_max - status.size());
+  const auto room = status_bytes_max - status.size();
+  const auto escaped = troupe::text::escape_controls(troupe::text::first_bytes(part, room));
+  status += troupe::text::first_bytes(escaped, room);
 }
 
 } // namespace troupe::actors::apiserver

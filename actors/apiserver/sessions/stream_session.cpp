@@ -2,6 +2,7 @@
 #include "actors/apiserver/sessions/session_ends.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/api/untrusted_json.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -18,6 +19,13 @@ wire::remote_callbacks callbacks_of(const weak_handle<stream_session_actor>& me)
   c.on_end = [me](wire::channel from) { me.notify(input_end_atom::value, static_cast<streams::channel>(from)); };
   c.on_close = [me] { me.notify(hangup_atom::value); };
   return c;
+}
+
+/// Clients decode the Status and print its message, so the escapes in a node's JSON must not yield control characters.
+std::string status_for_client(const std::string& from_node) {
+  if (from_node.empty()) return R"({"metadata":{},"status":"Success"})";
+  const auto parsed = api::parse_untrusted(from_node);
+  return api::json::serialize(parsed ? *parsed : api::internal_error(from_node).document());
 }
 
 /// Sends a failure Status. Dropping the connection is not enough: SPDY clients would exit with code 0.
@@ -85,7 +93,7 @@ void stream_session_state::drained() {
 void stream_session_state::node_closed(streams::channel which) {
   if (which != streams::channel::status) return;
   if (settling) return hold_early(streams::channel::status, {}); // The client gets the status once it is ready.
-  remote->finish(status.empty() ? R"({"metadata":{},"status":"Success"})" : status);
+  remote->finish(status_for_client(status));
   self->quit();
 }
 

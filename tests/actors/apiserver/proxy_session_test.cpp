@@ -47,6 +47,9 @@ struct proxy_session_test : api_fixture {
                 return node->spawn(connection_behind, client, &pods_of_n);
               },
               [](read_atom, const std::string& page) -> caf::result<std::uint32_t, std::string, std::string> {
+                if (page == "/long-error")
+                  return {std::uint32_t{500}, std::string("text/plain"), "\x1b[2J" + std::string(1U << 20U, 'x')};
+                if (page == "/two-headers") return {std::uint32_t{200}, std::string("a\r\nX: 1"), std::string()};
                 return {std::uint32_t{200}, std::string("text/plain"), "kubelet of n: " + page};
               }};
     }));
@@ -95,6 +98,13 @@ struct proxy_session_test : api_fixture {
 
 const std::string pod_path = "/api/v1/namespaces/a/pods/p/proxy",
                   service_path = "/api/v1/namespaces/a/services/s:www/proxy";
+
+TEST_F(proxy_session_test, the_page_of_a_kubelet_is_not_trusted) {
+  const auto error = ask("/api/v1/nodes/n/proxy/long-error");
+  EXPECT_THAT(error.body, StartsWith("\\x1b[2Jxxx"));
+  EXPECT_LE(error.body.size(), 16U << 10U);
+  EXPECT_THAT(ask("/api/v1/nodes/n/proxy/two-headers").body, HasSubstr("invalid status or content type"));
+}
 
 TEST_F(proxy_session_test, a_request_reaches_the_pod_by_its_address) {
   auto got = ask(pod_path + "/any//path%2F/?q=1&r");
