@@ -10,6 +10,7 @@
 #include "policies/framework/health/problems/manifest_object_not_deleted.hpp"
 #include "policies/framework/health/problems/manifests_not_applied.hpp"
 #include "policies/framework/helm_types.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/framework/queueing/backoff.hpp"
 #include "policies/manifests/manifest_objects.hpp"
 #include "policies/text/encoding.hpp"
@@ -107,7 +108,7 @@ task<error_or<>> applier_state::apply(const api::json::object& object) {
     const auto reply = co_await apiserver::client(self->core(), api, apply_timeout).execute(*call);
     if (reply->ok()) co_return error_or<>();
     if (api::string_at(object, {"kind"}) != "Secret") co_return failure(std::string(reply->message()));
-    // The message may quote a value, and users who cannot read Secrets can read Events.
+    // The message may quote a value of the Secret, which must not reach the log.
     co_return failure(fmt::format("rejected with status {}; apply the file with kubectl to see why", reply->code));
   } catch (const request_error& error) {
     co_return failure(text_of(error.cause()));
@@ -138,7 +139,9 @@ task<> applier_state::poll() {
           api::string_at(object.body, {"apiVersion"}) == policies::helm::api_version)
         continue;
       const auto applied = co_await apply(object.body);
-      if (!applied) errors.push_back({object.file, fmt::format("{}: {}", object.title, applied.error())});
+      if (applied) continue;
+      errors.push_back({object.file, fmt::format("{}: {}", object.title, applied.error()),
+                        fmt::format("{} was not applied {}", object.title, policies::outside_text::withheld)});
     }
     if (api) pass_ended();
     co_await report_removed_objects();
@@ -205,7 +208,10 @@ void applier_state::pass_ended() {
   if (errors.empty()) return reporter.report({});
   if (failed_passes <= quiet_passes) return;
   const auto more = errors.size() > 1 ? fmt::format(" (and {} more errors)", errors.size() - 1) : std::string();
-  reporter.report({"ApplyFailed", errors.front().text() + more});
+  const auto& first = errors.front();
+  const auto cause = policies::outside_text::from_host(first.cause);
+  const auto summary = first.summary.empty() ? cause.shown_to(policies::audience::cluster()) : first.summary;
+  reporter.report({"ApplyFailed", fmt::format("{}: {}{}", first.file, summary, more)});
 }
 
 void applier_state::report_files() {

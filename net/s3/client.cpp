@@ -12,6 +12,15 @@ namespace {
 constexpr std::size_t document_bytes_max = 4 << 20, error_bytes_max = 4 << 10;
 constexpr std::chrono::minutes document_timeout{2};
 
+/// A server can quote the request, and the error becomes a condition and an Event of the Node.
+std::string without_credentials(std::string_view body, const policies::cluster::s3_credentials& credentials) {
+  constexpr std::size_t credential_bytes_min = 8; // A shorter value would also match parts of words.
+  std::string out(body);
+  for (const auto& value : {credentials.session_token, credentials.secret_key, credentials.access_key})
+    if (value.size() >= credential_bytes_min) out = text::replace_all(out, value, "(redacted)");
+  return out;
+}
+
 /// The wait for a response's head includes this time. The first attempt of a read detects a stall early. An upload, or
 /// a request that waits out an outage, allows for a slow server.
 constexpr std::chrono::seconds quick_connect_timeout{10}, slow_connect_timeout{70};
@@ -74,7 +83,7 @@ tl::unexpected<attempt_error> client::fail(const curl::error& error) const {
 
 attempt_error client::error_of_response(int status, std::string_view body) const {
   const auto kind = policies::cluster::classify_s3_error(method_, status, body);
-  auto reason = policies::cluster::s3_error_text(status, body);
+  auto reason = policies::cluster::s3_error_text(status, without_credentials(body, config_.credentials));
   if (status / 100 == 2) reason += ", but the body is an error page";
   auto error = fail(kind, reason).value();
   error.status = status;

@@ -61,7 +61,8 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
     names.insert(manifest_base_name(file));
   for (const auto& file : files) {
     if (file.name.ends_with(skip_suffix)) {
-      if (!file.content) out.errors.push_back({file.name, file.content.error().message()});
+      if (!file.content)
+        out.errors.push_back({file.name, file.content.error().message(), file.content.error().message()});
       continue;
     }
     if (const auto marker = manifest_base_name(file).append(skip_suffix); names.contains(marker)) {
@@ -70,7 +71,8 @@ manifest_set collect_manifests(const std::vector<manifest_file>& files) {
     }
     auto documents = file.content.and_then(parse_manifest);
     if (!documents) {
-      out.errors.push_back({file.name, documents.error().message()});
+      const auto& cause = documents.error().message();
+      out.errors.push_back({file.name, cause, file.content ? "" : cause});
       continue;
     }
     out.parsed_files.insert(file.name);

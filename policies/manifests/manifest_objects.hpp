@@ -20,7 +20,8 @@ struct manifest_object {
 };
 
 struct manifest_error {
-  std::string file, cause;
+  std::string file, cause; ///< The cause can quote the file.
+  std::string summary{};   ///< For users who cannot read the file. If it is empty, they get only the file's name.
 
   [[nodiscard]] std::string text() const { return file + ": " + cause; }
 };

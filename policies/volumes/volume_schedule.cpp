@@ -17,11 +17,14 @@ bool has_new_prospects(const scheduled_job& before, const scheduled_job& current
          (current.needs_backup && !before.needs_backup);
 }
 
-std::string with_next_attempt(std::string_view error, api::time_point time) {
+std::string failed_job_message(const failed_job& job, const audience& readers) {
   // A node condition keeps one line, and a health problem keeps only its start.
   constexpr std::size_t error_bytes_max = 700;
-  const auto line = text::first_bytes(error.substr(0, error.find('\n')), error_bytes_max);
-  return fmt::format("{}; the next attempt is at {}", line, api::format_time(time));
+  const auto error = job.error.shown_to(readers);
+  auto line = std::string(text::first_bytes(std::string_view(error).substr(0, error.find('\n')), error_bytes_max));
+  if (error == outside_text::withheld) line = fmt::format("{}: the backup failed {}", job.claim.text(), error);
+  return job.next_attempt ? fmt::format("{}; the next attempt is at {}", line, api::format_time(*job.next_attempt))
+                          : line;
 }
 
 } // namespace
@@ -153,12 +156,14 @@ volume_schedule_activity volume_backup_queue::activity(api::duration now) const 
     const bool is_running = each.phase != job_phase::waiting;
     if (is_running) out.running_for[each.job.node] = std::max(out.running_for[each.job.node], now - each.since);
     for (const auto& error : each.errors)
-      out.errors.push_back(each.since > now ? with_next_attempt(error, each.next_attempt) : error);
+      out.failed_jobs.push_back({each.job.claim, outside_text::from_tenants(secrecy::possible, error),
+                                 each.since > now ? std::optional(each.next_attempt) : std::nullopt});
   }
   return out;
 }
 
-node::component_failure schedule_failure(const volume_schedule_activity& activity, api::duration interval) {
+node::component_failure schedule_failure(const volume_schedule_activity& activity, api::duration interval,
+                                         const audience& readers) {
   const auto allowed = std::max<api::duration>(interval, std::chrono::minutes(10));
   std::vector<std::string> parts;
   if (activity.planning_for >= allowed)
@@ -168,9 +173,12 @@ node::component_failure schedule_failure(const volume_schedule_activity& activit
       parts.push_back(
           fmt::format("the volume backups of node {} have not finished after {}", name, api::human_duration(allowed)));
   const char* reason = parts.empty() ? "VolumeBackupFailed" : "BackupStale";
-  if (!activity.errors.empty()) parts.push_back(activity.errors.front());
-  if (activity.errors.size() > 1)
-    parts.back() += fmt::format(" (and {} more; 'troupe backup create' shows them)", activity.errors.size() - 1);
+  if (!activity.failed_jobs.empty())
+    parts.push_back(failed_job_message(activity.failed_jobs.front(), readers));
+  else if (!activity.errors.empty())
+    parts.push_back(activity.errors.front());
+  if (const auto count = activity.failed_jobs.size() + activity.errors.size(); count > 1)
+    parts.back() += fmt::format(" (and {} more; 'troupe backup create' shows them)", count - 1);
   if (parts.empty()) return {};
   return {reason, troupe::text::join(parts, "; ")};
 }

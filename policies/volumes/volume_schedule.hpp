@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/backup/interface/backup_records.hpp"
 #include "policies/backup/interface/backup_schedule.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/volumes/volume_backup.hpp"
 #include <set>
 
@@ -47,11 +48,18 @@ struct scheduled_job_result {
   bool is_canceled = false;
 };
 
+struct failed_job {
+  api::object_key claim;
+  outside_text error; ///< It can quote a hook, the names of the volume's files, and the destination.
+  std::optional<api::time_point> next_attempt;
+};
+
 /// The operations of the schedule that are running or have failed.
 struct volume_schedule_activity {
   std::optional<api::duration> planning_for{};
   std::map<std::string, api::duration> running_for{}; ///< By node
-  std::vector<std::string> errors{};
+  std::vector<failed_job> failed_jobs{};
+  std::vector<std::string> errors{}; ///< Of the plan
 };
 
 /// Decides when each scheduled job starts, yields and is repeated. `now` is a reading of a steady clock.
@@ -94,7 +102,7 @@ private:
 };
 
 /// Names the overdue nodes and the first error, so that a stuck node does not hide the failure of another.
-[[nodiscard]] node::component_failure schedule_failure(const volume_schedule_activity& activity,
-                                                       api::duration interval);
+[[nodiscard]] node::component_failure schedule_failure(const volume_schedule_activity& activity, api::duration interval,
+                                                       const audience& readers);
 
 } // namespace troupe::policies::cluster

@@ -192,7 +192,8 @@ def test_the_schedule_starts_on_demand_and_reports_failures(c):
 
         lab.annotate(pre_hook="echo no lock; exit 3", post_hook="touch /a/after")
         lab.k.run("annotate", "storageclass", "local", "troupe.dev/backup=true")
-        wait_for("the condition", lambda: "no lock" in condition(lab.k, host.name, "BackupDegraded").get("message", ""))
+        wait_for("the condition", lambda: "default/a" in condition(lab.k, host.name, "BackupDegraded").get("message", ""))
+        wait_for("the pod's Event", lambda: "no lock" in lab.k.run("events", "--for", "pod/writer"))
         expect((lab.path("a") / "after").exists(), "the post hook did not run")
         expect_equal(lab.volume("list", "--backups"), [])
         lab.annotate(pre_hook="true")

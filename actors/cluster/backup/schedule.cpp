@@ -95,12 +95,14 @@ void schedule_state::check() {
   const auto first_round =
       std::chrono::ceil<std::chrono::seconds>(2 * policies::cluster::backup_retry_delay(config.interval));
   const health::reporter problems(*self);
+  const bool is_for_volumes = problem == volumes.failure;
   if (problem.reason.empty())
     problems.clear(health::backup_degraded);
   else
-    problems.raise(
-        problem == volumes.failure ? health::volume_backup_failed : health::backup_degraded, {}, problem.message,
-        last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round : std::chrono::seconds(0));
+    problems.raise(is_for_volumes ? health::volume_backup_failed : health::backup_degraded, {},
+                   is_for_volumes ? volumes.failure_details : problem.message,
+                   last.failure.reason.empty() && volumes.failure.reason.empty() ? first_round
+                                                                                 : std::chrono::seconds(0));
   auto remaining = next_round.value_or(now) - now;
   if (!waiting.empty()) {
     // Two backups of the same second would need a sequence number in their name.

@@ -3,7 +3,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/backup/job.hpp"
 #include "actors/runtime/interface/client.hpp"
-#include "policies/text/encoding.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/text/strings.hpp"
 #include "storage/files/replace.hpp"
 #include <fmt/format.h>
@@ -37,7 +37,7 @@ task<> execute_hook(backup_hook_self* self) {
     fail(s.hook.label + " timed out; raise troupe.dev/backup-hook-timeout");
   else if (ended->exit_code != 0)
     fail(fmt::format("{} exited with status {}: {}", s.hook.label, ended->exit_code,
-                     text::escape_controls(text::first_bytes(text::trim(ended->err + ended->out), 300))));
+                     policies::printable_excerpt(text::trim(ended->err + ended->out), 300)));
   else
     s.response.deliver();
   self->quit();

@@ -3,6 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/events/recorder.hpp"
 #include "actors/kubelet/backup/freeze.hpp"
 #include "actors/kubelet/backup/journal_files.hpp"
 #include "actors/kubelet/backup/restic.hpp"
@@ -100,6 +101,18 @@ backup_job_actor::behavior_type backup_job_behavior(backup_job_self* self, const
   self->state.job = std::make_unique<backup_job>(self->core(), config, channel, setup);
   self->defer("run", [self, request] { start_task(run_backup_job(self, request)); });
   return {[self](cancel_atom) { self->state.job->interrupt_wait(); }};
+}
+
+/// Only the pod's Events get the output of a hook, because the status of backups is visible in the whole cluster.
+task<> record_hook_failure(const backup_job& job, std::string pod_uid, std::string message) {
+  const auto& node = job.config.node->config;
+  const auto pods =
+      co_await send_request(job.core(), job.config.parent, node.call_timeout, synced_pods_atom::value).or_error();
+  if (!pods) co_return;
+  for (const auto& pod : **pods)
+    if (pod->uid() == pod_uid)
+      events::record(node.recorder, apiserver::node(node.facts.name), "kubelet", node.facts.name, *pod, true,
+                     "FailedBackupHook", message);
 }
 
 bool uses_any_claim(corev1::pod pod, const job_volumes& volumes) {
@@ -212,7 +225,9 @@ task<> backup_job::run_pre_hook(backup_hook hook) {
   save_journal();
   if (result) co_return;
   const bool has_ended = co_await has_container_ended(hook.container);
-  if (!has_ended) unwrap(result);
+  if (has_ended) co_return;
+  co_await record_hook_failure(*this, hook.pod_uid, result.error().message());
+  unwrap(result);
 }
 
 task<error_or<>> backup_job::run_post_hook(backup_hook hook) {
@@ -227,7 +242,9 @@ task<error_or<>> backup_job::run_post_hook(backup_hook hook) {
     if (result) co_return result;
     // If the node is stopping, this throws, and the hook stays in the journal for the next start.
     const bool has_ended = co_await has_container_ended(hook.container);
-    if (!has_ended) co_return result;
+    if (has_ended) continue;
+    co_await record_hook_failure(*this, hook.pod_uid, result.error().message());
+    co_return result;
   }
   spdlog::info("volume_backup: hook_skipped hook={:?} reason=container_ended", hook.label);
   co_return error_or<>();

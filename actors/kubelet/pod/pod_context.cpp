@@ -6,6 +6,7 @@
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
 #include "policies/kubelet/volumes/volume_usage.hpp"
 #include <algorithm>
@@ -64,6 +65,9 @@ response_of<shared<apiserver::reply>> pod_context::call_api(const shared<apiserv
 
 void pod_context::event(bool warning, std::string_view reason, std::string message, std::string_view container) const {
   auto& c = ctx->config;
+  // Messages quote probes, hooks, registries, drivers and the runtime.
+  const auto quoted = policies::outside_text::from_namespace(pod->ns(), policies::secrecy::possible, message);
+  message = quoted.shown_to(policies::audience::of_namespace(pod->ns()));
   ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::reported, "kubelet",
                  fmt::format("{}: {}", reason, message));
   if (!c.recorder) return;

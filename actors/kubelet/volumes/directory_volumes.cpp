@@ -7,6 +7,7 @@
 #include "net/owned/mounts.hpp"
 #include "net/owned/tree_change.hpp"
 #include "policies/api/storage/local_volume.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "storage/files/replace.hpp"
 #include <algorithm>
 #include <cerrno>
@@ -14,6 +15,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 #include <stdexcept>
 #include <sys/file.h>
 #include <unistd.h>
@@ -210,8 +212,13 @@ void delete_directory_volume(const std::string& home, const std::string& volume)
   const auto path = visible_path(handle), old = ".old-" + handle.name;
   const net::owned::directory volumes_home(parent);
   auto erase = [&](const std::string& name) {
-    if (auto done = volumes_home.unmount(name).and_then([&] { return volumes_home.remove(name); }); !done)
-      throw std::runtime_error(done.error().message());
+    const auto done = volumes_home.unmount(name).and_then([&] { return volumes_home.remove(name); });
+    if (done) return;
+    // The error can name a file in the volume, and what is thrown becomes the PersistentVolume's status and an Event.
+    const auto cause = policies::outside_text::from_tenants(policies::secrecy::none, done.error().message());
+    spdlog::warn("kubelet: volume_not_deleted volume={} error={:?}", volume,
+                 cause.shown_to(policies::audience::node_log()));
+    throw std::runtime_error(fmt::format("cannot delete {}/{}; the node's log has the cause", parent, name));
   };
   if (!handle.move_id.empty()) {
     erase(volumes::hidden_handle(handle.name, handle.move_id));

@@ -1,6 +1,7 @@
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/text/error.hpp"
 #include <filesystem>
 #include <spdlog/spdlog.h>
@@ -45,7 +46,9 @@ void give_to_group(const std::string& root, std::int64_t group, policies::node::
   apply(*top); // The root changes last, because its state says that the rest is done.
   // A share such as NFS with root_squash rejects the change, and can still be usable.
   if (failures > 0)
-    spdlog::warn("kubelet: fs_group_not_applied volume={} files={} error={:?}", root, failures, first_error);
+    spdlog::warn("kubelet: fs_group_not_applied volume={} files={} error={:?}", root, failures,
+                 policies::outside_text::from_tenants(policies::secrecy::none, first_error)
+                     .shown_to(policies::audience::node_log()));
 }
 
 void give_to_group(const std::string& root, const volume_use& use, const std::stop_token& stop,

@@ -12,6 +12,7 @@
 #include "actors/proxy/sync_loop.hpp"
 #include "policies/api/view.hpp"
 #include "policies/framework/health/problems/ingress_proxy_failed.hpp"
+#include "policies/framework/outside_text.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/proxy/ingress/translation.hpp"
@@ -129,8 +130,13 @@ void router_state::write() {
 
 void router_state::written(net::haproxy::outcome result) {
   known = result.reason.empty();
-  unavailable.set(result.reason, result.error);
   health::reporter(*self).set(health::ingress_proxy_failed, config.node_name, known ? "" : result.error);
+  // HAProxy can quote the configuration of any Ingress, and the error goes to the Node and to all Ingresses.
+  if (result.reason == "ProxyFailed") {
+    const auto cause = policies::outside_text::from_tenants(policies::secrecy::possible, result.error);
+    result.error = "HAProxy has failed " + cause.shown_to(policies::audience::cluster());
+  }
+  unavailable.set(result.reason, result.error);
   if (!known && (!outcome || outcome->error != result.error))
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
   known ? loop.end_job() : loop.end_job_with_backoff();

@@ -81,8 +81,11 @@ public:
   void report(bool has_failed) {
     auto activity = queue_.activity(now());
     if (plan_started_) activity.planning_for = now() - *plan_started_;
-    activity.errors.insert(activity.errors.end(), plan_errors_.begin(), plan_errors_.end());
-    const auto current = policies::cluster::schedule_failure(activity, owner_.context.settings.interval);
+    activity.errors = plan_errors_;
+    const auto interval = owner_.context.settings.interval;
+    const auto current = policies::cluster::schedule_failure(activity, interval, policies::audience::cluster());
+    const auto details = policies::cluster::schedule_failure(activity, interval, policies::audience::administrators());
+    owner_.failure_details = details.message;
     if (std::exchange(owner_.failure, current) != current || has_failed) changed_();
   }
 

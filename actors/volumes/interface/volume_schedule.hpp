@@ -17,8 +17,9 @@ struct volume_schedule {
   /// Runs until the actor stops. `changed` is called after `failure` has been set.
   task<> run(std::function<void()> changed);
 
-  volume_operation context{}; ///< The owner sets all members except for the status.
-  policies::node::component_failure failure{};
+  volume_operation context{};                  ///< The owner sets all members except for the status.
+  policies::node::component_failure failure{}; ///< For the Node's condition and Events
+  std::string failure_details{};               ///< The message of `failure` for the health problem
   /// Cancels the running jobs, and returns an encoded `canceled_jobs`. `run` sets it.
   std::function<std::string()> cancel = [] { return std::string("{}"); };
 };

@@ -50,6 +50,14 @@ TEST_F(bucket_test, streams_a_signed_upload_and_reports_the_servers_error) {
   EXPECT_EQ(requests, 1);
 }
 
+TEST_F(bucket_test, an_error_does_not_quote_the_credentials) {
+  const auto trust = tls::context::client(http::identities::get().client_options()).value();
+  bucket marked{{{server.url(""), "backups", "lab/"}, "eu-1", {"marker-of-the-key", "secret", ""}},
+                curl_transport(trust, canceled),
+                retry_options()};
+  EXPECT_THAT(marked.get_range("a1", 0, 1, 100).error().message(), HasSubstr("Credential=(redacted)/"));
+}
+
 TEST_F(bucket_test, repeats_a_throttled_upload_with_its_content_and_checksum) {
   const auto source = [rest = std::string_view("abc")](char* to, std::size_t max) mutable {
     return error_or<std::size_t>(std::exchange(rest, "").copy(to, max));

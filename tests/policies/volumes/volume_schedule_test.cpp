@@ -33,8 +33,8 @@ TEST(volume_schedule_test, the_metric_counts_only_verified_backups_without_known
 
 TEST(volume_schedule_test, a_stuck_node_does_not_hide_the_failure_of_another) {
   const volume_schedule_activity activity{.running_for = {{"a", std::chrono::hours(2)}}, .errors = {"b failed"}};
-  EXPECT_EQ(schedule_failure(activity, std::chrono::hours(3)).message, "b failed");
-  const auto overdue = schedule_failure(activity, std::chrono::hours(1));
+  EXPECT_EQ(schedule_failure(activity, std::chrono::hours(3), audience::cluster()).message, "b failed");
+  const auto overdue = schedule_failure(activity, std::chrono::hours(1), audience::cluster());
   EXPECT_EQ(overdue.reason, "BackupStale");
   EXPECT_TRUE(overdue.message.starts_with("the volume backups of node a") && overdue.message.ends_with("; b failed"));
 }
@@ -103,7 +103,7 @@ TEST_F(volume_backup_queue_test, stuck_jobs_cannot_keep_all_slots) {
   EXPECT_EQ(start(2), "c");
   finish("c");
   EXPECT_EQ(start(2), "b");
-  EXPECT_TRUE(queue.activity(now).errors.empty()) << "yielding is no failure";
+  EXPECT_TRUE(queue.activity(now).failed_jobs.empty()) << "yielding is no failure";
 }
 
 TEST_F(volume_backup_queue_test, the_delay_after_a_failure_doubles_up_to_the_interval) {
@@ -112,7 +112,12 @@ TEST_F(volume_backup_queue_test, the_delay_after_a_failure_doubles_up_to_the_int
     EXPECT_EQ(minutes_to_start(), expected);
     finish("a", failed);
   }
-  EXPECT_EQ(queue.activity(now).errors.at(0), "shop/a: no space; the next attempt is at 1970-01-01T08:35:00Z");
+  const auto message_for = [&](const audience& readers) {
+    return schedule_failure(queue.activity(now), std::chrono::hours(2), readers).message;
+  };
+  EXPECT_EQ(message_for(audience::administrators()), "shop/a: no space; the next attempt is at 1970-01-01T08:35:00Z");
+  EXPECT_EQ(message_for(audience::cluster()), "shop/a: the backup failed (withheld; see 'troupe inspect problems'); "
+                                              "the next attempt is at 1970-01-01T08:35:00Z");
   add("b", "shop");
   EXPECT_EQ(start(), "b");
 }
@@ -121,7 +126,7 @@ TEST_F(volume_backup_queue_test, a_manual_backup_ends_the_backoff) {
   add("a", "shop");
   finish(start(), failed);
   queue.set_due({}, now);
-  EXPECT_TRUE(queue.activity(now).errors.empty());
+  EXPECT_TRUE(queue.activity(now).failed_jobs.empty());
   queue.set_due(due, now);
   EXPECT_EQ(start(), "a");
 }
@@ -143,7 +148,7 @@ TEST_F(volume_backup_queue_test, a_canceled_group_waits_for_an_hour) {
   add("a", "shop");
   add("b", "shop");
   finish(start(), {.group = {"a", "b"}, .errors = {"interrupted"}, .is_canceled = true});
-  EXPECT_TRUE(queue.activity(now).errors.empty());
+  EXPECT_TRUE(queue.activity(now).failed_jobs.empty());
   EXPECT_EQ(minutes_to_start(), 60);
 }
 
